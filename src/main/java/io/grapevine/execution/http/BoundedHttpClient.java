@@ -110,6 +110,8 @@ public final class BoundedHttpClient implements AutoCloseable {
       Duration limit,
       ResponseReader<T> reader)
       throws IOException, InterruptedException {
+    // Or the server would wait for another request, and log the reset (RFC 9112, section 9.6).
+    request.setHeader("Connection", "close");
     FutureTask<T> exchange = new FutureTask<>(() -> send(url, addresses, request, reader));
     // Reading from a socket can be interrupted on virtual threads only.
     Thread.ofVirtual().name("grapevine-http").start(exchange);
