@@ -12,6 +12,7 @@ import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
+import java.lang.management.ManagementFactory;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Gives a peer that was started by {@code java -jar} the options that suit it. Java's defaults are
@@ -29,9 +31,26 @@ import java.util.Set;
  * watches it notices nothing.
  */
 public final class JavaOptions {
-  /** Java reads these itself, so the operator has chosen options. */
-  private static final Set<String> VARIABLES =
-      Set.of("JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS");
+  /** Options that decide the same matter. If the operator has set one, the others are left out. */
+  private static final List<Pattern> MATTERS =
+      Stream.of(
+              "-XX:[+-]Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC|-XX:\\+AggressiveHeap",
+              "-XX:[+-]?(Tiered|CompileThreshold|CompilationMode).*|-Xint|-Xcomp",
+              // Java does not start with a first heap that is larger than the operator's limit.
+              "-Xm[sxn].*|-XX:(Max|Min|Initial)(HeapSize|RAM).*",
+              "-XX:(Max)?MetaspaceSize.*",
+              "-XX:SweeperThreshold.*")
+          .map(Pattern::compile)
+          .toList();
+
+  /** Options with which Java cannot store its classes, or stores them elsewhere. */
+  private static final Pattern OWN_CLASSES =
+      Pattern.compile(
+          "-XX:[+-]?(AOT|SharedArchive|ArchiveClasses).*|-Xshare.*|-javaagent.*|--(patch|upgrade|limit)-module.*");
+
+  /** A debugger or a monitor has opened its port already, and could not open it again. */
+  private static final Pattern ATTACHED =
+      Pattern.compile("-agent.*|-Xrun.*|-Dcom\\.sun\\.management.*");
 
   /** Where a peer has its data, unless it is configured otherwise. */
   private static final Path DATA = Path.of("data");
@@ -39,30 +58,46 @@ public final class JavaOptions {
   private JavaOptions() {}
 
   /**
-   * Starts this process anew with the options. Returns if the operator has chosen some, or if the
-   * system does not allow it: then the peer runs as it is.
+   * Starts this process anew with each option that the operator has not set. Returns if none is
+   * missing, or if the system does not allow it: then the peer runs as it is.
    */
   public static void apply() {
     ProcessHandle.Info self = ProcessHandle.current().info();
     List<String> given = List.of(self.arguments().orElse(new String[0]));
     int jar = given.indexOf("-jar");
-    if (jar >= 0 && self.command().isPresent() && areDefault(given.subList(0, jar))) {
+    if (jar < 0 || self.command().isEmpty()) {
+      return;
+    }
+    // With those from files and from variables such as JAVA_TOOL_OPTIONS.
+    List<String> chosen = ManagementFactory.getRuntimeMXBean().getInputArguments();
+    List<String> missing = missing(chosen);
+    if (!missing.isEmpty()) {
       List<String> command = new ArrayList<>();
       command.add(self.command().get());
-      command.addAll(options());
-      if (given.subList(0, jar).stream().anyMatch(option -> option.startsWith("-Xmx"))) {
-        // Java does not start with a first heap that is larger than the operator's limit.
-        command.removeIf(option -> option.startsWith("-Xms"));
+      command.addAll(missing);
+      if (!has(chosen, OWN_CLASSES)) {
+        command.addAll(classes(Path.of(given.get(jar + 1))));
       }
-      command.addAll(classes(Path.of(given.get(jar + 1))));
       command.addAll(given);
       execute(command);
     }
   }
 
-  private static boolean areDefault(List<String> given) {
-    return given.stream().allMatch(option -> option.startsWith("-D") || option.startsWith("-Xm"))
-        && VARIABLES.stream().noneMatch(System.getenv()::containsKey);
+  /** The options to add to those that Java was started with. */
+  static List<String> missing(List<String> chosen) {
+    if (has(chosen, ATTACHED)) {
+      return List.of();
+    }
+    List<String> missing = new ArrayList<>(options());
+    missing.removeAll(chosen);
+    MATTERS.stream()
+        .filter(matter -> has(chosen, matter))
+        .forEach(matter -> missing.removeIf(matter.asMatchPredicate()));
+    return missing;
+  }
+
+  private static boolean has(List<String> options, Pattern kind) {
+    return options.stream().anyMatch(kind.asMatchPredicate());
   }
 
   /**

@@ -95,7 +95,24 @@ class JavaOptionsTest {
 
   @Test
   void optionsOfTheOperatorForCompilersAndCollectorsAreKept() throws Exception {
-    assertThat(run("-XX:+UseParallelGC").get(1)).isEqualTo("[-XX:+UseParallelGC]");
+    assertThat(run("-XX:+UseParallelGC").get(1))
+        .contains("-XX:+UseParallelGC", "-XX:TieredStopAtLevel=1")
+        .doesNotContain("Serial");
+    assertThat(JavaOptions.missing(List.of("-XX:TieredStopAtLevel=4")))
+        .contains("-XX:+UseSerialGC")
+        .noneMatch(option -> option.matches(".*(Tiered|Compile).*"));
+  }
+
+  @Test
+  void harmlessOptionLeavesOutNoOther() {
+    assertThat(JavaOptions.missing(List.of("--enable-native-access=ALL-UNNAMED")))
+        .isNotEmpty()
+        .isEqualTo(JavaOptions.missing(List.of()));
+  }
+
+  @Test
+  void processWithADebuggerIsNotReplaced() {
+    assertThat(JavaOptions.missing(List.of("-agentlib:jdwp=server=y"))).isEmpty();
   }
 
   @Test
