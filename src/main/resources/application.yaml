@@ -69,6 +69,8 @@ server:
   tomcat:
     # Behind a proxy neither the scheme nor the host is known for certain.
     use-relative-redirects: true
+    # A connection beyond this backlog is tried again after a second, and later jobs overtake its job.
+    accept-count: 1024
     # A refused body is read and dropped up to this size, so that its client sees the answer instead of a broken connection.
     max-swallow-size: 16MB
 

@@ -8,9 +8,12 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import org.apache.tomcat.util.net.NioChannel;
 import org.apache.tomcat.util.net.NioEndpoint;
 import org.apache.tomcat.util.net.SocketWrapperBase;
+import org.apache.tomcat.util.threads.VirtualThreadExecutor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tomcat's endpoint with a limit for each client address. Otherwise one client with many half-sent
@@ -21,7 +24,7 @@ import org.apache.tomcat.util.net.SocketWrapperBase;
  * its oldest idle one, so health checks from the attacker's machine still succeed. When all
  * connections are in use, the address with the most loses one in the same way.
  *
- * <p>Everything here runs on the one thread that accepts connections.
+ * <p>Connections are counted on the one thread that accepts them.
  */
 final class FairEndpoint extends NioEndpoint {
   private static final int SHARES = 8;
@@ -98,5 +101,11 @@ final class FairEndpoint extends NioEndpoint {
       }
     }
     return false;
+  }
+
+  @Override
+  public void setExecutor(@Nullable Executor threads) {
+    super.setExecutor(
+        threads instanceof VirtualThreadExecutor ? new OrderedExecutor(threads) : threads);
   }
 }

@@ -1,0 +1,68 @@
+package io.grapevine.rest.server;
+
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Begins requests in the order of their arrival, each when the one before has a processor.
+ *
+ * <p>Java's scheduler empties one of its queues before it looks at the next. If a whole burst of
+ * requests were in one, all other virtual threads would wait for it: the messages of workers, and
+ * earlier requests that had to wait for a lock.
+ */
+final class OrderedExecutor implements Executor {
+  private final Executor threads;
+  private final Semaphore turn = new Semaphore(1);
+
+  /** Requests that have not begun; at most one for each connection. */
+  private final AtomicInteger waiting = new AtomicInteger();
+
+  /** Its one thread ends when it is idle. */
+  private final Executor backlog =
+      new ThreadPoolExecutor(
+          0,
+          1,
+          1,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          Thread.ofPlatform().daemon().name("http-backlog").factory());
+
+  /**
+   * @param threads gives each request a thread of its own
+   */
+  OrderedExecutor(Executor threads) {
+    this.threads = threads;
+  }
+
+  @Override
+  public void execute(Runnable request) {
+    if (waiting.getAndIncrement() == 0) {
+      begin(request);
+    } else {
+      backlog.execute(() -> begin(request));
+    }
+  }
+
+  private void begin(Runnable request) {
+    turn.acquireUninterruptibly();
+    try {
+      threads.execute(
+          () -> {
+            endTurn();
+            request.run();
+          });
+    } catch (RuntimeException | OutOfMemoryError notBegun) {
+      endTurn();
+      throw notBegun;
+    }
+  }
+
+  private void endTurn() {
+    turn.release();
+    waiting.decrementAndGet();
+  }
+}
