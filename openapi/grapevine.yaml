@@ -3955,8 +3955,12 @@ components:
       - items
     Bid:
       type: object
-      description: A worker's offer to run a job.
+      description: A worker that was considered for an attempt.
       properties:
+        attempt:
+          type: integer
+          format: int32
+          description: The attempt for which it was considered.
         worker:
           type: string
         workerName:
@@ -3964,57 +3968,33 @@ components:
           - string
           - "null"
           description: Name of the worker; null if unknown.
-        round:
-          type: integer
-          format: int32
-          description: Number of the offer that it answers; 0 if it still stood from
-            an earlier job.
         score:
           type: number
           format: double
-          description: "How busy the worker was: running, waiting and reserved attempts\
-            \ per slot. Lower is better."
+          description: Seconds in which the result was expected from there; lower
+            is better. 0 if no such run was known.
           example: 0.25
         verdict:
           type: string
-          description: "PENDING: not decided. CHOSEN: has the job, or delivered the\
-            \ result. FAILED: was chosen and failed. FALLBACK: gets the job if the\
-            \ chosen worker fails. REJECTED: not needed."
+          description: "CHOSEN: has the job, or delivered the result. FAILED: was\
+            \ chosen and failed. BUSY: held no slot for it. REJECTED: another one\
+            \ was better."
           enum:
-          - PENDING
           - CHOSEN
           - FAILED
-          - FALLBACK
+          - BUSY
           - REJECTED
-        startsIn:
-          type: string
-          description: "When the job would start there, counted from the bid."
-          example: PT0S
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$"
-        expectedIn:
-          type:
-          - string
-          - "null"
-          description: "When the worker expects the result, counted from the award;\
-            \ null if it has not done such work."
-          example: PT2.5S
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$"
-        attributes:
-          type: object
-          additionalProperties:
-            type: string
-          description: Attributes of the worker that the requirements name.
-          example:
-            region: eu
+        freeSlots:
+          type: integer
+          format: int32
+          description: Slots that the worker held for such jobs.
         load:
           $ref: "#/components/schemas/Load"
       required:
-      - attributes
-      - expectedIn
+      - attempt
+      - freeSlots
       - load
-      - round
       - score
-      - startsIn
       - verdict
       - worker
       - workerName
@@ -4248,8 +4228,8 @@ components:
           example: echo
         status:
           type: string
-          description: "QUEUED: it waits in the queue, or no peer could be reached\
-            \ yet. SOLICITING: the offer is out. DIALING: a worker was chosen. RUNNING:\
+          description: "QUEUED: it waits for a worker. SOLICITING: it is the next\
+            \ of its kind, and an offer is out. DIALING: a worker was chosen. RUNNING:\
             \ a worker has the job. The others are outcomes and final."
           enum:
           - QUEUED
@@ -4353,14 +4333,16 @@ components:
           type:
           - string
           - "null"
-          description: Time from submission to the first offer; null before.
+          description: Time from submission to the first award; null before.
           example: PT0.002S
           pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$"
-        rounds:
-          type: integer
-          format: int32
-          description: Number of the latest offer. A restart of the requester skips
-            some.
+        waitsFor:
+          type:
+          - string
+          - "null"
+          description: "What a job without a worker waits for, in a sentence; null\
+            \ in lists."
+          example: "All machines that can do it are busy: gpu-box. 3 such jobs wait."
         progress:
           anyOf:
           - $ref: "#/components/schemas/Progress"
@@ -4373,12 +4355,14 @@ components:
             $ref: "#/components/schemas/Attempt"
         bids:
           type: array
-          description: Bids in the order of their arrival.
+          description: "The workers that were considered for each attempt, the chosen\
+            \ one first."
           items:
             $ref: "#/components/schemas/Bid"
         refusals:
           type: array
-          description: Answers of workers that know the type and did not bid.
+          description: Workers that know the type and would not do a job that none
+            did.
           items:
             $ref: "#/components/schemas/Refusal"
         failure:
@@ -4416,11 +4400,11 @@ components:
       - requesterName
       - requirements
       - result
-      - rounds
       - status
       - submittedAt
       - timeout
       - type
+      - waitsFor
       - worker
       - workerName
       - workers
@@ -4439,7 +4423,6 @@ components:
           - SUBMITTED
           - RESUMED
           - OFFER_ANNOUNCED
-          - BID_PLACED
           - BID_REFUSED
           - AWARDED
           - ATTEMPT_STARTED
@@ -4449,36 +4432,25 @@ components:
         at:
           type: string
           format: date-time
-        round:
-          type: integer
-          format: int32
-          description: "Offer, counted from 1."
         recipients:
           type: integer
           format: int32
           description: Peers that got the offer; 0 if none could be reached yet.
         worker:
           type: string
-          description: "The worker that bid, refused, was chosen or delivered."
+          description: "The worker that refused, was chosen or delivered."
         workerName:
           type: string
           description: Name of that worker.
-        score:
-          type: number
-          format: double
-          description: Of a bid; lower is better.
         reason:
           type: string
           description: Of a refusal.
           enum:
           - BUSY
           - NOT_ALLOWED
-          - PAYLOAD_TOO_LARGE
           - SHUTTING_DOWN
-          - TOO_MANY_OFFERS
           - UNSUITABLE
           - UNAVAILABLE
-          - BACKOFF
         attempt:
           type: integer
           format: int32
@@ -4728,11 +4700,7 @@ components:
         reserved:
           type: integer
           format: int32
-          description: Slots reserved for bids.
-        queued:
-          type: integer
-          format: int32
-          description: Attempts that wait for a slot.
+          description: Slots that are held for requesters.
         slots:
           type: integer
           format: int32
@@ -4748,7 +4716,6 @@ components:
       required:
       - cpu
       - memory
-      - queued
       - reserved
       - running
       - slots
@@ -4897,11 +4864,6 @@ components:
           type: integer
           format: int32
           description: Number of attempts.
-        rounds:
-          type: integer
-          format: int32
-          description: Number of the latest offer. A restart of the requester skips
-            some.
         failure:
           anyOf:
           - $ref: "#/components/schemas/Failure"
@@ -4941,7 +4903,6 @@ components:
       - requester
       - requesterName
       - resultDigest
-      - rounds
       - status
       - type
       - usage
@@ -5060,28 +5021,20 @@ components:
           - string
           - "null"
           description: Name of the worker; null if unknown.
-        round:
-          type: integer
-          format: int32
-          description: Number of the offer that it answers.
         reason:
           type: string
           enum:
           - BUSY
           - NOT_ALLOWED
-          - PAYLOAD_TOO_LARGE
           - SHUTTING_DOWN
-          - TOO_MANY_OFFERS
           - UNSUITABLE
           - UNAVAILABLE
-          - BACKOFF
         detail:
           type: string
           description: For people; may be empty.
       required:
       - detail
       - reason
-      - round
       - worker
       - workerName
     Requirement:

@@ -14,8 +14,8 @@ fullnameOverride: ""
 peer:
   # What the peers do: requester (accept jobs over HTTP), worker, or both.
   roles: [requester, worker]
-  # Jobs that one worker runs at once. null: the default of the service.
-  slots: null
+  # Processors of one worker for jobs. null: all that the container may use.
+  processors: null
   # Work types that the workers do. Empty: all that they know.
   workTypes: []
   # Peer ids that may send work to these workers. Empty: all.
@@ -29,7 +29,7 @@ peer:
 configuration: {}
 #   grapevine:
 #     worker:
-#       slots: 8
+#       only-when-idle: true
 
 # Further environment variables of the container. JAVA_TOOL_OPTIONS has options of the JVM.
 extraEnv: []

@@ -6,7 +6,7 @@ imagePullSecrets:
   - name: registry
 peer:
   roles: [worker]
-  slots: 8
+  processors: 8
   workTypes: [echo, web-scrape]
   allowedRequesters: [12D3KooWLmmokPKAd8NvfpZHEaHcUucRFRaFwRrcQUz5DnRnkJiJ]
   bootstrap: [/dns/api-grapevine-peers.default.svc/tcp/4001]

@@ -88,8 +88,8 @@ spec:
               value: "false"
             - name: GRAPEVINE_NETWORK_ALONE
               value: {{ include "grapevine.alone" . | quote }}
-            {{- with .Values.peer.slots }}
-            - name: GRAPEVINE_WORKER_SLOTS
+            {{- with .Values.peer.processors }}
+            - name: GRAPEVINE_WORKER_PROCESSORS
               value: {{ . | quote }}
             {{- end }}
             {{- with .Values.peer.workTypes }}

@@ -22,8 +22,14 @@ import protobuf from 'protobufjs'
 const TYPE = 'shout'
 const FRAME_MAX = 16_384
 const PAYLOAD_MAX = 1_000_000
-const RESERVATION_MS = 3_000
 const SLOTS = 4
+const SLOT_TIME_MS = 3_000
+const RESERVATION = randomBytes(6).readUIntBE(0, 6)
+
+let free = SLOTS
+
+/** No attempt may run twice. */
+const accepted = new Set()
 
 const messages = new protobuf.Root()
 messages.resolvePath = (_, path) => fileURLToPath(new URL('../../../main/proto/' + path, import.meta.url))
@@ -41,43 +47,37 @@ const host = await createLibp2p({
 })
 const self = host.peerId.toMultihash().bytes
 
-/** Requester of each bid, by reservation. */
-const bids = new Map()
-
-async function read (bytes, type) {
+async function read (bytes, signal) {
   let length = 0
   for (let shift = 0, more = true; more; shift += 7) {
-    const octet = (await bytes.read({ bytes: 1 })).get(0)
+    const octet = (await bytes.read({ bytes: 1, signal })).get(0)
     length += (octet & 127) * 2 ** shift
     more = octet > 127
     if (length > FRAME_MAX || shift > 14) throw new Error('the frame is too long')
   }
-  return type.decode(length === 0 ? new Uint8Array() : (await bytes.read({ bytes: length })).subarray())
+  return WorkFrame.decode(length === 0 ? new Uint8Array() : (await bytes.read({ bytes: length })).subarray())
 }
 
 const write = (bytes, type, message) => bytes.write(type.encodeDelimited(type.fromObject(message)).finish())
 
 function isSampled (offer) {
-  const round = Buffer.alloc(4)
-  round.writeUInt32BE(offer.round)
   const wrap = (value) => BigInt.asUintN(64, value)
   let hash = 0xcbf29ce484222325n
-  for (const octet of Buffer.concat([offer.jobId, round, self])) hash = wrap((hash ^ BigInt(octet)) * 0x100000001b3n)
+  for (const octet of [...offer.id.toBytesBE(), ...self]) hash = wrap((hash ^ BigInt(octet)) * 0x100000001b3n)
   hash = wrap((hash ^ hash >> 33n) * 0xff51afd7ed558ccdn)
   hash = wrap((hash ^ hash >> 33n) * 0xc4ceb9fe1a85ec53n)
   hash ^= hash >> 33n
   return hash % 1_000_000n < BigInt(offer.samplingMillionths)
 }
 
+/** Answers an offer with the free slots. This worker has no attributes, so it meets no requirement. */
 async function bid (offer) {
-  if (bids.size >= SLOTS) return
-  const requester = peerIdFromMultihash(Digest.decode(offer.requester))
-  const reservation = randomBytes(6).readUIntBE(0, 6)
-  bids.set(reservation, requester.toString())
-  setTimeout(() => bids.delete(reservation), RESERVATION_MS)
-  const stream = await host.dialProtocol(requester, '/grapevine/1/bid')
-  const load = { reserved: bids.size, slots: SLOTS }
-  await write(byteStream(stream), BidFrame, { bid: { jobId: offer.jobId, round: offer.round, reservation, validForMs: RESERVATION_MS, load } })
+  const isNamed = offer.workers.length === 0 || offer.workers.some((worker) => Buffer.from(worker).equals(self))
+  if (free === 0 || !isNamed || offer.requirements.length > 0 || !isSampled(offer)) return
+  const stream = await host.dialProtocol(peerIdFromMultihash(Digest.decode(offer.requester)), '/grapevine/1/bid')
+  const load = { running: SLOTS - free, slots: SLOTS }
+  const slots = { reservation: RESERVATION, slots: free, validForMs: SLOT_TIME_MS, payloadSizeMax: PAYLOAD_MAX }
+  await write(byteStream(stream), BidFrame, { bid: { offerId: offer.id, ...slots, load } })
   await stream.close()
 }
 
@@ -100,32 +100,41 @@ async function receipt (award, requester, result, nanos) {
   return (await RecordEnvelope.seal(record, privateKey)).marshal()
 }
 
-async function work (stream, connection) {
+/** Uses one slot for the attempts on a stream, one after another, until no award follows. */
+async function serve (stream, { remotePeer }) {
   const bytes = byteStream(stream)
-  const { award } = await read(bytes, WorkFrame)
-  if (bids.get(Number(award.reservation)) !== connection.remotePeer.toString() || Number(award.payloadSize) > PAYLOAD_MAX) {
-    await write(bytes, WorkFrame, { decline: { reason: 'DECLINE_REASON_NO_BID' } })
-    return stream.close()
+  let { award } = await read(bytes)
+  free--
+  try {
+    while (award) {
+      const attempt = Buffer.from(award.jobId).toString('hex') + award.attempt
+      if (free < 0 || accepted.has(attempt) || Number(award.reservation) !== RESERVATION || Number(award.payloadSize) > PAYLOAD_MAX) {
+        await write(bytes, WorkFrame, { decline: { reason: 'DECLINE_REASON_NO_BID' } })
+        break
+      }
+      accepted.add(attempt)
+      await write(bytes, WorkFrame, { confirmation: {} })
+      const { payload } = await read(bytes)
+      const input = (await bytes.read({ bytes: Number(payload.size) })).subarray()
+      if (!createHash('sha256').update(input).digest().equals(award.payloadDigest)) throw new Error('the payload is not the one in the award')
+      const began = process.hrtime.bigint()
+      const result = Buffer.from(Buffer.from(input).toString().toUpperCase())
+      const sealed = await receipt(award, remotePeer, result, Number(process.hrtime.bigint() - began))
+      await write(bytes, WorkFrame, { result: { mediaType: payload.mediaType, size: result.length, receipt: sealed, nextAwardMs: SLOT_TIME_MS } })
+      await bytes.write(result)
+      await read(bytes) // the acknowledgement
+      award = await read(bytes, AbortSignal.timeout(SLOT_TIME_MS)).then((next) => next.award, () => null)
+    }
+  } finally {
+    free++
   }
-  bids.delete(Number(award.reservation))
-  await write(bytes, WorkFrame, { confirmation: {} })
-  const { payload } = await read(bytes, WorkFrame)
-  const input = (await bytes.read({ bytes: Number(payload.size) })).subarray()
-  if (!createHash('sha256').update(input).digest().equals(award.payloadDigest)) throw new Error('the payload is not the one in the award')
-  const began = process.hrtime.bigint()
-  const result = Buffer.from(Buffer.from(input).toString().toUpperCase())
-  const sealed = await receipt(award, connection.remotePeer, result, Number(process.hrtime.bigint() - began))
-  await write(bytes, WorkFrame, { result: { mediaType: payload.mediaType, size: result.length, receipt: sealed } })
-  await bytes.write(result)
-  await read(bytes, WorkFrame) // the acknowledgement
   await stream.close()
 }
 
-await host.handle('/grapevine/1/work', (stream, connection) => work(stream, connection).catch((error) => stream.abort(error)))
+await host.handle('/grapevine/1/work', (stream, connection) => serve(stream, connection).catch((error) => stream.abort(error)))
 host.services.pubsub.addEventListener('message', ({ detail }) => {
-  const first = Offer.decode(detail.data)
-  if (!Buffer.from(first.requester).equals(detail.from.toMultihash().bytes)) return
-  for (const offer of [first, ...first.also].filter(isSampled)) bid(offer).catch((error) => console.error(error))
+  const offer = Offer.decode(detail.data)
+  if (Buffer.from(offer.requester).equals(detail.from.toMultihash().bytes)) bid(offer).catch((error) => console.error(error))
 })
 host.services.pubsub.subscribe('/grapevine/1/offers/' + TYPE)
 await host.dial(multiaddr(process.argv[2]))

@@ -145,7 +145,6 @@ export function load({ load: of, workTypes }, known = 0) {
   const state = [
     !isOnDuty && 'Off duty',
     running ? `${count(running)} of ${plural(of.slots, 'slot')} busy` : isOnDuty && 'Idle',
-    of.queued > 0 && `${count(of.queued)} waiting`,
   ];
   return [
     h('p', { class: 'slots' },

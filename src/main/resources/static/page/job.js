@@ -1,4 +1,4 @@
-// One job: its result, and the story of its auction.
+// One job: its result, and what happened to it.
 
 import { address, call, get } from './api.js';
 import { announce, h, render } from './dom.js';
@@ -11,12 +11,16 @@ const SHOWN_MAX = 200000;
 const IMAGES = ['image/png', 'image/jpeg', 'image/gif', 'image/webp'];
 const RETRY = 1500;
 
+/** What a job waits for changes without an entry in its history. */
+const RECHECK = 3000;
+
 export async function show({ element, id, signal, may }) {
   const path = 'jobs/' + encodeURIComponent(id);
   const events = [];
   let job = null;
   let result = null;
   let source = null;
+  let recheck = 0;
 
   const draw = () => job && render(element,
     heading(job.type,
@@ -47,6 +51,8 @@ export async function show({ element, id, signal, may }) {
       result = await preview(job, path, signal);
     }
     draw();
+    clearTimeout(recheck);
+    recheck = job.waitsFor ? setTimeout(() => signal.aborted || readJob().catch(() => {}), RECHECK) : 0;
   };
 
   async function cancel() {
@@ -92,7 +98,7 @@ export async function show({ element, id, signal, may }) {
   }
 }
 
-const KINDS = ['SUBMITTED', 'RESUMED', 'OFFER_ANNOUNCED', 'BID_PLACED', 'BID_REFUSED', 'AWARDED', 'ATTEMPT_STARTED',
+const KINDS = ['SUBMITTED', 'RESUMED', 'OFFER_ANNOUNCED', 'BID_REFUSED', 'AWARDED', 'ATTEMPT_STARTED',
   'PROGRESS_REPORTED', 'ATTEMPT_ENDED', 'CONCLUDED'];
 
 /** What makes the element that shows a result. Text and pictures are shown; what could run in a browser is text here, or only saved. */

@@ -1,8 +1,8 @@
-// The auction of a job, as steps made from its history: offers, answers, attempts and the outcome.
+// The history of a job as steps: offers, attempts with the machines that were considered, and the outcome.
 
 import { h } from './dom.js';
 import { now } from './api.js';
-import { clock, milliseconds, peerName, plural, span, words } from './format.js';
+import { clock, peerName, plural, span, words } from './format.js';
 import { duration, machine, STATUS_TEXT } from './parts.js';
 
 const END_TEXT = {
@@ -21,45 +21,44 @@ const END_TEXT = {
 };
 
 const VERDICT_TEXT = {
-  PENDING: 'being compared',
   CHOSEN: 'chosen',
   FAILED: 'chosen, failed',
-  FALLBACK: 'next if needed',
+  BUSY: 'held no slot for it',
   REJECTED: 'not needed',
 };
 
-/** The history as steps, the oldest first. Answers are part of their offer, and what an attempt reports of the attempt. */
+/** Results that are expected within this factor and these seconds of the first one count as equally soon. */
+const EQUAL_FACTOR = 1.25;
+const EQUAL_SECONDS = 0.02;
+
+/** The history as steps, the oldest first. What an attempt reports is part of the attempt. */
 export function steps(job, events) {
-  const offers = new Map();
   const shown = [];
-  const bids = [];
-  // The requester's own worker answers before the history has the offer.
-  const offerOf = event => {
-    if (!offers.has(event.round)) {
-      offers.set(event.round, { event, answers: [] });
-      shown.push(offers.get(event.round));
-    }
-    return offers.get(event.round);
-  };
+  const refusals = events.filter(event => event?.kind === 'BID_REFUSED');
   for (const event of events.filter(Boolean)) {
     if (event.kind === 'SUBMITTED') {
       shown.push(step(job, event, ['Submitted to ', machine(job.requester, job.requesterName)]));
     } else if (event.kind === 'RESUMED') {
       shown.push(step(job, event, [machine(event.requester, event.requesterName), ' resumed the job']));
     } else if (event.kind === 'OFFER_ANNOUNCED') {
-      offerOf(event).event = event;
-    } else if (event.kind === 'BID_PLACED' || event.kind === 'BID_REFUSED') {
-      offerOf(event).answers.push(event);
-      if (event.kind === 'BID_PLACED') {
-        bids.push(event);
-      }
+      shown.push(step(job, event, event.recipients ? `Offered to ${plural(event.recipients, 'machine')}` : 'No machine could be reached yet'));
+    } else if (event === refusals[0]) {
+      shown.push(step(job, event, `${plural(refusals.length, 'machine')} refused`, {
+        body: h('ul', null, refusals.map(one => h('li', null, machine(one.worker, one.workerName), `: ${one.detail || words(one.reason)}`))),
+      }));
     } else if (event.kind === 'AWARDED') {
-      shown.push(attempt(job, event, [...bids]));
+      shown.push(attempt(job, event));
     } else if (event.kind === 'CONCLUDED') {
       shown.push(outcome(job, event));
     }
   }
-  return shown.map(one => (one.answers ? offer(job, one) : one));
+  return job.waitsFor ? [...shown, wait(job)] : shown;
+}
+
+function wait(job) {
+  return h('li', { 'data-tone': 'now', 'data-key': 'wait' },
+    h('div', { class: 'title' }, h('span', null, 'Waits for a machine')),
+    h('p', null, job.waitsFor));
 }
 
 /** The first step has the time of day, the others their distance from it. */
@@ -71,36 +70,20 @@ function step(job, event, title, { tone, body } = {}) {
     body);
 }
 
-function offer(job, { event, answers }) {
-  const again = event.round > 1 ? ' again' : '';
-  const title = event.round === 0 ? 'No offer was needed: this machine was known to be free'
-    : event.recipients ? `Offered${again} to ${plural(event.recipients, 'machine')}, ${answers.length || 'none'} answered`
-    : answers.length ? 'Offered to this machine' : 'No machine could be reached yet';
-  return step(job, event, title, {
-    body: answers.length > 0 && h('div', { class: 'scroll' }, h('table', { class: 'answers' },
-      h('thead', null, h('tr', null, h('th', null, 'Machine'), h('th', { class: 'number', title: 'Attempts per slot: lower is better' }, 'Score'),
-        h('th', { class: 'load' }, 'Load'), h('th', null, 'Verdict'))),
-      h('tbody', null, answers.map(answer => answerRow(job, answer))))),
-  });
+/** The machines that were considered for an attempt, the chosen one first. */
+function considered(bids) {
+  return h('div', { class: 'scroll' }, h('table', { class: 'answers' },
+    h('thead', null, h('tr', null, h('th', null, 'Machine'), h('th', { class: 'number', title: 'Time from the award to the result' }, 'Expected'),
+      h('th', { class: 'load' }, 'Load'), h('th', null, 'Verdict'))),
+    h('tbody', null, bids.map(bid => h('tr', { class: bid.verdict === 'CHOSEN' ? 'chosen' : '' },
+      h('td', null, machine(bid.worker, bid.workerName)),
+      h('td', { class: 'number' }, bid.score ? span(bid.score * 1000) : 'unknown'),
+      h('td', { class: 'load' }, bid.load.running ? `${bid.load.running} of ${bid.load.slots} slots busy` : 'idle'),
+      h('td', null, VERDICT_TEXT[bid.verdict]))))));
 }
 
-function answerRow(job, answer) {
-  const name = h('td', null, machine(answer.worker, answer.workerName));
-  if (answer.kind === 'BID_REFUSED') {
-    return h('tr', { class: 'refusal' }, name, h('td', { class: 'number' }, '–'),
-      h('td', { colspan: 2 }, `would not: ${answer.detail || words(answer.reason)}`));
-  }
-  const bid = job.bids?.find(one => one.worker === answer.worker && one.round === answer.round);
-  const wait = milliseconds(bid?.startsIn);
-  const expected = milliseconds(bid?.expectedIn);
-  return h('tr', { class: bid?.verdict === 'CHOSEN' ? 'chosen' : '' }, name,
-    h('td', { class: 'number' }, answer.score.toFixed(2)),
-    h('td', { class: 'load' }, bid && (bid.load.running ? `${bid.load.running} of ${bid.load.slots} slots busy` : 'idle'),
-      wait > 0 && `, free in ${span(wait)}`, expected > 0 && `, result in about ${span(expected)}`),
-    h('td', null, bid && VERDICT_TEXT[bid.verdict]));
-}
-
-function attempt(job, event, bids) {
+function attempt(job, event) {
+  const bids = (job.bids ?? []).filter(bid => bid.attempt === event.attempt);
   const made = job.attempts?.find(one => one.number === event.attempt);
   const isOver = Boolean(made?.end);
   const tone = !isOver ? 'now' : made.end === 'SUCCEEDED' ? 'good' : 'bad';
@@ -112,8 +95,9 @@ function attempt(job, event, bids) {
   return step(job, event, title, {
     tone,
     body: [
-      h('p', null, event.attempt > 1 && h('strong', null, 'Fail-over. '), why(job, event, bids),
+      h('p', null, event.attempt > 1 && h('strong', null, 'Fail-over. '), why(job, bids),
         made && [' ', isOver ? 'It had the job for ' : 'It has had the job for ', duration(made.awardedAt, made.endedAt), '.']),
+      bids.length > 1 && considered(bids),
       isOver && made.end !== 'SUCCEEDED' && made.detail && h('p', { class: 'quiet' }, made.detail),
       !isOver && progress && h('p', { class: 'progress' },
         h('progress', { max: 100, value: progress.percent, 'aria-label': 'Progress' }), ` ${progress.percent}\u2009%`, progress.message && ` ${progress.message}`),
@@ -121,29 +105,31 @@ function attempt(job, event, bids) {
   });
 }
 
-/** What spoke for the worker, as far as the bids tell that had come by then. */
-function why(job, event, bids) {
-  const tried = new Set((job.attempts ?? []).filter(one => one.number < event.attempt).map(one => one.worker));
-  const open = bids.filter(bid => !tried.has(bid.worker));
-  const chosen = open.findLast(bid => bid.worker === event.worker);
+/** What spoke for the machine, as the requester saw it then. */
+function why(job, [chosen, ...others]) {
   if (!chosen) {
-    return 'Chosen again: no other machine was left.';
+    return '';
   }
-  const others = open.filter(bid => bid.worker !== event.worker);
   if (!others.length) {
-    return chosen.score === 0 && event.attempt === 1 ? 'Chosen at once: it was idle.' : 'Chosen as the only bidder left.';
+    return 'Chosen as the only machine that had answered.';
   }
-  const expected = bid => milliseconds(job.bids?.find(one => one.worker === bid.worker && one.round === bid.round)?.expectedIn);
-  if (others.every(bid => expected(chosen) < expected(bid))) {
-    return `Chosen of ${open.length}: it expected to be done first.`;
+  const free = others.filter(bid => bid.freeSlots > 0);
+  if (!free.length) {
+    return 'Chosen as the only one that held a slot.';
   }
-  if (others.every(bid => chosen.score <= bid.score)) {
-    const isAlone = others.every(bid => chosen.score < bid.score);
-    return `Chosen as ${isAlone ? 'the least busy' : 'one of the least busy'} of ${open.length} that had bid.`;
+  const among = `Chosen of ${free.length + 1} that held a slot`;
+  if (job.policy === 'FAIR') {
+    return `${among}: it had done the least work.`;
   }
-  return job.policy
-    ? `Chosen of ${open.length} by the policy that the job asks for, ${words(job.policy)}.`
-    : `Chosen of ${open.length}: the less busy ones had failed lately, or fit the job less well.`;
+  const isLater = bid => bid.score > chosen.score * EQUAL_FACTOR + EQUAL_SECONDS;
+  if (chosen.score && free.every(isLater)) {
+    return `${among}: it was expected to be done first.`;
+  }
+  const usage = bid => bid.load.running / bid.load.slots;
+  if (free.every(bid => isLater(bid) || usage(chosen) <= usage(bid))) {
+    return `${among}: none was expected to be done sooner, and none was less busy.`;
+  }
+  return `${among}: the others had failed lately, had done more work, or fit the job less well.`;
 }
 
 function outcome(job, event) {
@@ -154,7 +140,7 @@ function outcome(job, event) {
   });
 }
 
-/** The same as a picture: one line for the search, one for each attempt, on a common axis of time. */
+/** The same as a picture: one line for the wait, one for each attempt, on a common axis of time. */
 export function lanes(job) {
   const start = Date.parse(job.submittedAt);
   const end = Math.max(start + 1, job.finishedAt ? Date.parse(job.finishedAt) : now());
@@ -167,7 +153,7 @@ export function lanes(job) {
   const lane = (name, text, bars) => h('li', null, h('span', { class: 'name' }, name), h('span', { class: 'track' }, bars), h('span', { class: 'quiet' }, text));
   const found = attempts[0]?.awardedAt ?? job.finishedAt;
   return h('ul', { class: 'lanes', 'aria-hidden': 'true' },
-    lane('auction', span((found ? Date.parse(found) : end) - start), bar(job.submittedAt, found, 'search', 'The search for a worker')),
+    lane('waiting', span((found ? Date.parse(found) : end) - start), bar(job.submittedAt, found, 'search', 'The wait for a machine')),
     attempts.map(one => {
       const tone = !one.end ? 'now' : one.end === 'SUCCEEDED' ? 'good' : 'bad';
       const text = one.end ? words(one.end) : 'running';

@@ -24,6 +24,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
 
 /**
  * The work types of this peer: the built-in ones, one for each configured HTTP endpoint, and those
@@ -62,11 +63,15 @@ class HandlerConfiguration {
 
   @Bean
   InferenceHandler inferenceHandler(
-      InferenceProperties properties, WorkerProperties worker, BoundedHttpClient client) {
+      InferenceProperties properties,
+      WorkerProperties worker,
+      BoundedHttpClient client,
+      Environment environment) {
     return new InferenceHandler(
         client,
         properties.urls(),
         properties.keyForServers(),
+        properties.slotsOr(environment.getProperty("OLLAMA_NUM_PARALLEL", "")),
         Math.toIntExact(worker.resultSizeMax().toBytes()));
   }
 

@@ -1,6 +1,7 @@
 package io.grapevine.config;
 
 import io.grapevine.job.WorkType;
+import jakarta.validation.constraints.Min;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +49,7 @@ public record HttpProperties(@Nullable String url, @DefaultValue Map<String, End
    * @param description for people, shown with the work type
    * @param payloadSchema JSON Schema of the payload, as text; every JSON fits without it
    * @param example payload that fits the schema, as JSON text
-   * @param concurrency jobs at once
+   * @param concurrency jobs at once; without it, the worker finds the best number
    */
   public record Endpoint(
       @Nullable String url,
@@ -56,7 +57,7 @@ public record HttpProperties(@Nullable String url, @DefaultValue Map<String, End
       @Nullable String description,
       @Nullable String payloadSchema,
       @Nullable String example,
-      @DefaultValue("8") int concurrency) {
+      @Min(0) @DefaultValue("0") int concurrency) {
 
     public Endpoint {
       Map<String, String> named = new HashMap<>();
@@ -67,7 +68,7 @@ public record HttpProperties(@Nullable String url, @DefaultValue Map<String, End
 
     /** An endpoint of which only the URL is set. Spring finds this method by its name. */
     public static Endpoint of(String url) {
-      return new Endpoint(url, Map.of(), null, null, null, 8);
+      return new Endpoint(url, Map.of(), null, null, null, 0);
     }
 
     /** Without the headers and the URL, which may hold keys. */

@@ -16,11 +16,14 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     http://ollama:11434; by default the usual ports of Ollama, llama.cpp, LM Studio and vLLM on
  *     this machine. Empty means that this worker offers no models
  * @param key API key that the named model servers need
+ * @param slots requests that a model answers at once, for servers that do not report it, such as
+ *     Ollama and LM Studio; by default the variable OLLAMA_NUM_PARALLEL, or else 1
  */
 @ConfigurationProperties("grapevine.inference")
 public record InferenceProperties(
     @DefaultValue({OLLAMA, LLAMA_CPP, LM_STUDIO, VLLM}) List<String> servers,
-    @Nullable String key) {
+    @Nullable String key,
+    @Nullable Integer slots) {
   private static final String OLLAMA = "http://127.0.0.1:11434";
   private static final String LLAMA_CPP = "http://127.0.0.1:8080";
   private static final String LM_STUDIO = "http://127.0.0.1:1234";
@@ -28,6 +31,7 @@ public record InferenceProperties(
   private static final List<String> USUAL = List.of(OLLAMA, LLAMA_CPP, LM_STUDIO, VLLM);
 
   private static final Pattern KEY = Pattern.compile("[!-~]+");
+  private static final Pattern COUNT = Pattern.compile("[1-9][0-9]{0,3}");
 
   /**
    * The addresses.
@@ -68,6 +72,23 @@ public record InferenceProperties(
           "grapevine.inference.key has a space or another character that no API key has");
     }
     return key.strip();
+  }
+
+  /**
+   * The slots of a server that does not report them.
+   *
+   * @param parallel the value of OLLAMA_NUM_PARALLEL. It belongs to another program, so a value
+   *     that is no count is ignored
+   * @throws StartupException if the setting is below 1
+   */
+  int slotsOr(String parallel) {
+    if (slots == null) {
+      return COUNT.matcher(parallel).matches() ? Integer.parseInt(parallel) : 1;
+    }
+    if (slots < 1) {
+      throw new StartupException("grapevine.inference.slots is " + slots + "; set it to 1 or more");
+    }
+    return slots;
   }
 
   /** Without the key. */

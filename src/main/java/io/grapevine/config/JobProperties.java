@@ -1,6 +1,7 @@
 package io.grapevine.config;
 
 import io.grapevine.coordination.CoordinationConfig;
+import io.grapevine.job.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.JobQueueLimits;
@@ -26,6 +27,8 @@ import org.springframework.util.unit.DataSize;
  * @param payloadSizeMax largest payload of a job
  * @param resultSizeMax largest result that this peer accepts from a worker
  * @param allowedWorkers the only peer ids that may work for this peer; empty means all
+ * @param policy how to choose a worker for a job without a policy
+ * @param lease silence of a worker after which another one gets the job
  * @param activeMax jobs that run at once; further ones are queued
  * @param activeSizeMax total size of the payloads of running jobs; further jobs are queued
  * @param queueMax queued jobs of each priority; further ones get a 503
@@ -52,6 +55,8 @@ public record JobProperties(
     @Positive @Max(Integer.MAX_VALUE) @DefaultValue("8MB") DataSize payloadSizeMax,
     @Positive @Max(Integer.MAX_VALUE) @DefaultValue("16MB") DataSize resultSizeMax,
     @DefaultValue Set<PeerId> allowedWorkers,
+    @DefaultValue("soonest") SelectionPolicy policy,
+    @DurationMin(millis = 100) @DefaultValue("5s") Duration lease,
     @Min(1) @DefaultValue("1000") int activeMax,
     @DefaultValue("256MB") DataSize activeSizeMax,
     @Min(0) @DefaultValue("10000") int queueMax,
@@ -65,6 +70,9 @@ public record JobProperties(
     @DurationMin(millis = 1) @DefaultValue("1s") Duration retryAfter,
     @Min(1) @DefaultValue("200000") int outcomesKept,
     @DurationMin @DefaultValue("20s") Duration drainLimit) {
+  /** Longest time to reach a worker and get its answer to an award. */
+  private static final Duration DIAL_LIMIT = Duration.ofSeconds(3);
+
   /** Events of one kind that may wait for the loop thread. */
   private static final int MAILBOX_CAPACITY = 10_000;
 
@@ -98,6 +106,9 @@ public record JobProperties(
         defaultAttempts,
         maxAttempts,
         Math.toIntExact(payloadSizeMax.toBytes()),
+        policy,
+        DIAL_LIMIT,
+        lease,
         new JobQueueLimits(
             requests ? activeMax : 0,
             activeSizeMax.toBytes(),

@@ -17,6 +17,7 @@ import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.libp2p.discovery.DiscoveryConfig;
 import io.grapevine.libp2p.gossip.GossipConfig;
+import io.grapevine.libp2p.gossip.MeshSizes;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.HostConfig;
 import io.grapevine.libp2p.identity.Ed25519;
@@ -57,7 +58,6 @@ final class PeerFactory {
   private final AccessList access;
   private final Membership membership;
   private final PeeringProperties introductions;
-  private final AuctionProperties auction;
   private final JobProperties jobs;
   private final WorkerProperties worker;
   private final HandlerCatalog catalog;
@@ -79,7 +79,6 @@ final class PeerFactory {
       NetworkAccessProperties access,
       Membership membership,
       PeeringProperties introductions,
-      AuctionProperties auction,
       JobProperties jobs,
       WorkerProperties worker,
       HandlerCatalog catalog,
@@ -90,7 +89,6 @@ final class PeerFactory {
     this.access = access.toAccessList();
     this.membership = membership;
     this.introductions = introductions;
-    this.auction = auction;
     this.jobs = jobs;
     this.worker = worker;
     this.catalog = catalog;
@@ -161,8 +159,6 @@ final class PeerFactory {
                 journal,
                 ledger,
                 catalog,
-                auction.toConfig(),
-                auction.toRanking(),
                 work,
                 work.concurrency().isEmpty() ? PeerComponents.IDLE : runner(work, observers),
                 jobs.toConfig(roles.contains(Role.REQUESTER)),
@@ -248,9 +244,16 @@ final class PeerFactory {
         HostConfig.Times.DEFAULT);
   }
 
-  /** Ignores topics of other applications, with which strangers could fill the memory. */
+  /**
+   * Ignores topics of other applications, with which strangers could fill the memory.
+   *
+   * <p>Each member of a mesh costs a copy of each outcome. The specification's six are for
+   * thousands of peers; among dozens, an author reaches most of them itself.
+   */
   private static GossipConfig gossip() {
-    return GossipConfig.DEFAULT.withTopicFilter(Topics::isKnown);
+    return GossipConfig.DEFAULT
+        .withMesh(new MeshSizes(4, 3, 6, 2, 1))
+        .withTopicFilter(Topics::isKnown);
   }
 
   private NetworkConfig exchange(Set<Role> roles) {

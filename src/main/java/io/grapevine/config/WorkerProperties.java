@@ -30,10 +30,8 @@ import org.springframework.util.unit.DataSize;
 /**
  * Limits and rules of this peer as a worker.
  *
- * @param slots jobs that run at once; each work type has its own limit, too
- * @param queueMax jobs that may wait at this worker for a slot
+ * @param processors processors for jobs; 0 means all of this machine
  * @param workTypes the only work types that this worker does; empty means all that it knows
- * @param reservation how long a slot is held for a bid without an answer
  * @param payloadSizeMax largest payload that this worker accepts
  * @param resultSizeMax largest result of a job
  * @param resultRetention how long a result is kept that its requester has not fetched
@@ -46,12 +44,6 @@ import org.springframework.util.unit.DataSize;
  *     can use, and for files that clients upload for batches
  * @param allowedRequesters the only peer ids that may send work here; empty means all
  * @param deniedRequesters peer ids that may not send work here, even if they are allowed
- * @param requesterShareMax largest share of the slots and of the queue for one requester, in
- *     percent
- * @param offersPerSecondMax offers of one requester that are answered per second; further ones are
- *     ignored
- * @param busyPause how long a worker without a free slot waits before it bids, so that idle workers
- *     bid first; 0 means no pause
  * @param hours time of the day in which this machine accepts jobs, such as 22:00-07:00; without it,
  *     the whole day
  * @param onlyWhenIdle whether this machine accepts jobs only while no other program uses more than
@@ -61,10 +53,8 @@ import org.springframework.util.unit.DataSize;
  */
 @ConfigurationProperties("grapevine.worker")
 public record WorkerProperties(
-    @Min(1) @DefaultValue("64") int slots,
-    @Min(0) @Max(WorkerConfig.QUEUE_LIMIT) @DefaultValue("16") int queueMax,
+    @Min(0) @DefaultValue("0") int processors,
     @DefaultValue Set<WorkType> workTypes,
-    @DurationMin(millis = 1) @DefaultValue("3s") Duration reservation,
     @Positive @Max(Integer.MAX_VALUE) @DefaultValue("8MB") DataSize payloadSizeMax,
     @Positive @Max(Integer.MAX_VALUE) @DefaultValue("8MB") DataSize resultSizeMax,
     @DurationMin(millis = 1) @DefaultValue("10m") Duration resultRetention,
@@ -74,15 +64,14 @@ public record WorkerProperties(
     @DefaultValue("data/results") Path resultDirectory,
     @DefaultValue Set<PeerId> allowedRequesters,
     @DefaultValue Set<PeerId> deniedRequesters,
-    @Min(1) @Max(100) @DefaultValue("100") int requesterShareMax,
-    @Min(1) @DefaultValue("10000") int offersPerSecondMax,
-    @DurationMin @DefaultValue("10ms") Duration busyPause,
     @Pattern(
             regexp = "|([01]\\d|2[0-3]):[0-5]\\d-(([01]\\d|2[0-3]):[0-5]\\d|24:00)",
             message = "a time of the day such as 22:00-07:00")
         @Nullable String hours,
     @DefaultValue("false") boolean onlyWhenIdle,
     @DefaultValue Map<String, String> attributes) {
+  /** How long a slot is held for a requester that does not use it. */
+  private static final Duration RESERVATION = Duration.ofSeconds(3);
 
   /**
    * The times at which this machine accepts jobs.
@@ -103,18 +92,14 @@ public record WorkerProperties(
    * @throws StartupException if a work type is unknown, or an attribute is malformed
    */
   WorkerConfig toConfig(String name, SortedMap<WorkType, Integer> known) {
-    int places = slots + queueMax;
-    int share = Math.max(1, Math.toIntExact((long) places * requesterShareMax / 100));
     return new WorkerConfig(
-        slots,
+        processors == 0 ? Runtime.getRuntime().availableProcessors() : processors,
         chosen(known),
-        queueMax,
-        reservation,
-        busyPause,
+        RESERVATION,
         payloadSizeMax.toBytes(),
         resultRetention,
         resultsMax,
-        new RequesterRules(allowedRequesters, deniedRequesters, share, share, offersPerSecondMax),
+        new RequesterRules(allowedRequesters, deniedRequesters),
         attributes(name),
         new ResultSpill(resultMemoryMax.toBytes(), resultsDiskMax.toBytes()));
   }

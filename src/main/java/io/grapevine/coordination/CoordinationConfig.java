@@ -1,5 +1,6 @@
 package io.grapevine.coordination;
 
+import io.grapevine.job.SelectionPolicy;
 import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.JobQueueLimits;
 import java.time.Duration;
@@ -12,6 +13,9 @@ import java.time.Duration;
  * @param defaultAttempts for a job whose client names no number of workers to try
  * @param maxAttempts most that a client may name
  * @param payloadSizeMax largest payload, in bytes
+ * @param policy how to choose a worker for a job without a policy
+ * @param dialTimeout for dialling a worker and its answer to an award
+ * @param lease silence of a worker after which another one gets the job
  * @param queue limits of active and waiting jobs
  * @param clients limits of each client
  * @param mailboxCapacity events of one kind that may wait for the loop thread
@@ -24,6 +28,9 @@ public record CoordinationConfig(
     int defaultAttempts,
     int maxAttempts,
     int payloadSizeMax,
+    SelectionPolicy policy,
+    Duration dialTimeout,
+    Duration lease,
     JobQueueLimits queue,
     ClientLimits clients,
     int mailboxCapacity,

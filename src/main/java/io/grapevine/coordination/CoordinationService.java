@@ -5,6 +5,7 @@ import io.grapevine.job.ContentRange;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.OutcomeRecords;
 import java.time.Duration;
 import java.util.List;
@@ -28,6 +29,9 @@ public interface CoordinationService {
 
   /** The current state of a job. */
   Optional<Job> find(JobId id);
+
+  /** What a job waits for; empty if it has a worker, or is not an unfinished job of this peer. */
+  Optional<WaitReason> waitReason(JobId id);
 
   /** Jobs of this requester, the newest first. */
   JobPage list(JobQuery query);

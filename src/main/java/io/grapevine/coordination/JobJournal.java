@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 public interface JobJournal extends AutoCloseable {
   /**
-   * Length of a history after which repetitive entries are left out. Rounds and attempts limit the
-   * number of the others.
+   * Length of a history after which repetitive entries are left out. Attempts limit the number of
+   * the others.
    */
   int HISTORY_MAX = 1_000;
 

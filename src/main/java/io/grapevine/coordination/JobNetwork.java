@@ -8,7 +8,7 @@ import java.util.Set;
  * Port: messages between this peer and others, itself included. No method waits for the network.
  * Answers arrive at the {@link NetworkEvents} of {@link #start}.
  */
-public interface JobNetwork extends AuctionNetwork, WorkerNetwork, AutoCloseable {
+public interface JobNetwork extends RequesterNetwork, WorkerNetwork, AutoCloseable {
   /** Starts to listen for offers of these types, bids, awards, outcomes and announcements. */
   void start(Set<WorkType> workTypes, NetworkEvents events);
 

@@ -1,12 +1,12 @@
 package io.grapevine.coordination;
 
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.JobId;
 import io.grapevine.job.Offer;
 import io.grapevine.job.SignedOutcome;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.AttemptEvent;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.worker.WorkerEvent;
 import java.util.List;
 
@@ -20,11 +20,20 @@ public interface NetworkEvents {
   void offerHeard(Offer offer);
 
   /**
-   * Something happened to an auction of this peer.
+   * Something happened to an attempt that this peer awarded.
    *
    * @return false if the mailbox is full
    */
-  boolean auctionEvent(JobId job, AuctionEvent event);
+  default boolean schedulerEvent(AttemptEvent event) {
+    return schedulerEvent(new SchedulerEvent.Attempt(event));
+  }
+
+  /**
+   * The scheduler of this peer has news.
+   *
+   * @return false if the mailbox is full
+   */
+  boolean schedulerEvent(SchedulerEvent event);
 
   /**
    * A worker sent output of a live job. The only method that waits: while the client reads slowly.

@@ -11,6 +11,7 @@ import io.grapevine.job.Usage;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.worker.Assignment;
 import java.io.IOException;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,13 +45,18 @@ public interface WorkerNetwork {
   void sendOutput(Assignment assignment, String mediaType, Bytes piece)
       throws IOException, InterruptedException;
 
-  /** Signs a receipt and delivers the rest of the result. */
-  void sendResult(Assignment assignment, Content result, Usage usage);
+  /**
+   * Signs a receipt and delivers the rest of the result.
+   *
+   * @param slotFor how long the slot is held for the next award; zero if the stream is to end
+   */
+  void sendResult(Assignment assignment, Content result, Usage usage, Duration slotFor);
 
   /**
-   * Delivers a failure, and ends the work stream.
+   * Delivers a failure.
    *
    * @param begun whether the handler was started
+   * @param slotFor as for {@link #sendResult}
    */
-  void sendFailure(Assignment assignment, Failure failure, boolean begun);
+  void sendFailure(Assignment assignment, Failure failure, boolean begun, Duration slotFor);
 }

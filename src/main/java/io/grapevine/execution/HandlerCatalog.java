@@ -32,7 +32,7 @@ public final class HandlerCatalog implements WorkCatalog {
   /**
    * @throws IllegalArgumentException with a sentence that names the work type, if two handlers
    *     share one, a schema does not compile, an example does not satisfy its schema, or a
-   *     concurrency is below 1
+   *     concurrency is negative
    */
   public HandlerCatalog(Collection<? extends WorkHandler> handlers) {
     for (WorkHandler handler : handlers) {
@@ -84,8 +84,8 @@ public final class HandlerCatalog implements WorkCatalog {
   private record Entry(WorkHandler handler, WorkTypeDescription description, JsonSchema schema) {
     static Entry of(WorkHandler handler) {
       WorkType type = handler.type();
-      if (handler.concurrency() < 1) {
-        throw new IllegalArgumentException("the work type " + type + " has a concurrency below 1");
+      if (handler.concurrency() < 0) {
+        throw new IllegalArgumentException("the work type " + type + " has a negative concurrency");
       }
       JsonSchema schema = compile(type, handler.payloadSchema());
       Content example = Content.of(Content.JSON, utf8(handler.example()));

@@ -101,7 +101,7 @@ public final class HandlerRunner implements JobRunner {
   @Override
   public Readiness readiness(WorkType type, Requirements wanted) {
     return offDuty()
-        .map(why -> new Readiness(why, false, null, Attributes.NONE))
+        .map(why -> new Readiness(why, false, null, Attributes.NONE, 0))
         .or(() -> catalog.handler(type).map(handler -> handler.readiness(wanted)))
         .orElse(Readiness.READY);
   }

@@ -16,7 +16,7 @@ import java.util.List;
  */
 final class ShareRunner {
   /** No item starts after this time, so that results arrive soon and work is spread. */
-  static final Duration SLICE = Duration.ofSeconds(3);
+  static final Duration SLICE = Duration.ofMillis(500);
 
   private final HandlerRun run;
   private final int roomMax;

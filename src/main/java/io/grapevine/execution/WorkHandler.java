@@ -16,8 +16,8 @@ import java.util.List;
  * more than once, here or on another worker, unless its client asked for at-most-once.
  */
 public interface WorkHandler {
-  /** Default number of runs at once on one worker. */
-  int DEFAULT_CONCURRENCY = 4;
+  /** The worker finds the best number of runs at once, and begins with that of its processors. */
+  int FOUND_BY_WORKER = 0;
 
   /** The name of the work type. */
   WorkType type();
@@ -34,9 +34,9 @@ public interface WorkHandler {
   /** A valid payload as JSON text. */
   String example();
 
-  /** Number of runs at once on one worker; at least 1. */
+  /** Number of runs at once on one worker, or {@link #FOUND_BY_WORKER}. */
   default int concurrency() {
-    return DEFAULT_CONCURRENCY;
+    return FOUND_BY_WORKER;
   }
 
   /**
@@ -44,7 +44,7 @@ public interface WorkHandler {
    * that would take, and attributes that jobs can require, such as the loaded models. Called for
    * each offer and once a second, so it must return immediately.
    *
-   * @param wanted the requirements of the job; the payload is not known yet
+   * @param wanted the hard requirements of the waiting jobs; their payloads are not known yet
    */
   default Readiness readiness(Requirements wanted) {
     return Readiness.READY;

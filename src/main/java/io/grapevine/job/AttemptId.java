@@ -3,7 +3,7 @@ package io.grapevine.job;
 /**
  * Identifies one award of a job to one worker.
  *
- * @param number counts from 1 over all rounds of the job
+ * @param number counts from 1
  */
 public record AttemptId(JobId job, int number) {
   /**

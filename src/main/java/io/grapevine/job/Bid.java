@@ -5,54 +5,42 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A worker's answer to an offer: it can do the job, and has reserved a slot for it.
+ * A worker's answer to an offer: it holds slots for the requester's jobs of this kind.
  *
+ * @param offer id of the offer
  * @param worker the bidder; proven by the stream on which the bid came
- * @param reservation quoted by the award
- * @param validFor how long the slot is reserved, from receipt
- * @param startsIn how long the job would wait for a slot, as far as the worker knows
+ * @param reservation names the slots; quoted by the awards
+ * @param slots number of slots, 1 to {@value #SLOTS_MAX}
+ * @param inUse further slots in which such jobs of this requester run; absent if it is not told
+ * @param validFor how long the slots are held, from receipt
+ * @param payloadSizeMax largest payload that the worker accepts, in bytes
+ * @param load of the worker
  * @param runTime how long such a job takes there; absent if the worker has not done one yet
- * @param attributes those that the requirements of the offer name
+ * @param attributes of the worker
  */
 public record Bid(
-    OfferId offer,
+    long offer,
     PeerId worker,
     ReservationId reservation,
-    Load load,
+    int slots,
+    @Nullable Integer inUse,
     Duration validFor,
-    Duration startsIn,
+    long payloadSizeMax,
+    Load load,
     @Nullable Duration runTime,
     Attributes attributes) {
+  /** Most slots of one bid. */
+  public static final int SLOTS_MAX = 1_000;
+
   /**
-   * @throws IllegalArgumentException if the validity is not positive, or another time is negative
+   * @throws IllegalArgumentException if a number or a time is outside its range
    */
   public Bid {
-    if (!validFor.isPositive()) {
-      throw new IllegalArgumentException("a bid is valid for some time");
+    if (slots < 1 || slots > SLOTS_MAX || payloadSizeMax < 0) {
+      throw new IllegalArgumentException("a bid has 1 to " + SLOTS_MAX + " slots");
     }
-    if (startsIn.isNegative() || (runTime != null && runTime.isNegative())) {
-      throw new IllegalArgumentException("a job starts after its bid, and takes some time");
+    if (!validFor.isPositive() || (runTime != null && runTime.isNegative())) {
+      throw new IllegalArgumentException("a bid is valid for some time, and a job takes some");
     }
-  }
-
-  /** A bid of a free slot, without attributes. */
-  public Bid(
-      OfferId offer, PeerId worker, ReservationId reservation, Load load, Duration validFor) {
-    this(offer, worker, reservation, load, validFor, Duration.ZERO, null, Attributes.NONE);
-  }
-
-  /** The time from the award to the result, as far as the worker knows. */
-  public Duration expectedIn() {
-    return runTime == null ? startsIn : startsIn.plus(runTime);
-  }
-
-  /** The same bid for another offer of the same requester. */
-  public Bid answering(OfferId other) {
-    return new Bid(other, worker, reservation, load, validFor, startsIn, runTime, attributes);
-  }
-
-  /** The same bid with another load. */
-  public Bid with(Load other) {
-    return new Bid(offer, worker, reservation, other, validFor, startsIn, runTime, attributes);
   }
 }

@@ -6,7 +6,7 @@ public enum FailureCode {
   NO_WORKERS,
   /** Every worker that answered refused. */
   ALL_REFUSED,
-  /** All allowed attempts or rounds are used up. */
+  /** All allowed attempts are used up. */
   ATTEMPTS_EXHAUSTED,
   /** The job's deadline passed. */
   DEADLINE_EXCEEDED,

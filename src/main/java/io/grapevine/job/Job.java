@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of a job after all entries of its history. Immutable: each entry gives a new job.
  *
- * @param openedAt when the first offer went out, absent before
  * @param progress of the latest live attempt, absent until it reports one
  * @param progressAt when that was reported, absent until then
  * @param outcome absent until the job is over
@@ -22,18 +21,15 @@ public record Job(
     PeerId requester,
     Instant submittedAt,
     JobStatus status,
-    int rounds,
-    List<Bid> bids,
     List<Refusal> refusals,
     List<Attempt> attempts,
-    @Nullable Instant openedAt,
     @Nullable Progress progress,
     @Nullable Instant progressAt,
     @Nullable Outcome outcome,
     @Nullable Instant finishedAt) {
 
-  /** Most bids, and most refusals, of one job; later ones are not kept. */
-  public static final int ANSWERS_MAX = 64;
+  /** Most bids that are recorded with an award, and most refusals of a job. */
+  public static final int BIDS_MAX = 16;
 
   /** A job that was just submitted. */
   public static Job submitted(JobEvent.Submitted event) {
@@ -42,11 +38,8 @@ public record Job(
         event.requester(),
         event.at(),
         JobStatus.QUEUED,
-        0,
         List.of(),
         List.of(),
-        List.of(),
-        null,
         null,
         null,
         null,
@@ -78,11 +71,8 @@ public record Job(
     private final Job job;
     private PeerId requester;
     private JobStatus status;
-    private int rounds;
-    private List<Bid> bids;
     private List<Refusal> refusals;
     private List<Attempt> attempts;
-    private @Nullable Instant openedAt;
     private @Nullable Outcome outcome;
     private @Nullable Instant finishedAt;
 
@@ -90,11 +80,8 @@ public record Job(
       this.job = job;
       requester = job.requester;
       status = job.status;
-      rounds = job.rounds;
-      bids = job.bids;
       refusals = job.refusals;
       attempts = job.attempts;
-      openedAt = job.openedAt;
       outcome = job.outcome;
       finishedAt = job.finishedAt;
     }
@@ -103,13 +90,9 @@ public record Job(
       switch (event) {
         case JobEvent.Submitted _ -> {}
         case JobEvent.Resumed resumed -> requester = resumed.requester();
-        case JobEvent.OfferAnnounced offer -> {
-          status = offer.recipients() > 0 ? JobStatus.SOLICITING : status;
-          rounds = offer.round();
-          openedAt = openedAt == null ? offer.at() : openedAt;
-        }
-        case JobEvent.BidPlaced placed -> bids = limited(bids, placed.bid());
-        case JobEvent.BidRefused refused -> refusals = limited(refusals, refused.refusal());
+        case JobEvent.OfferAnnounced offer ->
+            status = offer.recipients() > 0 ? JobStatus.SOLICITING : status;
+        case JobEvent.BidRefused refused -> refusals = plus(refusals, refused.refusal());
         case JobEvent.Awarded awarded -> {
           become(JobStatus.DIALING, event);
           attempts = plus(attempts, Attempt.of(awarded));
@@ -157,10 +140,6 @@ public record Job(
       return attempts.reversed().stream().filter(attempt -> attempt.end() == null).findFirst();
     }
 
-    private static <T> List<T> limited(List<T> list, T element) {
-      return list.size() < ANSWERS_MAX ? plus(list, element) : list;
-    }
-
     private static <T> List<T> plus(List<T> list, T element) {
       return Stream.concat(list.stream(), Stream.of(element)).toList();
     }
@@ -172,11 +151,8 @@ public record Job(
           requester,
           job.submittedAt,
           status,
-          rounds,
-          bids,
           refusals,
           attempts,
-          openedAt,
           live == null ? null : live.progress(),
           live == null ? null : live.progressAt(),
           outcome,
@@ -187,6 +163,7 @@ public record Job(
   /**
    * The state of an attempt.
    *
+   * @param bids the workers that were considered, the chosen one first
    * @param startedAt when the worker confirmed, or was given up although it may have begun; absent
    *     otherwise
    * @param endedAt absent while the attempt is live
@@ -197,8 +174,8 @@ public record Job(
    */
   public record Attempt(
       AttemptId id,
-      OfferId offer,
       PeerId worker,
+      List<ScoredBid> bids,
       Instant awardedAt,
       @Nullable Instant startedAt,
       @Nullable Instant endedAt,
@@ -210,8 +187,8 @@ public record Job(
     private static Attempt of(JobEvent.Awarded awarded) {
       return new Attempt(
           awarded.attempt(),
-          awarded.offer(),
           awarded.worker(),
+          awarded.bids(),
           awarded.at(),
           null,
           null,
@@ -223,16 +200,16 @@ public record Job(
 
     Attempt started(Instant at) {
       return new Attempt(
-          id, offer, worker, awardedAt, at, endedAt, end, detail, progress, progressAt);
+          id, worker, bids, awardedAt, at, endedAt, end, detail, progress, progressAt);
     }
 
     Attempt reported(Progress next, Instant at) {
-      return new Attempt(id, offer, worker, awardedAt, startedAt, endedAt, end, detail, next, at);
+      return new Attempt(id, worker, bids, awardedAt, startedAt, endedAt, end, detail, next, at);
     }
 
     Attempt ended(Instant at, AttemptEnd why, String more) {
       return new Attempt(
-          id, offer, worker, awardedAt, startedAt, at, why, more, progress, progressAt);
+          id, worker, bids, awardedAt, startedAt, at, why, more, progress, progressAt);
     }
   }
 }

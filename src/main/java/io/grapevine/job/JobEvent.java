@@ -2,6 +2,7 @@ package io.grapevine.job;
 
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,11 +16,9 @@ public sealed interface JobEvent {
   /** The time, by the requester's clock. */
   Instant at();
 
-  /** Whether other peers decide how often such an entry comes, as with bids and progress. */
+  /** Whether other peers decide how often such an entry comes, as with progress. */
   default boolean isRepetitive() {
-    return this instanceof BidPlaced
-        || this instanceof BidRefused
-        || this instanceof ProgressReported;
+    return this instanceof BidRefused || this instanceof ProgressReported;
   }
 
   /** The job was accepted. */
@@ -28,28 +27,34 @@ public sealed interface JobEvent {
   /** A requester resumed the job, after a restart or in place of a dead requester. */
   record Resumed(JobId job, Instant at, PeerId requester) implements JobEvent {}
 
-  /** An offer was sent to {@code recipients} peers; 0 if no peer could be reached yet. */
-  record OfferAnnounced(JobId job, Instant at, int round, int recipients) implements JobEvent {}
+  /**
+   * The job is the first of its kind in the queue, and an offer was sent to {@code recipients}
+   * peers; 0 if no peer could be reached yet. Repeated offers are not recorded.
+   */
+  record OfferAnnounced(JobId job, Instant at, int recipients) implements JobEvent {}
 
-  /** A worker bid; one of the first {@value Job#ANSWERS_MAX} bids. */
-  record BidPlaced(JobId job, Instant at, Bid bid) implements JobEvent {}
-
-  /** A worker refused; one of the first {@value Job#ANSWERS_MAX} refusals. */
+  /** A worker refuses such jobs. Recorded when the job ends without a worker. */
   record BidRefused(JobId job, Instant at, Refusal refusal) implements JobEvent {}
 
   /**
-   * A bid was chosen; its worker is dialled.
+   * A slot was chosen; its worker is dialled.
    *
-   * @param reservation that of the bid
+   * @param reservation that of the slot
+   * @param bids the workers that were considered, this one first; at most {@value Job#BIDS_MAX}
    */
   record Awarded(
       JobId job,
       Instant at,
       AttemptId attempt,
-      OfferId offer,
       PeerId worker,
-      ReservationId reservation)
-      implements JobEvent {}
+      ReservationId reservation,
+      List<ScoredBid> bids)
+      implements JobEvent {
+    /** Copies the list. */
+    public Awarded {
+      bids = List.copyOf(bids);
+    }
+  }
 
   /**
    * The worker confirmed the award. Or it did not answer but may have begun, because the payload

@@ -2,11 +2,11 @@ package io.grapevine.job;
 
 /** The status of a job. */
 public enum JobStatus {
-  /** No offer is out: the job is new, or waits for its next attempt. */
+  /** The job waits for a slot, behind others of its kind or after a failed attempt. */
   QUEUED,
-  /** The offer is out and bids are awaited. */
+  /** The job is the first of its kind in the queue, and an offer for it is out. */
   SOLICITING,
-  /** A bid was chosen and its worker is being dialled. */
+  /** A slot was chosen and its worker is being dialled. */
   DIALING,
   /** A worker has the job. */
   RUNNING,

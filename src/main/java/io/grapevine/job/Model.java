@@ -1,5 +1,6 @@
 package io.grapevine.job;
 
+import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -54,6 +55,11 @@ public record Model(String name, long size, String digest, boolean isLoaded) {
   public static Stream<String> namesFor(String wanted) {
     String untagged = wanted.replaceFirst(DEFAULT_TAG + "$", "");
     return Stream.of(wanted, untagged, untagged + DEFAULT_TAG);
+  }
+
+  /** One spelling for all names of a model: in lower case, and without the tag latest. */
+  public static String canonicalName(String name) {
+    return name.toLowerCase(Locale.ROOT).replaceFirst("(?<=.)" + DEFAULT_TAG + "$", "");
   }
 
   /** Whether a model can have this name. */

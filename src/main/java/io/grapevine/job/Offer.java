@@ -1,56 +1,53 @@
 package io.grapevine.job;
 
 import io.grapevine.libp2p.peer.PeerId;
-import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
- * A requester's offer of a job, for all workers. It has no digest of the payload, because every
- * peer could find a short payload by trying.
+ * A requester asks for slots, because jobs of one kind wait. Workers answer with a {@link Bid} or a
+ * {@link Refusal}. An offer tells nothing of a payload.
  *
- * @param id job and round
- * @param type work type of the job
+ * @param id unique for this requester, also after a restart; decides with the sampling rate which
+ *     workers answer
+ * @param type work type of the jobs
  * @param requester the peer that gets the bids
- * @param payloadSize in bytes
- * @param bidWindow how long bids are accepted, from receipt
- * @param timeLeft for the whole job, from receipt; a worker need not bid if it cannot finish in it
+ * @param jobs number of waiting jobs, 1 to {@value #JOBS_MAX}
  * @param samplingRate share of the capable peers that may answer, in millionths, 1 to {@value
  *     #SAMPLE_ALL}
- * @param requirements what is asked of the worker
+ * @param requirements conditions that a worker must meet; at most {@value Requirements#COUNT_MAX}
+ * @param workers the only ones that may answer; empty for any
  */
 public record Offer(
-    OfferId id,
+    long id,
     WorkType type,
     PeerId requester,
-    long payloadSize,
-    Duration bidWindow,
-    Duration timeLeft,
+    int jobs,
     int samplingRate,
-    Requirements requirements) {
+    List<Requirement> requirements,
+    Set<PeerId> workers) {
   /** The rate at which every capable peer may answer. */
   public static final int SAMPLE_ALL = 1_000_000;
 
+  /** Most jobs that an offer tells of; there may be more. */
+  public static final int JOBS_MAX = 1_000_000;
+
   /**
+   * Copies the collections.
+   *
    * @throws IllegalArgumentException if a number is outside its range
    */
   public Offer {
-    if (payloadSize < 0 || samplingRate < 1 || samplingRate > SAMPLE_ALL) {
+    requirements = List.copyOf(requirements);
+    workers = Collections.unmodifiableSet(new TreeSet<>(workers));
+    if (jobs < 1 || jobs > JOBS_MAX || samplingRate < 1 || samplingRate > SAMPLE_ALL) {
       throw new IllegalArgumentException(
-          "an offer has a size of 0 or more and a rate of 1 to " + SAMPLE_ALL);
+          "an offer is for 1 to %d jobs, at a rate of 1 to %d".formatted(JOBS_MAX, SAMPLE_ALL));
     }
-    if (!bidWindow.isPositive() || !timeLeft.isPositive()) {
-      throw new IllegalArgumentException("an offer has a positive bid window and time left");
+    if (requirements.size() > Requirements.COUNT_MAX || workers.size() > Preferences.WORKERS_MAX) {
+      throw new IllegalArgumentException("an offer has too many requirements or workers");
     }
-  }
-
-  /** An offer without requirements. */
-  public Offer(
-      OfferId id,
-      WorkType type,
-      PeerId requester,
-      long payloadSize,
-      Duration bidWindow,
-      Duration timeLeft,
-      int samplingRate) {
-    this(id, type, requester, payloadSize, bidWindow, timeLeft, samplingRate, Requirements.NONE);
   }
 }

@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
  * @param status a final one
  * @param worker that delivered, or whose failure was final; absent if no worker had the job last
  * @param attempts number of awards
- * @param rounds number of offers
  * @param failure absent exactly on success
  * @param receipt signed by the worker; present exactly on success
  */
@@ -21,7 +20,6 @@ public record Outcome(
     PeerId requester,
     @Nullable PeerId worker,
     int attempts,
-    int rounds,
     @Nullable Failure failure,
     @Nullable Receipt receipt) {
 
@@ -41,8 +39,8 @@ public record Outcome(
         && !(receipt.attempt().job().equals(job) && Objects.equals(receipt.worker(), worker))) {
       throw new IllegalArgumentException("the receipt is for another job or worker");
     }
-    if (attempts < 0 || rounds < 0) {
-      throw new IllegalArgumentException("attempts and rounds count from 0");
+    if (attempts < 0) {
+      throw new IllegalArgumentException("attempts count from 0");
     }
   }
 }

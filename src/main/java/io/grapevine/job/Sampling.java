@@ -1,15 +1,14 @@
 package io.grapevine.job;
 
 import io.grapevine.libp2p.peer.PeerId;
-import java.util.UUID;
 
 /**
  * Decides which peers may answer an offer, so that the number of bids does not grow with the
  * network. The requester and the worker compute the same result.
  *
- * <p>The hash is 64-bit FNV-1a over the 16 bytes of the job id, the 4 big-endian bytes of the salt
- * and the binary peer id, followed by the finaliser of MurmurHash3. It spreads evenly and is not
- * meant to withstand an adversary: a peer that picks its own key can pick its own samples.
+ * <p>The hash is 64-bit FNV-1a over the 8 big-endian bytes of the offer's id and the binary peer
+ * id, followed by the finaliser of MurmurHash3. It spreads evenly and is not meant to withstand an
+ * adversary: a peer that picks its own key can pick its own samples.
  */
 public final class Sampling {
   private static final long FNV_OFFSET_BASIS = 0xcbf29ce484222325L;
@@ -20,10 +19,9 @@ public final class Sampling {
 
   private Sampling() {}
 
-  /** Whether the peer is in the sample of this round. */
-  public static boolean includes(OfferId offer, int samplingRate, PeerId peer) {
-    return Long.remainderUnsigned(hash(offer.job(), offer.round(), peer), Offer.SAMPLE_ALL)
-        < samplingRate;
+  /** Whether the peer may answer the offer with this id. */
+  public static boolean includes(long offer, int samplingRate, PeerId peer) {
+    return Long.remainderUnsigned(hash(offer, peer), Offer.SAMPLE_ALL) < samplingRate;
   }
 
   /**
@@ -36,7 +34,7 @@ public final class Sampling {
     return Math.clamp(rate, 1, Offer.SAMPLE_ALL);
   }
 
-  /** The rate of the round that follows one of this rate. */
+  /** The rate of the offer that follows one of this rate without a slot. */
   public static int widened(int samplingRate) {
     return Math.min(Offer.SAMPLE_ALL, samplingRate * WIDENING);
   }
@@ -46,13 +44,9 @@ public final class Sampling {
     return (int) Math.ceilDiv((long) capable * samplingRate, (long) Offer.SAMPLE_ALL);
   }
 
-  /** An even 64-bit hash of job and peer; different salts give independent values. */
-  public static long hash(JobId job, int salt, PeerId peer) {
-    UUID id = job.value();
-    long hash = FNV_OFFSET_BASIS;
-    hash = absorb(hash, id.getMostSignificantBits(), Long.BYTES);
-    hash = absorb(hash, id.getLeastSignificantBits(), Long.BYTES);
-    hash = absorb(hash, salt, Integer.BYTES);
+  /** An even 64-bit hash of a value and a peer. */
+  public static long hash(long value, PeerId peer) {
+    long hash = absorb(FNV_OFFSET_BASIS, value, Long.BYTES);
     for (byte octet : peer.toBytes()) {
       hash = absorb(hash, octet, 1);
     }

@@ -37,6 +37,15 @@ public final class ShareFormat {
     return payload.mediaType().equals(MEDIA_TYPE);
   }
 
+  /** The number of items of a share, at least 1. */
+  public static int count(Content payload) {
+    int count = 0;
+    for (byte one : payload.bytes().array()) {
+      count += one == '\n' ? 1 : 0;
+    }
+    return Math.max(1, count);
+  }
+
   /** Writes the items of a share. */
   public static Content encode(List<BatchItem> items) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();

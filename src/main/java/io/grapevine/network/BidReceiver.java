@@ -1,17 +1,15 @@
 package io.grapevine.network;
 
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.job.Bid;
 import io.grapevine.job.Refusal;
-import io.grapevine.job.ReservationId;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.BidCodec;
 import io.grapevine.network.wire.BidMessage;
-import io.grapevine.worker.WorkerEvent;
+import io.grapevine.scheduler.SchedulerEvent;
 import java.time.Duration;
 
-/** Receives bids and refusals for the offers of this peer, and rejections of its own bids. */
+/** Receives bids and refusals for the offers of this peer. */
 final class BidReceiver {
   /** One in use, and one that a peer opens after a reconnection that it noticed first. */
   private static final int STREAMS_PER_PEER = 2;
@@ -43,14 +41,10 @@ final class BidReceiver {
   void receive(PeerId sender, BidMessage message) {
     switch (message) {
       case BidMessage.Placed(Bid bid) when context.config().allowsWorker(sender) ->
-          context.events().auctionEvent(bid.offer().job(), new AuctionEvent.BidReceived(bid));
+          context.events().schedulerEvent(new SchedulerEvent.BidReceived(bid));
       case BidMessage.Placed _ -> context.observer().bidDropped();
       case BidMessage.Refused(Refusal refusal) ->
-          context
-              .events()
-              .auctionEvent(refusal.offer().job(), new AuctionEvent.RefusalReceived(refusal));
-      case BidMessage.Rejected(ReservationId reservation) ->
-          context.events().workerEvent(new WorkerEvent.BidRejected(sender, reservation));
+          context.events().schedulerEvent(new SchedulerEvent.RefusalReceived(refusal));
     }
   }
 }

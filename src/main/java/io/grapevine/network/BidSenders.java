@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends bids, refusals and rejections to other peers. Each peer has a queue, a thread and a stream,
- * which end when they are idle. Callers never wait: a message that cannot be sent is dropped and
- * counted, since it would soon be out of date.
+ * Sends bids and refusals to requesters. Each peer has a queue, a thread and a stream, which end
+ * when they are idle. Callers never wait: a message that cannot be sent is dropped and counted,
+ * since it would soon be out of date.
  */
 final class BidSenders {
   private static final Logger LOG = LoggerFactory.getLogger(BidSenders.class);

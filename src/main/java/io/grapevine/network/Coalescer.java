@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Coalescer<T> {
   /** Most items of a batch. A full batch does not wait for the interval. */
-  static final int BATCH_MAX = 32;
+  static final int BATCH_MAX = 256;
 
   static final int WAITING_MAX = 16_384;
 

@@ -1,6 +1,5 @@
 package io.grapevine.network;
 
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
@@ -9,29 +8,27 @@ import io.grapevine.job.WorkType;
 import io.grapevine.network.wire.AnnouncementCodec;
 import io.grapevine.network.wire.OfferCodec;
 import io.grapevine.network.wire.OutcomeCodec;
+import io.grapevine.scheduler.SchedulerEvent;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Publishes offers, outcomes and announcements. Signatures are the main cost of gossip, here and at
- * every peer that checks them. So they are made on virtual threads, and offers and outcomes that
- * come fast share a message.
+ * every peer that checks them. So they are made on virtual threads, and outcomes share a message.
  */
 final class GossipPublisher {
   private static final Logger LOG = LoggerFactory.getLogger(GossipPublisher.class);
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
-  private static final Duration OFFER_INTERVAL = Duration.ofMillis(2);
 
   /** No client waits for an outcome, so it may wait longer than an offer. */
-  private static final Duration OUTCOME_INTERVAL = Duration.ofMillis(200);
+  private static final Duration OUTCOME_INTERVAL = Duration.ofMillis(500);
 
   private final NetworkContext context;
   private final PeerConnector connector;
@@ -39,8 +36,6 @@ final class GossipPublisher {
   private final ExecutorService threads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("grapevine-gossip-", 0).factory());
 
-  private final Coalescer<Offer> offers =
-      new Coalescer<>(threads, OFFER_INTERVAL, 2, this::publishOffers);
   private final Coalescer<Outcome> outcomes =
       new Coalescer<>(threads, OUTCOME_INTERVAL, 1, this::publishOutcomes);
   private final Coalescer<Announcement> announcements =
@@ -54,9 +49,10 @@ final class GossipPublisher {
 
   /** Publishes an offer, to the worker of this peer too, and reports the number of recipients. */
   void publish(Offer offer) {
-    if (!offers.add(offer)) {
-      LOG.debug("Offer {} is not published: too many wait, or this peer stops", offer.id());
-      reportPublished(offer, 0, 0);
+    try {
+      threads.execute(() -> publishNow(offer));
+    } catch (RejectedExecutionException closed) {
+      LOG.debug("Offer {} is not published, because this peer stops", offer.id());
     }
   }
 
@@ -84,41 +80,27 @@ final class GossipPublisher {
     }
   }
 
-  private void publishOffers(List<Offer> batch) {
-    batch.stream()
-        .collect(Collectors.groupingBy(Offer::type, LinkedHashMap::new, Collectors.toList()))
-        .forEach(this::publishOffers);
-  }
-
-  private void publishOffers(WorkType type, List<Offer> alike) {
-    int own = ownTypes.contains(type) ? 1 : 0;
+  private void publishNow(Offer offer) {
+    int own = ownTypes.contains(offer.type()) ? 1 : 0;
     int recipients = own;
-    int capable = own;
+    int subscribers = own;
     if (own == 1) {
-      alike.forEach(context.events()::offerHeard);
+      context.events().offerHeard(offer);
     }
-    connector.wantWorkers(type);
+    connector.wantWorkers(offer.type());
     try {
-      String topic = Topics.offers(type);
-      int reached = Integer.MAX_VALUE;
-      for (byte[] message : OfferCodec.encode(alike, context.network().signedRecord())) {
-        reached = Math.min(reached, context.network().publish(topic, message));
-      }
-      recipients += reached;
-      capable += context.network().subscribers(topic).size();
+      String topic = Topics.offers(offer.type());
+      byte[] message = OfferCodec.encode(offer, context.network().signedRecord());
+      recipients += context.network().publish(topic, message);
+      subscribers += context.network().subscribers(topic).size();
     } catch (IllegalStateException failure) {
-      LOG.warn("Offers of {} could not be published", type, failure);
+      LOG.warn("An offer of {} could not be published", offer.type(), failure);
     }
-    for (Offer offer : alike) {
-      reportPublished(offer, recipients, Math.max(recipients, capable));
-    }
-  }
-
-  private void reportPublished(Offer offer, int recipients, int capable) {
     context
         .events()
-        .auctionEvent(
-            offer.id().job(), new AuctionEvent.OfferPublished(offer.id(), recipients, capable));
+        .schedulerEvent(
+            new SchedulerEvent.OfferPublished(
+                offer.id(), recipients, Math.max(recipients, subscribers)));
   }
 
   private void publishOutcomes(List<Outcome> batch) {

@@ -34,8 +34,8 @@ final class GossipSubscriber {
       subscribe(
           Topics.offers(type),
           (author, message) -> {
-            List<Offer> offers = offers(type, author, message);
-            return () -> offers.forEach(context.events()::offerHeard);
+            Offer offer = offer(type, author, message);
+            return () -> context.events().offerHeard(offer);
           });
     }
     subscribe(
@@ -70,17 +70,16 @@ final class GossipSubscriber {
             });
   }
 
-  private List<Offer> offers(WorkType type, PeerId author, byte[] message)
-      throws MalformedException {
+  private Offer offer(WorkType type, PeerId author, byte[] message) throws MalformedException {
     OfferCodec.Decoded decoded = OfferCodec.decode(message);
-    Offer first = decoded.offers().getFirst();
-    require(first.requester().equals(author), "the offer is not its author's own");
-    require(first.type().equals(type), "the offer is on the topic of another type");
+    Offer offer = decoded.offer();
+    require(offer.requester().equals(author), "the offer is not its author's own");
+    require(offer.type().equals(type), "the offer is on the topic of another type");
     if (decoded.requesterRecord().size() > 0 && !context.network().isConnected(author)) {
       PeerRecord peerRecord = PeerRecord.open(decoded.requesterRecord().array());
       require(peerRecord.peerId().equals(author), "the peer record is not its requester's own");
       context.network().remember(peerRecord, ADDRESS_LIFE);
     }
-    return decoded.offers();
+    return offer;
   }
 }

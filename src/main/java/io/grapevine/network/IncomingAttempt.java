@@ -1,9 +1,9 @@
 package io.grapevine.network;
 
-import io.grapevine.auction.AuctionEffect;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
+import io.grapevine.job.Failure;
 import io.grapevine.job.KeyedDigest;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
@@ -12,6 +12,7 @@ import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WireFields;
 import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
@@ -22,11 +23,14 @@ import org.jspecify.annotations.Nullable;
  * The worker's end of one attempt. {@link #serve} runs on the stream's own thread; the other
  * methods come from the loop thread and never block. Messages that the worker sends before it has
  * answered the award on this channel were meant for an earlier one, and are dropped: the worker
- * repeats them after its answer.
+ * repeats them after its answer. Another attempt may follow on the same channel.
  */
 final class IncomingAttempt {
   /** Time after the end of the job in which the requester may still acknowledge the result. */
   private static final Duration GRACE = Duration.ofSeconds(30);
+
+  /** An award that comes so late is declined by the worker, not by a closed channel. */
+  private static final Duration SLOT_GRACE = Duration.ofSeconds(2);
 
   /** A payload renews the lease after this part of it, while it arrives. */
   private static final int LEASE_PARTS = 4;
@@ -37,7 +41,14 @@ final class IncomingAttempt {
   private final WorkChannel channel;
   private final KeyedDigest digest;
   private volatile boolean confirmed;
+
+  /** Whether the worker has reported a failure, so that nothing is acknowledged. */
+  private volatile boolean failed;
+
   private boolean payloadReceived;
+
+  /** How long the slot is held after this attempt; set when it is over. */
+  private volatile Duration slotFor = Duration.ZERO;
 
   /** When the worker heard last that its payload is coming. */
   private long arrivalAt = System.nanoTime();
@@ -54,39 +65,69 @@ final class IncomingAttempt {
     this.digest = new KeyedDigest(award.digestKey());
   }
 
-  /** Passes the award to the worker, and then every message of the requester until its last. */
-  void serve() throws IOException {
+  /**
+   * Passes the award to the worker, and then every message of the requester until its last.
+   *
+   * @return the next award on this channel; absent if the channel is over
+   */
+  WorkMessage.@Nullable Award serve() throws IOException {
     int payloadSizeMax = context.config().payloadSizeMax();
     if (award.payloadSize() > payloadSizeMax) {
       decline(DeclineReason.INVALID, "payloads have at most " + payloadSizeMax + " bytes");
       channel.awaitEnd(WorkChannel.END_LIMIT);
-      return;
+      return null;
     }
     report(
         new WorkerEvent.AwardReceived(
             assignment,
             award.type(),
+            award.waiting(),
             award.payloadSize(),
             award.payloadDigest(),
             award.timeLeft(),
             award.lease()));
     try {
       Duration silenceMax = award.timeLeft().plus(GRACE);
-      while (receive(channel.read(silenceMax))) {
-        // Until the last message.
+      WorkMessage message = channel.read(silenceMax);
+      while (receive(message)) {
+        message = channel.read(silenceMax);
       }
-      channel.close();
+      if (message instanceof WorkMessage.Award next) {
+        return next;
+      }
+      return message instanceof WorkMessage.Acknowledgement ? awaitAward() : end();
     } catch (IOException lost) {
       if (channel.isFinishing()) {
         channel.awaitEnd(WorkChannel.END_LIMIT);
-      } else {
-        reportRequesterLost();
-        throw lost;
+        return null;
       }
+      reportRequesterLost();
+      throw lost;
     }
   }
 
-  /** False after the last message of the requester. */
+  private WorkMessage.@Nullable Award end() {
+    channel.close();
+    return null;
+  }
+
+  /** A requester without another job lets the slot go, which is no fault. */
+  private WorkMessage.@Nullable Award awaitAward() throws IOException {
+    if (slotFor.isZero()) {
+      return end();
+    }
+    try {
+      return channel.read(slotFor.plus(SLOT_GRACE)) instanceof WorkMessage.Award next
+          ? next
+          : end();
+    } catch (MalformedException malformed) {
+      throw malformed;
+    } catch (IOException _) {
+      return end();
+    }
+  }
+
+  /** False after the last message of the requester, or if the next attempt begins. */
   private boolean receive(WorkMessage message) throws IOException {
     return switch (message) {
       case WorkMessage.Payload payload when mayCome(payload) -> {
@@ -110,6 +151,7 @@ final class IncomingAttempt {
         report(new WorkerEvent.CancelReceived(assignment));
         yield false;
       }
+      case WorkMessage.Award _ when failed && slotFor.isPositive() -> false;
       default ->
           throw new MalformedException(
               message.getClass().getSimpleName() + " is not what comes next on this stream");
@@ -128,7 +170,7 @@ final class IncomingAttempt {
   /** A small payload may come before the award is answered. */
   private boolean mayCome(WorkMessage.Payload payload) {
     return !payloadReceived
-        && (confirmed || payload.size() <= AuctionEffect.SendPayload.EARLY_SIZE_MAX);
+        && (confirmed || payload.size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX);
   }
 
   private void report(WorkerEvent event) throws IOException {
@@ -139,7 +181,7 @@ final class IncomingAttempt {
 
   /** Before the award comes on another channel, or not at all; that of a live job never does. */
   private synchronized void reportRequesterLost() {
-    if (!replaced) {
+    if (!replaced && !failed) {
       context
           .events()
           .workerEvent(
@@ -179,15 +221,28 @@ final class IncomingAttempt {
     channel.sendOutput(new WorkMessage.Output(mediaType, piece));
   }
 
-  void sendLast(WorkMessage message) {
+  /**
+   * Sends a failure.
+   *
+   * @param slot how long the slot is held for the next award; zero if it is not
+   */
+  void sendFailure(Failure failure, boolean begun, Duration slot) {
     if (confirmed) {
-      channel.sendLast(message);
+      slotFor = slot;
+      failed = true;
+      WorkMessage message = new WorkMessage.WorkFailure(failure, begun, slot);
+      channel.send(new WorkChannel.Parcel(message, null, slot.isZero()));
     }
   }
 
-  /** Another thread signs the receipt. */
-  void sendResult(Content result, Usage usage) {
+  /**
+   * Sends the result. Another thread signs the receipt.
+   *
+   * @param slot as for {@link #sendFailure}
+   */
+  void sendResult(Content result, Usage usage, Duration slot) {
     if (confirmed) {
+      slotFor = slot;
       channel.sendLater(
           () -> {
             digest.add(result.bytes());
@@ -200,7 +255,7 @@ final class IncomingAttempt {
                     usage);
             Bytes envelope = receipt.envelope();
             return new WorkChannel.Parcel(
-                new WorkMessage.Result(result.mediaType(), result.size(), envelope),
+                new WorkMessage.Result(result.mediaType(), result.size(), envelope, slot),
                 result.bytes(),
                 false);
           });

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,7 +58,7 @@ final class IncomingAttempts {
     return requester;
   }
 
-  /** Serves one attempt to its end. */
+  /** Serves the attempts of one stream. */
   void serve(WorkChannel channel) throws IOException {
     try {
       if (closed || attempts.size() >= ATTEMPTS_MAX) {
@@ -77,7 +78,24 @@ final class IncomingAttempts {
     }
   }
 
-  private void serve(WorkChannel channel, WorkMessage.Award award) throws IOException {
+  private void serve(WorkChannel channel, WorkMessage.Award first) throws IOException {
+    // Not the attempt, which may have a second stream before the first one ends.
+    String purpose = "work " + Thread.currentThread().threadId();
+    context.network().protect(channel.remotePeer(), purpose);
+    try {
+      WorkMessage.Award award = first;
+      while (award != null) {
+        award = serveOne(channel, award);
+        channel.renew();
+      }
+    } finally {
+      context.network().unprotect(channel.remotePeer(), purpose);
+    }
+  }
+
+  /** Serves one attempt; returns the award of the next one, if there is one. */
+  private WorkMessage.@Nullable Award serveOne(WorkChannel channel, WorkMessage.Award award)
+      throws IOException {
     Assignment assignment =
         new Assignment(channel.remotePeer(), award.attempt(), award.reservation());
     IncomingAttempt attempt = new IncomingAttempt(context, assignment, award, channel);
@@ -85,12 +103,9 @@ final class IncomingAttempts {
     if (earlier != null) {
       earlier.replace();
     }
-    String purpose = "attempt " + award.attempt();
-    context.network().protect(assignment.requester(), purpose);
     try {
-      attempt.serve();
+      return attempt.serve();
     } finally {
-      context.network().unprotect(assignment.requester(), purpose);
       attempts.remove(assignment, attempt);
     }
   }

@@ -1,6 +1,5 @@
 package io.grapevine.network;
 
-import io.grapevine.auction.AuctionEffect;
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.KnownPeer;
@@ -17,18 +16,16 @@ import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobSpec;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Refusal;
-import io.grapevine.job.TraceParent;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.host.PeerListener;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.BidMessage;
-import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.worker.Assignment;
 import java.io.IOException;
 import java.time.Duration;
@@ -166,11 +163,6 @@ public final class Libp2pJobNetwork implements JobNetwork {
     send(requester, new BidMessage.Refused(refusal));
   }
 
-  @Override
-  public void rejectBid(Bid bid) {
-    send(bid.worker(), new BidMessage.Rejected(bid.reservation()));
-  }
-
   /** Messages of this peer to itself need no stream. */
   private void send(PeerId peer, BidMessage message) {
     if (peer.equals(self())) {
@@ -181,19 +173,18 @@ public final class Libp2pJobNetwork implements JobNetwork {
   }
 
   @Override
-  public void dial(AuctionEffect.Dial award, JobSpec job) {
-    parts().outgoing().dial(award, job);
+  public void dial(SchedulerEffect.Dial award) {
+    parts().outgoing().dial(award);
   }
 
   @Override
   public void sendPayload(AttemptId id, Content payload) {
-    @Nullable TraceParent trace = tracing.ofAttempt(id).orElse(null);
-    parts().outgoing().with(id, attempt -> attempt.sendPayload(payload, trace));
+    parts().outgoing().sendPayload(id, payload, tracing.ofAttempt(id).orElse(null));
   }
 
   @Override
   public void abandon(AttemptId id, AttemptEnd reason) {
-    parts().outgoing().with(id, attempt -> attempt.abandon(reason));
+    parts().outgoing().abandon(id, reason);
   }
 
   @Override
@@ -203,7 +194,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
 
   @Override
   public void acknowledge(AttemptId id) {
-    parts().outgoing().with(id, OutgoingAttempt::acknowledge);
+    parts().outgoing().acknowledge(id);
   }
 
   @Override
@@ -237,14 +228,13 @@ public final class Libp2pJobNetwork implements JobNetwork {
   }
 
   @Override
-  public void sendResult(Assignment assignment, Content result, Usage usage) {
-    parts().incoming().with(assignment, attempt -> attempt.sendResult(result, usage));
+  public void sendResult(Assignment assignment, Content result, Usage usage, Duration slotFor) {
+    parts().incoming().with(assignment, attempt -> attempt.sendResult(result, usage, slotFor));
   }
 
   @Override
-  public void sendFailure(Assignment assignment, Failure failure, boolean begun) {
-    WorkMessage message = new WorkMessage.WorkFailure(failure, begun);
-    parts().incoming().with(assignment, attempt -> attempt.sendLast(message));
+  public void sendFailure(Assignment assignment, Failure failure, boolean begun, Duration slotFor) {
+    parts().incoming().with(assignment, attempt -> attempt.sendFailure(failure, begun, slotFor));
   }
 
   @Override

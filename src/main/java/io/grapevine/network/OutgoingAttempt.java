@@ -2,8 +2,6 @@ package io.grapevine.network;
 
 import static io.grapevine.network.wire.WireFields.require;
 
-import io.grapevine.auction.AuctionEffect;
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Bytes;
@@ -18,28 +16,25 @@ import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.scheduler.AttemptEvent;
+import io.grapevine.scheduler.SchedulerEffect;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The requester's end of one attempt. {@link #run} presents the award and reports the worker's
- * messages to the auction, on a thread of its own. The other methods come from the loop thread and
- * never block.
+ * The requester's end of one attempt. {@link #receive} reports the worker's messages to the
+ * scheduler, on the thread of the stream. The other methods come from the loop thread and never
+ * block.
  */
 final class OutgoingAttempt {
   private static final Logger LOG = LoggerFactory.getLogger(OutgoingAttempt.class);
-
-  /**
-   * Leases without a message after which the channel ends. The auction ends the attempt after one;
-   * this is for channels that it has forgotten.
-   */
-  private static final int SILENCE_LEASES = 4;
 
   /** Heartbeats that follow faster are dropped. */
   private static final Duration HEARTBEAT_INTERVAL_MIN = Duration.ofMillis(20);
@@ -50,29 +45,29 @@ final class OutgoingAttempt {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private final NetworkContext context;
-  private final AuctionEffect.Dial award;
+  private final SchedulerEffect.Dial award;
   private final JobSpec job;
 
   /** Key of the digest in the receipt, which is gossiped. Each award has its own; never stored. */
   private final Bytes digestKey = randomKey();
 
-  // Only for the thread of this attempt.
+  // Only for the thread of the stream.
   private long heartbeatAt = System.nanoTime() - HEARTBEAT_INTERVAL_MIN.toNanos();
   private boolean confirmed;
-  private boolean delivered;
+  private boolean lastReceived;
   private final KeyedDigest digest = new KeyedDigest(digestKey);
 
   // Guarded by this: one thread opens the channel while another may end the attempt.
   private @Nullable WorkChannel channel;
-  private @Nullable Content waitingPayload;
-  private @Nullable TraceParent waitingTrace;
+  private WorkChannel.@Nullable Parcel payload;
   private boolean payloadSent;
+  private boolean delivered;
   private boolean over;
 
-  OutgoingAttempt(NetworkContext context, AuctionEffect.Dial award, JobSpec job) {
+  OutgoingAttempt(NetworkContext context, SchedulerEffect.Dial award) {
     this.context = context;
     this.award = award;
-    this.job = job;
+    this.job = award.job();
   }
 
   private static Bytes randomKey() {
@@ -81,26 +76,20 @@ final class OutgoingAttempt {
     return Bytes.wrap(key);
   }
 
-  void run(OutgoingAttempts.ChannelOpener opener) {
-    long deadline = System.nanoTime() + award.timeout().toNanos();
-    try {
-      WorkChannel open = opener.open(award.worker(), award.timeout());
-      presentAward(open);
-      Duration left = Duration.ofNanos(Math.max(1, deadline - System.nanoTime()));
-      receiveAnswer(open, open.read(left));
-      Duration silenceMax = award.lease().multipliedBy(SILENCE_LEASES);
-      while (!isOver()) {
-        receive(open, open.read(silenceMax));
-      }
-    } catch (IOException failure) {
-      fail(failure);
-    }
+  SchedulerEffect.Dial award() {
+    return award;
   }
 
-  private synchronized void presentAward(WorkChannel open) throws IOException {
+  // From the loop thread
+
+  /**
+   * Sends the award on an open channel.
+   *
+   * @return false if the attempt has ended meanwhile
+   */
+  synchronized boolean present(WorkChannel open) {
     if (over) {
-      open.reset();
-      throw new IOException("the attempt ended during the dial");
+      return false;
     }
     channel = open;
     open.send(
@@ -113,100 +102,103 @@ final class OutgoingAttempt {
             digestKey,
             award.timeLeft(),
             award.lease(),
-            job.delivery() == Delivery.LIVE));
-    if (waitingPayload != null) {
-      sendPayload(waitingPayload, waitingTrace);
-      waitingPayload = null;
-    }
+            job.delivery() == Delivery.LIVE,
+            award.waiting()));
+    sendPayload();
+    return true;
   }
 
-  /** Sends the payload, after the award. */
-  synchronized void sendPayload(Content payload, @Nullable TraceParent trace) {
-    if (over) {
-      return;
-    }
-    if (channel == null) {
-      waitingPayload = payload;
-      waitingTrace = trace;
-    } else {
+  /** Sends the payload after the award. */
+  synchronized void sendPayload(Content content, @Nullable TraceParent trace) {
+    payload =
+        new WorkChannel.Parcel(
+            new WorkMessage.Payload(content.mediaType(), content.size(), trace),
+            content.bytes(),
+            false);
+    sendPayload();
+  }
+
+  private void sendPayload() {
+    if (!over && channel != null && payload != null) {
       payloadSent = true;
-      channel.send(
-          new WorkChannel.Parcel(
-              new WorkMessage.Payload(payload.mediaType(), payload.size(), trace),
-              payload.bytes(),
-              false));
+      channel.send(payload);
     }
   }
 
-  /** Tells the worker that its result is stored. */
-  void acknowledge() {
-    end(new WorkMessage.Acknowledgement());
-  }
-
-  /** Tells the worker to stop. */
-  void abandon(AttemptEnd reason) {
-    end(new WorkMessage.Cancel(reason.name()));
-  }
-
-  private synchronized void end(WorkMessage last) {
+  /**
+   * Tells the worker that its result is stored.
+   *
+   * @param isLast whether the stream ends
+   */
+  synchronized void acknowledge(boolean isLast) {
     if (!over && channel != null) {
-      channel.sendLast(last);
+      channel.send(new WorkChannel.Parcel(new WorkMessage.Acknowledgement(), null, isLast));
     }
     over = true;
   }
 
-  /** Ends the attempt at once and without a report. */
-  synchronized void reset() {
+  /** Tells the worker to stop. The stream ends. */
+  synchronized void abandon(AttemptEnd reason) {
+    if (!over && channel != null) {
+      channel.sendLast(new WorkMessage.Cancel(reason.name()));
+    }
     over = true;
-    if (channel != null) {
-      channel.reset();
-    }
   }
 
-  /** Ends the attempt without a report; a last message may still be written within the limit. */
-  void close(Duration limit) {
-    WorkChannel open = channel();
-    if (open != null && open.isFinishing()) {
-      open.awaitEnd(limit);
-    } else {
-      reset();
-    }
+  /** Ends the attempt without a report. */
+  synchronized void end() {
+    over = true;
   }
 
-  private synchronized @Nullable WorkChannel channel() {
-    return channel;
+  synchronized boolean isOver() {
+    return over;
   }
 
-  private void receiveAnswer(WorkChannel open, WorkMessage answer) throws IOException {
-    switch (answer) {
-      case WorkMessage.Confirmation _ -> {
-        confirmed = true;
-        report(new AuctionEvent.AwardConfirmed(award.attempt()));
-      }
-      case WorkMessage.Decline decline -> {
-        reportLast(
-            new AuctionEvent.AwardDeclined(award.attempt(), decline.reason(), decline.detail()));
-        open.close();
-      }
-      default -> throw outOfTurn(answer);
-    }
+  /** Whether the result has come, which the scheduler acknowledges. */
+  synchronized boolean isDelivered() {
+    return delivered;
   }
 
-  private void receive(WorkChannel open, WorkMessage message) throws IOException {
-    if (delivered) {
+  // From the thread of the stream
+
+  /**
+   * Handles a message of the worker.
+   *
+   * @param onLast gets how long the worker holds the slot for the next award, zero if it does not,
+   *     before the scheduler hears that the attempt is over
+   */
+  void receive(WorkChannel open, WorkMessage message, Consumer<Duration> onLast)
+      throws IOException {
+    if (lastReceived) {
       throw outOfTurn(message);
     }
     switch (message) {
-      case WorkMessage.Heartbeat heartbeat ->
-          renewLease(HEARTBEAT_INTERVAL_MIN, heartbeat.progress());
-      case WorkMessage.Output output when job.delivery() == Delivery.LIVE -> {
-        renewLease(leasePart(), null);
-        receiveOutput(output);
+      case WorkMessage.Confirmation _ when !confirmed -> {
+        confirmed = true;
+        report(new AttemptEvent.AwardConfirmed(award.attempt()));
       }
-      case WorkMessage.Result result -> receiveResult(open, result);
-      case WorkMessage.WorkFailure failed -> {
-        reportLast(new AuctionEvent.WorkFailed(award.attempt(), failed.failure(), failed.begun()));
+      case WorkMessage.Decline(var reason, String detail) when !confirmed -> {
+        lastReceived = true;
+        onLast.accept(Duration.ZERO);
+        reportLast(new AttemptEvent.AwardDeclined(award.attempt(), reason, detail));
         open.close();
+      }
+      case WorkMessage.Heartbeat heartbeat when confirmed ->
+          renewLease(HEARTBEAT_INTERVAL_MIN, heartbeat.progress());
+      case WorkMessage.Output output when confirmed && job.delivery() == Delivery.LIVE -> {
+        renewLease(leasePart(), null);
+        receiveOutput(open, output);
+      }
+      case WorkMessage.Result result when confirmed -> receiveResult(open, result, onLast);
+      case WorkMessage.WorkFailure failed when confirmed -> {
+        lastReceived = true;
+        onLast.accept(failed.slotFor());
+        reportLast(
+            new AttemptEvent.WorkFailed(
+                award.attempt(), failed.failure(), failed.begun(), failed.slotFor()));
+        if (failed.slotFor().isZero()) {
+          open.close();
+        }
       }
       default -> throw outOfTurn(message);
     }
@@ -220,17 +212,18 @@ final class OutgoingAttempt {
     long now = System.nanoTime();
     if (now - heartbeatAt >= pause.toNanos()) {
       heartbeatAt = now;
-      report(new AuctionEvent.HeartbeatReceived(award.attempt(), progress));
+      report(new AttemptEvent.HeartbeatReceived(award.attempt(), progress));
     }
   }
 
-  private void receiveOutput(WorkMessage.Output output) throws IOException {
+  private void receiveOutput(WorkChannel open, WorkMessage.Output output) throws IOException {
     digest.add(output.piece());
     var piece = new LiveJob.Step.Output(award.worker(), output.mediaType(), output.piece());
     try {
       if (!isOver() && !context.events().outputReceived(award.attempt(), piece)) {
-        // The client has gone, which is no fault of the worker. The auction cancels the attempt.
-        reset();
+        // The client has gone, which is no fault of the worker. The scheduler cancels the attempt.
+        end();
+        open.reset();
       }
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
@@ -238,7 +231,9 @@ final class OutgoingAttempt {
     }
   }
 
-  private void receiveResult(WorkChannel open, WorkMessage.Result result) throws IOException {
+  private void receiveResult(WorkChannel open, WorkMessage.Result result, Consumer<Duration> onLast)
+      throws IOException {
+    lastReceived = true;
     try {
       int sizeMax = context.config().resultSizeMax();
       require(
@@ -257,16 +252,30 @@ final class OutgoingAttempt {
       require(
           receipt.usage().resultSize() == digest.size() && receipt.result().equals(digest.finish()),
           "the result is not the one in the receipt");
-      delivered = true;
-      report(new AuctionEvent.ResultReceived(award.attempt(), content, receipt));
+      synchronized (this) {
+        delivered = true;
+      }
+      onLast.accept(result.slotFor());
+      report(new AttemptEvent.ResultReceived(award.attempt(), content, receipt, result.slotFor()));
     } catch (MalformedException malformed) {
       context.observer().streamMalformed(Topics.WORK_PROTOCOL);
-      reportLast(new AuctionEvent.InvalidResultReceived(award.attempt(), describe(malformed)));
+      reportLast(new AttemptEvent.InvalidResultReceived(award.attempt(), describe(malformed)));
       open.reset();
     }
   }
 
-  private void fail(IOException failure) {
+  /**
+   * The stream ended. The award can be presented on another one if the worker has not answered it.
+   *
+   * @return false if it has, or if the attempt is over
+   */
+  synchronized boolean leaveStream() {
+    channel = null;
+    return !over && !confirmed;
+  }
+
+  /** The stream broke, or could not be opened. */
+  void fail(IOException failure) {
     boolean expected;
     boolean mayHaveBegun;
     synchronized (this) {
@@ -282,36 +291,35 @@ final class OutgoingAttempt {
       }
       pass(
           confirmed
-              ? new AuctionEvent.ConnectionLost(award.attempt(), describe(failure))
-              : new AuctionEvent.DialFailed(award.attempt(), describe(failure), mayHaveBegun));
+              ? new AttemptEvent.ConnectionLost(award.attempt(), describe(failure))
+              : new AttemptEvent.DialFailed(award.attempt(), describe(failure), mayHaveBegun));
     }
-    // The end of the worker's direction does not cut off a last message to it.
-    close(WorkChannel.END_LIMIT);
   }
 
   /** Reports an event, unless the attempt is over. */
-  private void report(AuctionEvent event) {
+  private void report(AttemptEvent event) {
     if (!isOver()) {
       pass(event);
     }
   }
 
-  private void reportLast(AuctionEvent event) {
+  private void reportLast(AttemptEvent event) {
     report(event);
-    synchronized (this) {
-      over = true;
-    }
+    end();
   }
 
-  private void pass(AuctionEvent event) {
-    if (!context.events().auctionEvent(job.id(), event)) {
+  private void pass(AttemptEvent event) {
+    if (!context.events().schedulerEvent(event)) {
       LOG.warn("Attempt {} ends because this peer is overloaded", award.attempt());
-      reset();
+      WorkChannel open;
+      synchronized (this) {
+        over = true;
+        open = channel;
+      }
+      if (open != null) {
+        open.reset();
+      }
     }
-  }
-
-  private synchronized boolean isOver() {
-    return over;
   }
 
   private static MalformedException outOfTurn(WorkMessage message) {

@@ -1,21 +1,30 @@
 package io.grapevine.network;
 
-import io.grapevine.auction.AuctionEffect;
+import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobSpec;
+import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.SchedulerEffect;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** The requester's ends of all attempts. */
-final class OutgoingAttempts {
+/** The requester's ends of all attempts, and the work streams that wait for another award. */
+final class OutgoingAttempts implements SlotStream.Owner {
   private final NetworkContext context;
   private final ChannelOpener opener;
-  private final Map<AttemptId, OutgoingAttempt> attempts = new ConcurrentHashMap<>();
+  private final Map<AttemptId, Placed> attempts = new ConcurrentHashMap<>();
+
+  /** Streams on which the worker waits for another award; some have ended meanwhile. */
+  private final Map<PeerId, Deque<SlotStream>> free = new ConcurrentHashMap<>();
 
   /** Opens channels to workers, this peer included. */
   @FunctionalInterface
@@ -23,48 +32,119 @@ final class OutgoingAttempts {
     WorkChannel open(PeerId worker, Duration limit) throws IOException;
   }
 
+  private record Placed(OutgoingAttempt attempt, SlotStream stream) {}
+
   OutgoingAttempts(NetworkContext context, ChannelOpener opener) {
     this.context = context;
     this.opener = opener;
   }
 
-  /** Begins an attempt, and resets an earlier channel of the same one. */
-  void dial(AuctionEffect.Dial award, JobSpec job) {
-    OutgoingAttempt attempt = new OutgoingAttempt(context, award, job);
-    OutgoingAttempt earlier = attempts.put(award.attempt(), attempt);
+  /** Begins an attempt, and resets an earlier stream of the same one. */
+  void dial(SchedulerEffect.Dial award) {
+    OutgoingAttempt attempt = new OutgoingAttempt(context, award);
+    Placed earlier = attempts.remove(award.attempt());
     if (earlier != null) {
-      earlier.reset();
+      earlier.stream().detach(earlier.attempt());
     }
-    Thread.ofVirtual().name("grapevine-attempt").start(() -> run(award, attempt));
+    SlotStream stream = earlier == null ? poll(award.worker()) : null;
+    while (stream != null) {
+      attempts.put(award.attempt(), new Placed(attempt, stream));
+      if (stream.follow(attempt)) {
+        return;
+      }
+      stream = poll(award.worker());
+    }
+    SlotStream opened = new SlotStream(attempt, this);
+    attempts.put(award.attempt(), new Placed(attempt, opened));
+    start(award.worker(), opened);
   }
 
-  private void run(AuctionEffect.Dial award, OutgoingAttempt attempt) {
-    String purpose = "attempt " + award.attempt();
-    context.network().protect(award.worker(), purpose);
-    try {
-      attempt.run(opener);
-    } finally {
-      context.network().unprotect(award.worker(), purpose);
-      attempts.remove(award.attempt(), attempt);
-    }
+  private @Nullable SlotStream poll(PeerId worker) {
+    Deque<SlotStream> streams = free.get(worker);
+    return streams == null ? null : streams.pollLast();
   }
 
-  /** Does something with an attempt, if there is one. */
-  void with(AttemptId id, Consumer<OutgoingAttempt> action) {
-    OutgoingAttempt attempt = attempts.get(id);
-    if (attempt != null) {
-      action.accept(attempt);
+  @Override
+  public void streamFreed(SlotStream stream, OutgoingAttempt last) {
+    if (!last.isDelivered()) {
+      // Nothing is left to say about it.
+      attempts.remove(last.award().attempt());
     }
-  }
-
-  /** Resets the channels of a job. Its workers continue. */
-  void detach(JobId job) {
-    attempts.forEach(
-        (id, attempt) -> {
-          if (id.job().equals(job)) {
-            attempt.reset();
-          }
+    free.compute(
+        last.award().worker(),
+        (_, known) -> {
+          Deque<SlotStream> streams = known == null ? new ConcurrentLinkedDeque<>() : known;
+          streams.addLast(stream);
+          return streams;
         });
+  }
+
+  @Override
+  public void streamMissed(OutgoingAttempt attempt) {
+    SlotStream opened = new SlotStream(attempt, this);
+    Placed placed =
+        attempts.computeIfPresent(
+            attempt.award().attempt(),
+            (_, known) -> known.attempt() == attempt ? new Placed(attempt, opened) : known);
+    if (placed != null && placed.stream() == opened) {
+      start(attempt.award().worker(), opened);
+    }
+  }
+
+  private void start(PeerId worker, SlotStream stream) {
+    Thread.ofVirtual().name("grapevine-slot").start(() -> run(worker, stream));
+  }
+
+  private void run(PeerId worker, SlotStream stream) {
+    // Not the attempt, which may have a second stream before the first one ends.
+    String purpose = "slot " + Thread.currentThread().threadId();
+    context.network().protect(worker, purpose);
+    try {
+      stream.run(opener);
+    } finally {
+      context.network().unprotect(worker, purpose);
+      attempts.values().removeIf(placed -> placed.stream() == stream);
+      free.computeIfPresent(
+          worker,
+          (_, streams) -> {
+            streams.remove(stream);
+            return streams.isEmpty() ? null : streams;
+          });
+    }
+  }
+
+  /** Sends the payload of an attempt. */
+  void sendPayload(AttemptId id, Content payload, @Nullable TraceParent trace) {
+    Placed placed = attempts.get(id);
+    if (placed != null) {
+      placed.attempt().sendPayload(payload, trace);
+    }
+  }
+
+  /** Acknowledges a result. */
+  void acknowledge(AttemptId id) {
+    Placed placed = attempts.remove(id);
+    if (placed != null) {
+      placed.stream().acknowledge(placed.attempt());
+    }
+  }
+
+  /** Cancels an attempt. */
+  void abandon(AttemptId id, AttemptEnd reason) {
+    Placed placed = attempts.remove(id);
+    if (placed != null) {
+      placed.stream().abandon(placed.attempt(), reason);
+    }
+  }
+
+  /** Resets the streams of a job. Its workers continue. */
+  void detach(JobId job) {
+    for (AttemptId id : List.copyOf(attempts.keySet())) {
+      Placed placed = id.job().equals(job) ? attempts.remove(id) : null;
+      if (placed != null) {
+        placed.stream().detach(placed.attempt());
+      }
+    }
   }
 
   /**
@@ -73,8 +153,9 @@ final class OutgoingAttempts {
    * @param deadline until which last messages may be written, by {@link System#nanoTime}
    */
   void close(long deadline) {
-    attempts
-        .values()
-        .forEach(attempt -> attempt.close(Duration.ofNanos(deadline - System.nanoTime())));
+    Stream.concat(
+            attempts.values().stream().map(Placed::stream),
+            free.values().stream().flatMap(Deque::stream))
+        .forEach(stream -> stream.close(Duration.ofNanos(deadline - System.nanoTime())));
   }
 }

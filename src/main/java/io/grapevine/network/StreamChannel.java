@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A channel over a work stream. The caller's thread writes as long as the buffer of the stream has
- * room, which is enough for a small job. After that, a thread of the channel writes.
+ * room, which is enough for a small job. What is larger, or takes time to make, is written by a
+ * thread of the channel.
  */
 final class StreamChannel implements WorkChannel {
   private static final Logger LOG = LoggerFactory.getLogger(StreamChannel.class);
@@ -37,7 +38,7 @@ final class StreamChannel implements WorkChannel {
   /** Bytes that the stream still takes without a wait; guarded by this. */
   private int promptBytes;
 
-  /** Writes everything once it is there; set while this is locked. */
+  /** Writes everything while it is there; set while this is locked. */
   private volatile @Nullable Thread writer;
 
   private volatile boolean finishing;
@@ -100,6 +101,12 @@ final class StreamChannel implements WorkChannel {
         });
   }
 
+  /** The remote peer may not have made room for the second half of what it has read. */
+  @Override
+  public synchronized void renew() {
+    promptBytes = stream.promptBytes() / 2;
+  }
+
   @Override
   public boolean isBusy() {
     return !queue.isEmpty();
@@ -108,16 +115,26 @@ final class StreamChannel implements WorkChannel {
   private void writeQueue() {
     stream.writeTimeout(WAIT_MAX);
     try {
-      Parcel parcel;
-      do {
-        parcel = queue.take().get();
+      for (Supplier<Parcel> next = next(); next != null; next = next()) {
+        Parcel parcel = next.get();
         write(LengthPrefixed.frame(WorkCodec.encode(parcel.message())), parcel);
-      } while (!parcel.last());
+        synchronized (this) {
+          promptBytes = 0; // It is not known how much of this the remote peer has read.
+        }
+      }
     } catch (IOException broken) {
       reset(broken);
-    } catch (InterruptedException ended) {
-      Thread.currentThread().interrupt();
     }
+  }
+
+  /** The next parcel; if there is none, the thread ends and callers write again. */
+  private synchronized @Nullable Supplier<Parcel> next() {
+    Supplier<Parcel> next = Thread.currentThread().isInterrupted() ? null : queue.poll();
+    if (next == null && !finishing && !over) {
+      writer = null;
+      stream.writeTimeout(Duration.ZERO);
+    }
+    return next;
   }
 
   private void write(byte[] frame, Parcel parcel) throws IOException {

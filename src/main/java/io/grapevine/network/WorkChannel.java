@@ -50,6 +50,9 @@ interface WorkChannel {
    */
   void sendOutput(WorkMessage.Output output) throws IOException, InterruptedException;
 
+  /** Another attempt begins: the other side has read everything so far. */
+  default void renew() {}
+
   /** Whether earlier messages still wait to be sent. */
   boolean isBusy();
 

@@ -1,12 +1,10 @@
 package io.grapevine.observability;
 
 import static io.micrometer.core.instrument.Meter.Type.COUNTER;
-import static io.micrometer.core.instrument.Meter.Type.DISTRIBUTION_SUMMARY;
 import static io.micrometer.core.instrument.Meter.Type.GAUGE;
 import static io.micrometer.core.instrument.Meter.Type.TIMER;
 
 import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.Gauge;
@@ -54,14 +52,12 @@ public enum GrapevineMeter {
   JOB_DURATION(TIMER, "From submission to outcome", "type", "kind", "outcome"),
   JOB_PHASE(
       TIMER,
-      "Parts of a job: offer (until a worker had the offer), bid (until the first bid), award"
-          + " (until the first choice), start (until the chosen worker had the job, each attempt),"
-          + " result (until it delivered)",
+      "Parts of a job: award (until the first choice), start (until the chosen worker had the job,"
+          + " each attempt), result (until it delivered)",
       "phase"),
-  ROUND_BIDS(DISTRIBUTION_SUMMARY, "Bids that a round had when it closed"),
   ATTEMPTS(COUNTER, "Attempts that ended", "end"),
   FAILOVERS(COUNTER, "Fail-overs, by the end of the attempt before", "after"),
-  REFUSALS(COUNTER, "Refusals by workers", "reason"),
+  REFUSALS(COUNTER, "Refusals of jobs that found no worker", "reason"),
   OUTCOMES_HEARD(COUNTER, "Outcomes received from all requesters", "outcome"),
   OUTCOMES_KEPT(GAUGE, "Outcomes in the ledger"),
   OUTCOMES_CONFLICTING(
@@ -82,7 +78,7 @@ public enum GrapevineMeter {
   WORKER_RUNNING(GAUGE, "Attempts that run"),
   WORKER_RESERVED(GAUGE, "Slots reserved for bids"),
   WORKER_RESERVATIONS(COUNTER, "Slots that were reserved for a bid"),
-  WORKER_RELEASES(COUNTER, "Reserved slots that were released or used for an attempt", "cause"),
+  WORKER_RELEASES(COUNTER, "Slots that were held for a requester and not used in time"),
   WORKER_REFUSALS(COUNTER, "Offers that were refused", "reason"),
   WORKER_SKIPS(COUNTER, "Offers that this worker did not answer", "reason"),
   WORKER_DECLINES(COUNTER, "Awards that this worker declined", "reason"),
@@ -192,14 +188,6 @@ public enum GrapevineMeter {
         .tags(tags(tagValues))
         .register(registry)
         .record(time.isNegative() ? Duration.ZERO : time);
-  }
-
-  void record(MeterRegistry registry, double amount) {
-    DistributionSummary.builder(meterName())
-        .description(description)
-        .serviceLevelObjectives(1, 2, 3, 5, 8, 13, 21, 34, 55)
-        .register(registry)
-        .record(amount);
   }
 
   /** Reads a number at each look. */

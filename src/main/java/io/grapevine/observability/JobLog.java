@@ -69,7 +69,6 @@ public final class JobLog implements CoordinationListener {
       case JobEvent.Concluded concluded -> concluded(concluded);
       case JobEvent.Resumed _,
           JobEvent.OfferAnnounced _,
-          JobEvent.BidPlaced _,
           JobEvent.BidRefused _,
           JobEvent.AttemptStarted _,
           JobEvent.ProgressReported _ -> {}

@@ -17,7 +17,6 @@ import static io.grapevine.observability.GrapevineMeter.JOB_PHASE;
 import static io.grapevine.observability.GrapevineMeter.OUTCOMES_HEARD;
 import static io.grapevine.observability.GrapevineMeter.REFUSALS;
 import static io.grapevine.observability.GrapevineMeter.REQUESTS_REFUSED;
-import static io.grapevine.observability.GrapevineMeter.ROUND_BIDS;
 import static io.grapevine.observability.GrapevineMeter.WORKER_DECLINES;
 import static io.grapevine.observability.GrapevineMeter.WORKER_REFUSALS;
 import static io.grapevine.observability.GrapevineMeter.WORKER_RELEASES;
@@ -134,7 +133,6 @@ public final class JobMeters implements CoordinationListener {
       case JobEvent.Concluded concluded -> concluded(concluded);
       case JobEvent.Resumed _,
           JobEvent.OfferAnnounced _,
-          JobEvent.BidPlaced _,
           JobEvent.Awarded _,
           JobEvent.AttemptStarted _,
           JobEvent.ProgressReported _ -> {}
@@ -159,7 +157,6 @@ public final class JobMeters implements CoordinationListener {
     String type = typeTag(outcome.type());
     JOBS_FINISHED.increment(registry, type, kind, status);
     if (job != null) {
-      job.roundOver();
       Duration duration = Duration.between(job.submittedAt, event.at());
       JOB_DURATION.record(registry, duration, type, kind, status);
     }
@@ -176,15 +173,14 @@ public final class JobMeters implements CoordinationListener {
   @Override
   public void workerReport(WorkerReport report) {
     switch (report) {
-      case WorkerReport.Reserved _ -> WORKER_RESERVATIONS.increment(registry);
-      case WorkerReport.Released released ->
-          WORKER_RELEASES.increment(registry, tag(released.cause()));
+      case WorkerReport.Reserved(long _, int slots) -> WORKER_RESERVATIONS.add(registry, slots);
+      case WorkerReport.Released(int slots) -> WORKER_RELEASES.add(registry, slots);
       case WorkerReport.Refused refused ->
           WORKER_REFUSALS.increment(registry, tag(refused.reason()));
       case WorkerReport.Skipped skipped -> WORKER_SKIPS.increment(registry, tag(skipped.why()));
       case WorkerReport.Declined declined ->
           WORKER_DECLINES.increment(registry, tag(declined.reason()));
-      case WorkerReport.Queued _, WorkerReport.RunStarted _ -> {}
+      case WorkerReport.RunStarted _ -> {}
       case WorkerReport.RunEnded ended ->
           WORKER_RUNS.increment(registry, ended.succeeded() ? "succeeded" : "failed");
       case WorkerReport.ResultExpired _ -> WORKER_RESULTS_EXPIRED.increment(registry);
@@ -215,17 +211,11 @@ public final class JobMeters implements CoordinationListener {
     private final Instant submittedAt;
     private final JobKind kind;
     private final boolean resumed;
-    private @Nullable Instant offeredAt;
-    private @Nullable Instant firstBidAt;
     private @Nullable Instant awardedAt;
     private @Nullable Instant startedAt;
     private @Nullable AttemptEnd lastEnd;
     private final Set<AttemptId> live = new HashSet<>();
     private @Nullable AttemptId hedge;
-    private boolean firstAward = true;
-    private boolean roundOpen;
-    private int round;
-    private int bids;
 
     MeteredJob(Instant submittedAt, JobKind kind, boolean resumed) {
       this.submittedAt = submittedAt;
@@ -235,49 +225,21 @@ public final class JobMeters implements CoordinationListener {
 
     void follow(JobEvent event) {
       switch (event) {
-        case JobEvent.OfferAnnounced offer -> announced(offer);
-        case JobEvent.BidPlaced bid -> bidPlaced(bid);
         case JobEvent.Awarded award -> awarded(award);
         case JobEvent.AttemptStarted start -> started(start);
         case JobEvent.AttemptEnded end -> ended(end);
         case JobEvent.Submitted _,
             JobEvent.Resumed _,
+            JobEvent.OfferAnnounced _,
             JobEvent.BidRefused _,
             JobEvent.ProgressReported _,
             JobEvent.Concluded _ -> {}
       }
     }
 
-    private void announced(JobEvent.OfferAnnounced offer) {
-      if (offer.recipients() == 0) {
-        return;
-      }
-      if (offer.round() > round) {
-        roundOver();
-        round = offer.round();
-        roundOpen = true;
-      }
-      if (offeredAt == null) {
-        offeredAt = offer.at();
-        if (!resumed) {
-          phase("offer", submittedAt, offer.at());
-        }
-      }
-    }
-
-    private void bidPlaced(JobEvent.BidPlaced bid) {
-      bids++;
-      if (firstBidAt == null) {
-        firstBidAt = bid.at();
-        if (offeredAt != null) {
-          phase("bid", offeredAt, bid.at());
-        }
-      }
-    }
-
     private void awarded(JobEvent.Awarded award) {
-      if (firstAward && firstBidAt != null) {
-        phase("award", firstBidAt, award.at());
+      if (awardedAt == null && !resumed) {
+        phase("award", submittedAt, award.at());
       }
       if (lastEnd != null) {
         FAILOVERS.increment(registry, tag(lastEnd));
@@ -287,10 +249,8 @@ public final class JobMeters implements CoordinationListener {
         hedge = award.attempt();
         HEDGES.increment(registry, "started");
       }
-      firstAward = false;
       awardedAt = award.at();
       startedAt = null;
-      roundOver();
     }
 
     private void started(JobEvent.AttemptStarted start) {
@@ -309,15 +269,6 @@ public final class JobMeters implements CoordinationListener {
       if (end.end() == AttemptEnd.SUCCEEDED && startedAt != null) {
         phase("result", startedAt, end.at());
       }
-    }
-
-    /** Counts the bids of a round once: at its first award, at the next round, or at the end. */
-    void roundOver() {
-      if (roundOpen) {
-        ROUND_BIDS.record(registry, bids);
-      }
-      roundOpen = false;
-      bids = 0;
     }
   }
 }

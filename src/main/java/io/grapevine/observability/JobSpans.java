@@ -9,7 +9,6 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** The open spans of one job. For the loop thread. */
 final class JobSpans {
@@ -18,10 +17,6 @@ final class JobSpans {
 
   /** More than one if the job is hedged. */
   private final Map<AttemptId, Span> attempts = new LinkedHashMap<>();
-
-  private @Nullable Span round;
-  private int rounds;
-  private int bids;
 
   JobSpans(Spans spans, Span job) {
     this.spans = spans;
@@ -38,8 +33,6 @@ final class JobSpans {
 
   void follow(JobEvent event) {
     switch (event) {
-      case JobEvent.OfferAnnounced offer when offer.round() > rounds -> begin(offer);
-      case JobEvent.BidPlaced _ -> bids++;
       case JobEvent.Awarded award -> begin(award);
       case JobEvent.AttemptStarted started ->
           attempt(started.attempt()).ifPresent(span -> Spans.mark(span, "started", started.at()));
@@ -53,19 +46,7 @@ final class JobSpans {
     }
   }
 
-  private void begin(JobEvent.OfferAnnounced offer) {
-    endRound(offer.at());
-    rounds = offer.round();
-    Span.Builder begun =
-        spans
-            .below(job.context())
-            .name("round")
-            .tag("grapevine.round", Integer.toString(offer.round()));
-    round = Spans.startedAt(begun, offer.at());
-  }
-
   private void begin(JobEvent.Awarded award) {
-    endRound(award.at());
     Span.Builder begun =
         spans
             .below(job.context())
@@ -87,15 +68,6 @@ final class JobSpans {
     }
   }
 
-  private void endRound(Instant at) {
-    if (round != null) {
-      round.tag("grapevine.round.bids", Integer.toString(bids));
-      Spans.end(round, at);
-    }
-    round = null;
-    bids = 0;
-  }
-
   void conclude(JobEvent.Concluded over) {
     job.tag("grapevine.job.status", over.outcome().status().name());
     Failure failure = over.outcome().failure();
@@ -107,7 +79,6 @@ final class JobSpans {
 
   /** Ends all spans, since the peer gets no further event of the job. */
   void end(Instant at) {
-    endRound(at);
     attempts.values().forEach(span -> Spans.end(span, at));
     attempts.clear();
     Spans.end(job, at);

@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Traces of a peer's jobs, as requester and as worker.
  *
- * <p>The requester has a span for each job, and below it one for each round and each attempt, with
- * the times of the job's history. The parent of a job is the request that submitted it, and that of
- * a share is its batch. The log is written within the spans, so that its lines have the trace. The
- * journal keeps no traces: a resumed job begins a new one.
+ * <p>The requester has a span for each job, and below it one for each attempt, with the times of
+ * the job's history. The parent of a job is the request that submitted it, and that of a share is
+ * its batch. The log is written within the spans, so that its lines have the trace. The journal
+ * keeps no traces: a resumed job begins a new one.
  *
  * <p>The worker has one span for each run, so that a hostile requester causes little work. The
  * requester decides whether it is sampled.

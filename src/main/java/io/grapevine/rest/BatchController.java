@@ -8,10 +8,10 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobStatus;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.Parameters.PageCursor;
 import io.grapevine.rest.Parameters.PageLimit;
@@ -196,27 +196,15 @@ final class BatchController {
   BatchView view(Job batch) {
     return batches
         .progress(batch.id())
-        .map(progress -> BatchView.of(batch, progress, refusals(batch, progress), service.names()))
+        .map(progress -> BatchView.of(batch, progress, refusals(batch), service.names()))
         .orElseGet(() -> bare(batch));
   }
 
-  /** The refusals of the latest share that has no worker. */
-  private List<Refusal> refusals(Job batch, BatchProgress progress) {
-    if (batch.status().isFinal() || progress.running() == 0) {
-      return List.of();
-    }
-    JobQuery waiting =
-        new JobQuery(
-            JobStatus.SOLICITING,
-            null,
-            Map.of(),
-            null,
-            null,
-            null,
-            null,
-            1,
-            new JobQuery.Scope.SharesOf(batch.id()));
-    return service.list(waiting).jobs().stream().flatMap(job -> job.refusals().stream()).toList();
+  /** Why no worker has the items that wait. */
+  private List<Refusal> refusals(Job batch) {
+    return batch.status().isFinal()
+        ? List.of()
+        : service.waitReason(batch.id()).map(WaitReason::refusals).orElse(List.of());
   }
 
   /** A batch that was accepted, before it has any progress. */

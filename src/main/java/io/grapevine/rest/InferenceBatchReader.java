@@ -4,12 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.execution.inference.InferenceHandler;
-import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Preferences;
 import io.grapevine.job.Priority;
-import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WellFormedText;
@@ -139,8 +137,7 @@ final class InferenceBatchReader {
 
   private static Requirements requirements(String model) {
     try {
-      return new Requirements(
-          List.of(new Requirement("model", Comparison.EQUALS, model)), List.of());
+      return new Requirements(List.of(InferenceHandler.requirementFor(model)), List.of());
     } catch (IllegalArgumentException wrong) {
       throw invalid("No model has such a name: " + wrong.getMessage() + ".");
     }

@@ -14,6 +14,7 @@ import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.Page;
 import io.grapevine.rest.model.ResultView;
 import io.grapevine.rest.model.Views;
+import io.grapevine.rest.model.WaitText;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.Problems;
 import io.swagger.v3.oas.annotations.Operation;
@@ -215,7 +216,14 @@ final class JobController {
         job.status() == JobStatus.SUCCEEDED
             ? service.result(job.id(), 0, ResultView.JSON_SIZE_MAX).map(ResultView::of).orElse(null)
             : null;
-    return JobView.of(job, result, service.names());
+    JobView view = JobView.of(job, result, service.names());
+    boolean isWaiting = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;
+    return isWaiting
+        ? service
+            .waitReason(job.id())
+            .map(reason -> view.waitingFor(WaitText.of(job.spec(), reason, service.names())))
+            .orElse(view)
+        : view;
   }
 
   /** The outcome that the requester of the job has broadcast. */

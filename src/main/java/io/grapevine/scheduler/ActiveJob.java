@@ -1,19 +1,18 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.auction.Auction;
-import io.grapevine.auction.AuctionEffect;
-import io.grapevine.auction.AuctionEvent;
-import io.grapevine.auction.ResponseEstimator;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Bid;
+import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.OfferId;
-import java.time.Duration;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.ScoredBid;
+import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,14 +22,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An unfinished job with its auction. It delays each message until the journal has the entries that
- * the message depends on:
+ * An unfinished job with its {@link JobAttempts}. It delays each message until the journal has the
+ * entries that the message depends on:
  *
  * <ul>
- *   <li>Offers, and awards without the payload, are sent before anything is durable. They hold a
- *       slot for a moment, which does no harm if the job is lost.
- *   <li>The payload is sent, and the auction gets the worker's confirmation, only when the award is
- *       durable, and with it the submission.
+ *   <li>Awards without the payload are sent before anything is durable. They use a slot for a
+ *       moment, which does no harm if the job is lost.
+ *   <li>The payload is sent, and the worker's confirmation counts, only when the award is durable,
+ *       and with it the submission.
  *   <li>With at-most-once delivery, the start has to be durable before the payload is sent.
  *       Otherwise a restarted requester could start the job again.
  *   <li>No deadline applies while an award is being written, because the worker's answers wait,
@@ -38,12 +37,11 @@ import org.jspecify.annotations.Nullable;
  *   <li>The result is acknowledged and the outcome published only when the outcome is durable.
  * </ul>
  */
-final class ActiveJob {
+final class ActiveJob implements WaitingJob, JobAttempts.Actions {
   private final JobSpec spec;
-  private final Auction auction;
+  private final JobAttempts attempts;
   private final CommitQueue commits;
   private final Effects effects;
-  private final ResponseEstimator responses;
   private final Owner owner;
 
   /** Attempts that have not ended, or are asked for their result again. */
@@ -53,129 +51,135 @@ final class ActiveJob {
   private final Map<AttemptId, Long> awards = new LinkedHashMap<>();
 
   private long latestAward;
-  private boolean overdue;
-  private @Nullable Turn turn;
+  private boolean isDeadlineWaiting;
+  private boolean isFinishing;
 
-  /** Carries out what the job needs from other parts. */
+  /** Whether the job was not accepted, so that nothing of it is written. */
+  private boolean isWithdrawn;
+
+  /** Whether the offers for this job reached anyone; absent before the first. */
+  private @Nullable Boolean isOffered;
+
+  /** What the job needs from the scheduler. */
   interface Owner {
-    /** Sends a message to other peers. */
-    void send(JobSpec job, AuctionEffect.NetworkEffect effect);
-
-    /** A bid came too late. */
-    void reject(Bid bid);
-
     /** The outcome is durable, and everything before it is done. */
     void finished(ActiveJob job);
+
+    /** The latest refusals of such jobs. */
+    Collection<Refusal> refusals(JobSpec job);
+
+    /** How many peers got the latest offer of such jobs. */
+    int recipients(JobSpec job);
   }
 
-  /**
-   * A turn that the job waits for.
-   *
-   * @param since when the job's time began
-   * @param resumed whether the auction continues a history
-   */
-  private record Turn(Instant since, boolean resumed) {}
-
   ActiveJob(
-      JobSpec spec, Auction auction, Effects effects, ResponseEstimator responses, Owner owner) {
+      JobSpec spec,
+      Instant submittedAt,
+      SchedulerConfig config,
+      WorkerPool pool,
+      Effects effects,
+      Owner owner) {
     this.spec = spec;
-    this.auction = auction;
     this.commits = new CommitQueue(effects);
     this.effects = effects;
-    this.responses = responses;
     this.owner = owner;
+    this.attempts = new JobAttempts(spec, submittedAt, config, pool, this);
   }
 
   JobId id() {
     return spec.id();
   }
 
-  JobSpec spec() {
+  // Slots
+
+  @Override
+  public JobSpec spec() {
     return spec;
   }
 
-  /** The job is not accepted: rejects its bids, and frees the dialled worker. */
-  void withdraw() {
-    if (turn == null) {
-      auction.handle(new AuctionEvent.CancelRequested(""), effects.now()).stream()
-          .filter(AuctionEffect.NetworkEffect.class::isInstance)
-          .forEach(effect -> owner.send(spec, (AuctionEffect.NetworkEffect) effect));
+  boolean wantsSlot() {
+    return attempts.wantsSlot(effects.now());
+  }
+
+  /** Whether the job has a worker, and would get a second one. */
+  boolean isHedging() {
+    return attempts.isHedging();
+  }
+
+  /** The workers that must not have the job yet. */
+  Set<PeerId> pausing() {
+    return attempts.pausing(effects.now());
+  }
+
+  /** The job leaves the scheduler without an outcome, and its workers continue. */
+  void detach() {
+    attempts.detach(effects.now());
+  }
+
+  @Override
+  public boolean mayStartAt(KnownWorker worker, Instant now) {
+    return worker.accepts(spec) && attempts.mayStartAt(worker.id(), now);
+  }
+
+  @Override
+  public boolean hasTried(PeerId worker) {
+    return attempts.hasTried(worker);
+  }
+
+  /** Awards the job; see {@link JobAttempts#award}. */
+  void award(KnownWorker worker, List<ScoredBid> bids, int waiting) {
+    isOffered = null;
+    step(() -> attempts.award(worker, bids, waiting, effects.now()));
+  }
+
+  /** An offer for this job and those behind it reached so many peers. */
+  void offered(int recipients) {
+    Boolean isReached = recipients > 0;
+    if (attempts.wantsSlot(effects.now()) && !isHedging() && !isReached.equals(isOffered)) {
+      isOffered = isReached;
+      record(new JobEvent.OfferAnnounced(id(), effects.now(), recipients));
     }
   }
 
-  /** The job waits for its turn. Its timeout counts from {@code since}. */
-  void awaitTurn(Instant since, boolean resumed) {
-    turn = new Turn(since, resumed);
-  }
+  // Events
 
-  /** Starts the auction, unless that has happened. */
-  void start() {
-    Turn waited = turn;
-    if (waited == null) {
-      return;
-    }
-    turn = null;
-    if (waited.resumed()) {
-      resume();
+  /** Handles an event, at once or when the entry that it depends on is durable. */
+  void handle(AttemptEvent event) {
+    Long award =
+        event instanceof AttemptEvent.AwardConfirmed ? awards.remove(event.attempt()) : null;
+    Runnable change = () -> step(() -> attempts.handle(event, effects.now()));
+    if (award == null) {
+      // Also if the award was made before a restart, or is confirmed again.
+      change.run();
     } else {
-      Duration time = Duration.between(waited.since(), effects.now());
-      handle(
-          new AuctionEvent.Opened(
-              time.isNegative() ? Duration.ZERO : time, responses.capablePeers(spec.type())));
+      commits.afterCommit(award, change);
     }
-  }
-
-  /** Continues the auction of a history. */
-  void resume() {
-    handle(new AuctionEvent.Resumed(responses.capablePeers(spec.type())));
   }
 
   void cancel(String reason) {
-    if (turn != null && turn.resumed()) {
-      start();
-    }
-    turn = null;
-    handle(new AuctionEvent.CancelRequested(reason));
+    step(() -> attempts.cancel(reason, effects.now()));
   }
 
-  /** Handles an event, at once or when the entry that it depends on is durable. */
-  void handle(AuctionEvent event) {
-    if (turn != null) {
-      reject(event);
-    } else if (event instanceof AuctionEvent.AwardConfirmed(AttemptId attempt)) {
-      Long award = awards.remove(attempt);
-      if (award == null) {
-        // The award was made before a restart, or is confirmed again.
-        step(event);
-      } else {
-        commits.afterCommit(award, () -> step(event));
-      }
-    } else {
-      step(event);
-    }
+  /** The job is not accepted: frees its slots, and writes nothing. */
+  void withdraw() {
+    isWithdrawn = true;
+    attempts.cancel("", effects.now());
   }
 
   /** The time named by {@link #nextDeadline} has come. */
   void deadlineReached() {
-    if (turn != null) {
-      start();
-      return;
-    }
-    overdue = true;
+    isDeadlineWaiting = true;
     commits.afterCommit(
         latestAward,
         () -> {
-          overdue = false;
-          step(new AuctionEvent.DeadlineReached());
+          isDeadlineWaiting = false;
+          step(() -> attempts.deadlineReached(effects.now()));
         });
   }
 
   /** When to call {@link #deadlineReached}; empty while the job waits for the journal. */
   Optional<Instant> nextDeadline() {
-    if (turn != null) {
-      return Optional.of(turn.since().plus(spec.timeout()));
-    }
-    return overdue ? Optional.empty() : auction.nextDeadline();
+    return isDeadlineWaiting ? Optional.empty() : attempts.nextDeadline();
   }
 
   /** The journal has stored this write and all before it. */
@@ -183,8 +187,16 @@ final class ActiveJob {
     commits.stored(write);
   }
 
+  private void step(Runnable change) {
+    change.run();
+    if (attempts.isOver() && !isFinishing) {
+      isFinishing = true;
+      commits.inOrder(() -> owner.finished(this));
+    }
+  }
+
   boolean isOver() {
-    return auction.isOver();
+    return attempts.isOver();
   }
 
   /** Whether a worker may have the job. */
@@ -192,81 +204,24 @@ final class ActiveJob {
     return !live.isEmpty();
   }
 
-  /** Whether a worker may have the job with this history, or still has its result. */
-  static boolean hasWorker(List<JobEvent> history) {
-    Set<AttemptId> live = new LinkedHashSet<>();
-    history.stream()
-        .filter(
-            event ->
-                !(event instanceof JobEvent.AttemptEnded ended
-                    && ended.end() == AttemptEnd.SUCCEEDED))
-        .forEach(event -> follow(live, event));
-    return !live.isEmpty();
+  /** Continues a job from its history. */
+  void resume(AttemptHistory history) {
+    history.unended().forEach(attempt -> live.add(attempt.id()));
+    step(() -> attempts.resume(history, effects.now()));
   }
 
-  /** Restores the live attempts from a history. */
-  void follow(List<JobEvent> history) {
-    history.forEach(event -> follow(live, event));
-  }
+  // What the attempts ask for
 
-  private static void follow(Set<AttemptId> live, JobEvent event) {
+  @Override
+  public void record(JobEvent event) {
     if (event instanceof JobEvent.Awarded awarded) {
       live.add(awarded.attempt());
     } else if (event instanceof JobEvent.AttemptEnded ended) {
       live.remove(ended.attempt());
     }
-  }
-
-  private void step(AuctionEvent event) {
-    carryOut(auction.handle(estimated(event), effects.now()));
-  }
-
-  /** Replaces the number of connected workers by an estimate of all workers. */
-  private AuctionEvent estimated(AuctionEvent event) {
-    if (event instanceof AuctionEvent.OfferPublished(OfferId offer, int recipients, int capable)) {
-      responses.subscribersCounted(spec.type(), capable);
-      return new AuctionEvent.OfferPublished(
-          offer, recipients, responses.capablePeers(spec.type()));
+    if (isWithdrawn) {
+      return;
     }
-    return event;
-  }
-
-  /** Acknowledgements come last, because a worker deletes its result then. */
-  private void carryOut(List<AuctionEffect> wanted) {
-    wanted.stream()
-        .filter(effect -> !(effect instanceof AuctionEffect.AcknowledgeResult))
-        .forEach(this::carryOut);
-    wanted.stream()
-        .filter(AuctionEffect.AcknowledgeResult.class::isInstance)
-        .forEach(this::carryOut);
-    if (!wanted.isEmpty() && auction.isOver()) {
-      commits.inOrder(() -> owner.finished(this));
-    }
-  }
-
-  private void carryOut(AuctionEffect effect) {
-    switch (effect) {
-      case AuctionEffect.RecordEvent(JobEvent event) -> record(event);
-      case AuctionEffect.Conclude(var outcome, var result) -> {
-        commits.write(new JobEvent.Concluded(id(), effects.now(), outcome), result);
-        commits.barrier();
-        commits.inOrder(() -> effects.add(new SchedulerEffect.Publish(outcome)));
-      }
-      case AuctionEffect.Dial dial -> {
-        // Also an attempt that has delivered, if its result was lost with a restart.
-        live.add(dial.attempt());
-        commits.inOrder(() -> sendIfLive(dial.attempt(), dial));
-      }
-      case AuctionEffect.SendPayload payload ->
-          commits.afterCommit(
-              awards.getOrDefault(payload.attempt(), 0L),
-              () -> sendIfLive(payload.attempt(), payload));
-      case AuctionEffect.NetworkEffect other -> commits.inOrder(() -> owner.send(spec, other));
-    }
-  }
-
-  private void record(JobEvent event) {
-    follow(live, event);
     if (effects.isBehind() && event.isRepetitive()) {
       effects.add(new SchedulerEffect.EntryDropped(event));
       return;
@@ -281,16 +236,58 @@ final class ActiveJob {
     }
   }
 
+  @Override
+  public void dial(SchedulerEffect.Dial award) {
+    // Also an attempt that has delivered, if its result was lost with a restart.
+    live.add(award.attempt());
+    commits.inOrder(() -> sendIfLive(award));
+  }
+
+  @Override
+  public void sendPayload(AttemptId attempt) {
+    commits.afterCommit(
+        awards.getOrDefault(attempt, 0L),
+        () -> sendIfLive(new SchedulerEffect.SendPayload(attempt, spec.payload())));
+  }
+
   /** The attempt may have ended while its dial or payload waited for the journal. */
-  private void sendIfLive(AttemptId attempt, AuctionEffect.NetworkEffect effect) {
-    if (live.contains(attempt)) {
-      owner.send(spec, effect);
+  private void sendIfLive(SchedulerEffect.AttemptEffect effect) {
+    if (live.contains(effect.attempt())) {
+      effects.add(effect);
     }
   }
 
-  private void reject(AuctionEvent event) {
-    if (event instanceof AuctionEvent.BidReceived(Bid bid)) {
-      owner.reject(bid);
+  @Override
+  public void abandon(AttemptId attempt, AttemptEnd reason) {
+    SchedulerEffect effect = new SchedulerEffect.AbandonAttempt(attempt, reason);
+    if (isWithdrawn) {
+      effects.add(effect);
+    } else {
+      commits.inOrder(() -> effects.add(effect));
     }
+  }
+
+  @Override
+  public void conclude(Outcome outcome, @Nullable Content result) {
+    if (!isWithdrawn) {
+      commits.write(new JobEvent.Concluded(id(), effects.now(), outcome), result);
+      commits.barrier();
+      commits.inOrder(() -> effects.add(new SchedulerEffect.Publish(outcome)));
+    }
+  }
+
+  @Override
+  public void acknowledge(AttemptId attempt) {
+    commits.inOrder(() -> effects.add(new SchedulerEffect.AcknowledgeResult(attempt)));
+  }
+
+  @Override
+  public Collection<Refusal> refusals() {
+    return owner.refusals(spec);
+  }
+
+  @Override
+  public int recipients() {
+    return owner.recipients(spec);
   }
 }

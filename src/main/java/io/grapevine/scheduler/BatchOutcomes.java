@@ -46,14 +46,6 @@ final class BatchOutcomes {
                 Bytes.wrap(new byte[0]))
             : null;
     return new Outcome(
-        batch.id(),
-        batch.type(),
-        status,
-        self,
-        succeeded ? self : null,
-        shares,
-        0,
-        failure,
-        receipt);
+        batch.id(), batch.type(), status, self, succeeded ? self : null, shares, failure, receipt);
   }
 }

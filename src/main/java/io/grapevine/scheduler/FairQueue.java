@@ -1,28 +1,31 @@
 package io.grapevine.scheduler;
 
+import io.grapevine.job.JobId;
+import io.grapevine.job.Kind;
 import io.grapevine.job.Priority;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumMap;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import java.util.SortedSet;
+import java.util.TreeSet;
 
 /**
- * A queue with three priorities. While entries of all three wait, of ten turns {@value #HIGH} go to
- * HIGH, {@value #NORMAL} to NORMAL and {@value #LOW} to LOW. A priority without entries leaves its
- * share to the others, and does not get it back later. Within a priority the clients take turns,
- * and the entries of one client keep their order.
+ * A queue with three priorities. While jobs of all three wait that can start, of ten turns {@value
+ * #HIGH} go to HIGH, {@value #NORMAL} to NORMAL and {@value #LOW} to LOW. Within a priority the
+ * clients take turns, and the jobs of one client keep their order. Jobs are in lines: a line whose
+ * first job cannot start holds up no other one.
  *
- * <p>The shares follow stride scheduling (Waldspurger and Weihl, 1995): each priority has a
- * position, which each of its turns advances by a stride. The smaller the share, the longer the
- * stride. The priority with the lowest position is next.
- *
- * @param <T> entries, compared by equality
+ * <p>The shares of the priorities follow stride scheduling (Waldspurger and Weihl, 1995). The turns
+ * of clients follow start-time fair queueing (Goyal, Vin and Chen, 1996): each job gets a number
+ * that is one above that of the client's job before it, and the lowest number is next.
  */
-final class FairQueue<T> {
+final class FairQueue {
   static final int HIGH = 6;
   static final int NORMAL = 3;
   static final int LOW = 1;
@@ -30,140 +33,210 @@ final class FairQueue<T> {
   /** Divisible by each share. */
   private static final int STRIDE_OF_ONE = HIGH * NORMAL * LOW;
 
-  private final Map<Priority, Band<T>> bands = new EnumMap<>(Priority.class);
-  private final Map<T, Place> places = new LinkedHashMap<>();
+  private final Map<Priority, Band> bands = new EnumMap<>(Priority.class);
+  private final Map<JobId, Entry> entries = new LinkedHashMap<>();
+  private final Map<Kind, Integer> waiting = new LinkedHashMap<>();
+
+  /** The lines of each kind, with the number of their jobs. */
+  private final Map<Kind, Map<Line, Integer>> lines = new LinkedHashMap<>();
+
   private long position;
+  private long order;
+
+  /** The place of a job, which it keeps when it waits again. */
+  record Place(Priority priority, long turn, long order) {}
+
+  private record Entry(JobId job, Line line, Place place, int size) {}
 
   FairQueue() {
-    for (Priority priority : Priority.values()) {
-      bands.put(priority, new Band<>(STRIDE_OF_ONE / share(priority)));
-    }
+    bands.put(Priority.HIGH, new Band(STRIDE_OF_ONE / HIGH));
+    bands.put(Priority.NORMAL, new Band(STRIDE_OF_ONE / NORMAL));
+    bands.put(Priority.LOW, new Band(STRIDE_OF_ONE / LOW));
+  }
+
+  /** A place behind the other jobs of the client. */
+  Place newPlace(Priority priority, String client) {
+    return new Place(priority, band(priority).nextTurn(client), order++);
   }
 
   /**
-   * Adds an entry behind those of the same client.
+   * Adds a job, or moves it to another line.
    *
-   * @throws IllegalStateException if the entry waits already
+   * @param size for how many jobs it stands; a batch has many items
    */
-  void add(Priority priority, String client, T entry) {
-    if (places.putIfAbsent(entry, new Place(priority, client)) != null) {
-      throw new IllegalStateException("it waits already: " + entry);
-    }
-    Band<T> band = band(priority);
+  void add(JobId job, Line line, Place place, int size) {
+    remove(job);
+    Entry entry = new Entry(job, line, place, size);
+    entries.put(job, entry);
+    waiting.merge(line.kind(), size, Integer::sum);
+    lines.computeIfAbsent(line.kind(), _ -> new LinkedHashMap<>()).merge(line, 1, Integer::sum);
+    Band band = band(place.priority());
     if (band.size == 0) {
       band.position = Math.max(band.position, position);
     }
-    band.add(client, entry);
+    band.add(entry);
   }
 
-  /** The next entry; empty if none waits. */
-  Optional<T> peek() {
-    return Optional.ofNullable(next()).map(Band::first);
+  /** The next job of the lines that are not held; empty if none waits there. */
+  Optional<JobId> next() {
+    return bands.values().stream()
+        .filter(band -> !band.firsts.isEmpty())
+        .min(Comparator.comparingLong(band -> band.position))
+        .map(band -> band.firsts.first().job());
   }
 
-  /** Removes the next entry; empty if none waits. */
-  Optional<T> poll() {
-    Band<T> band = next();
-    if (band == null) {
-      return Optional.empty();
+  /** Leaves out a line whose first job cannot start, until {@link #release}. */
+  void hold(Line line) {
+    bands.values().forEach(band -> band.hold(line));
+  }
+
+  /** Opens all lines. */
+  void release() {
+    bands.values().forEach(Band::release);
+  }
+
+  /** Removes a job that starts, and counts the turn. */
+  void start(JobId job) {
+    Entry entry = entries.get(job);
+    if (entry != null) {
+      Band band = band(entry.place().priority());
+      band.turn = Math.max(band.turn, entry.place().turn());
+      // A priority whose jobs could not start for long gets no more than a few turns back.
+      band.position = Math.max(band.position, position - STRIDE_OF_ONE);
+      position = Math.max(position, band.position);
+      band.position += band.stride;
+      remove(job);
     }
-    T entry = band.take();
-    places.remove(entry);
-    position = band.position;
-    band.position += band.stride;
-    return Optional.of(entry);
   }
 
-  /** Removes an entry at any position; false if it does not wait. */
-  boolean remove(T entry) {
-    Place place = places.remove(entry);
-    if (place == null) {
-      return false;
+  /** Removes a job at any place; does nothing if it does not wait. */
+  void remove(JobId job) {
+    Entry entry = entries.remove(job);
+    if (entry != null) {
+      band(entry.place().priority()).remove(entry);
+      Kind kind = entry.line().kind();
+      waiting.merge(kind, -entry.size(), Integer::sum);
+      lines(kind).computeIfPresent(entry.line(), (_, jobs) -> jobs > 1 ? jobs - 1 : null);
+      if (lines(kind).isEmpty()) {
+        waiting.remove(kind);
+        lines.remove(kind);
+      }
     }
-    band(place.priority).remove(place.client, entry);
-    return true;
   }
 
-  /** The number of entries of a priority. */
+  boolean has(JobId job) {
+    return entries.containsKey(job);
+  }
+
+  /** The line of a waiting job. */
+  Optional<Line> lineOf(JobId job) {
+    return Optional.ofNullable(entries.get(job)).map(Entry::line);
+  }
+
+  /** The lines of a kind. */
+  Set<Line> linesOf(Kind kind) {
+    return lines(kind).keySet();
+  }
+
+  private Map<Line, Integer> lines(Kind kind) {
+    return lines.getOrDefault(kind, new LinkedHashMap<>());
+  }
+
+  /** The number of waiting jobs of a kind, the items of batches included. */
+  int size(Kind kind) {
+    return waiting.getOrDefault(kind, 0);
+  }
+
+  /** The number of jobs of a priority. */
   int size(Priority priority) {
     return band(priority).size;
   }
 
-  private @Nullable Band<T> next() {
-    Band<T> first = null;
-    for (Band<T> band : bands.values()) {
-      if (band.size > 0 && (first == null || band.position < first.position)) {
-        first = band;
-      }
-    }
-    return first;
-  }
-
-  private Band<T> band(Priority priority) {
-    Band<T> band = bands.get(priority);
+  private Band band(Priority priority) {
+    Band band = bands.get(priority);
     if (band == null) {
       throw new IllegalStateException("every priority has its band");
     }
     return band;
   }
 
-  private static int share(Priority priority) {
-    return switch (priority) {
-      case HIGH -> HIGH;
-      case NORMAL -> NORMAL;
-      case LOW -> LOW;
-    };
-  }
+  /** The jobs of one priority. */
+  private static final class Band {
+    private static final Comparator<Entry> BY_TURN =
+        Comparator.comparingLong((Entry entry) -> entry.place().turn())
+            .thenComparingLong(entry -> entry.place().order());
 
-  /** The position of an entry. */
-  private record Place(Priority priority, String client) {}
+    /** Most clients whose latest turn is remembered until all have had theirs. */
+    private static final int CLIENTS_MAX = 10_000;
 
-  /** The entries of one priority by client. The client whose turn is next comes first. */
-  private static final class Band<T> {
-    private final Map<String, Set<T>> lines = new LinkedHashMap<>();
+    private final Map<Line, SortedSet<Entry>> lines = new LinkedHashMap<>();
+    private final Set<Line> held = new LinkedHashSet<>();
+
+    /** The first job of each line that is not held. */
+    private final SortedSet<Entry> firsts = new TreeSet<>(BY_TURN);
+
+    private final Map<String, Long> latestTurns = new LinkedHashMap<>();
     private final int stride;
     private long position;
+    private long turn;
     private int size;
 
     Band(int stride) {
       this.stride = stride;
     }
 
-    void add(String client, T entry) {
-      lines.computeIfAbsent(client, any -> new LinkedHashSet<>()).add(entry);
+    long nextTurn(String client) {
+      if (latestTurns.size() >= CLIENTS_MAX) {
+        latestTurns.values().removeIf(latest -> latest <= turn);
+      }
+      long next = Math.max(turn, latestTurns.getOrDefault(client, -1L) + 1);
+      latestTurns.put(client, next);
+      return next;
+    }
+
+    void add(Entry entry) {
+      SortedSet<Entry> line = lines.computeIfAbsent(entry.line(), _ -> new TreeSet<>(BY_TURN));
+      close(line);
+      line.add(entry);
+      open(line);
       size++;
     }
 
-    T first() {
-      return lines.values().iterator().next().iterator().next();
-    }
-
-    /** Removes the first entry, and moves its client to the end. */
-    T take() {
-      Iterator<Map.Entry<String, Set<T>>> clients = lines.entrySet().iterator();
-      Map.Entry<String, Set<T>> client = clients.next();
-      String name = client.getKey();
-      Set<T> line = client.getValue();
-      clients.remove();
-      Iterator<T> entries = line.iterator();
-      T entry = entries.next();
-      entries.remove();
-      if (!line.isEmpty()) {
-        lines.put(name, line);
+    void remove(Entry entry) {
+      SortedSet<Entry> line = lines.get(entry.line());
+      if (line == null || !line.contains(entry)) {
+        throw new IllegalStateException("a waiting job is in its line");
       }
-      size--;
-      return entry;
-    }
-
-    void remove(String client, T entry) {
-      Set<T> line = lines.get(client);
-      if (line == null || !line.remove(entry)) {
-        throw new IllegalStateException("an entry is in the line of its client");
-      }
+      close(line);
+      line.remove(entry);
+      open(line);
       if (line.isEmpty()) {
-        lines.remove(client);
+        lines.remove(entry.line());
       }
       size--;
+    }
+
+    private void close(SortedSet<Entry> line) {
+      if (!line.isEmpty()) {
+        firsts.remove(line.first());
+      }
+    }
+
+    private void open(SortedSet<Entry> line) {
+      if (!line.isEmpty() && !held.contains(line.first().line())) {
+        firsts.add(line.first());
+      }
+    }
+
+    void hold(Line line) {
+      held.add(line);
+      close(lines.getOrDefault(line, Collections.emptySortedSet()));
+    }
+
+    void release() {
+      List<Line> closed = List.copyOf(held);
+      held.clear();
+      closed.forEach(line -> open(lines.getOrDefault(line, Collections.emptySortedSet())));
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.auction.AuctionEffect;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
@@ -11,7 +10,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import java.util.List;
 
-/** Creates the outcome of jobs whose auction failed because of a defect of this software. */
+/** Creates the outcome of jobs that failed because of a defect of this software. */
 final class FaultedJobs {
   private FaultedJobs() {}
 
@@ -32,7 +31,6 @@ final class FaultedJobs {
         job.requester(),
         job.worker(),
         job.attempts().size(),
-        job.rounds(),
         new Failure(
             FailureCode.INTERNAL,
             "The job failed because of a defect of Grapevine. The log of this peer has the cause,"
@@ -41,7 +39,7 @@ final class FaultedJobs {
         null);
   }
 
-  static AuctionEffect.NetworkEffect abandon(Job.Attempt attempt) {
-    return new AuctionEffect.AbandonAttempt(attempt.id(), AttemptEnd.CANCELLED);
+  static SchedulerEffect abandon(Job.Attempt attempt) {
+    return new SchedulerEffect.AbandonAttempt(attempt.id(), AttemptEnd.CANCELLED);
   }
 }

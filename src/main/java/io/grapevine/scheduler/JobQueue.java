@@ -2,25 +2,23 @@ package io.grapevine.scheduler;
 
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.Kind;
 import io.grapevine.job.Priority;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
- * The unfinished jobs of a requester, within limits for their number and size. Active jobs have an
- * auction. The others wait for their turn.
+ * The unfinished jobs of a requester, within limits for their number and size. A job enters before
+ * its submission is written, which reserves its place. {@link #await} lets it wait for a slot. It
+ * is active from its first award until {@link #over}.
  *
- * <p>A job enters before its submission is written, which reserves its place. {@link #await} lets
- * it wait for its turn. It is active from its turn until {@link #over}.
- *
- * <p>Batches have turns and room of their own. An active batch waits for its shares, which are
- * jobs, so it must not keep them from their turns.
+ * <p>A batch has room of its own. It waits as long as it has items that can run, and each of its
+ * turns starts a share, which is a job.
  */
 final class JobQueue {
   /** The client of resumed jobs, whose real client is unknown. No client has this name. */
@@ -28,45 +26,50 @@ final class JobQueue {
 
   private final JobQueueLimits limits;
   private final Map<JobId, Entry> entries = new LinkedHashMap<>();
-  private final Track jobs;
-  private final Track batches;
+  private final FairQueue queue = new FairQueue();
   private final CompletionRate rate = new CompletionRate();
+  private final Room unfinished = new Room();
   private final Room entering = new Room();
+  private final Room active = new Room();
+  private final Room batches = new Room();
   private final Map<Priority, Room> waiting = new EnumMap<>(Priority.class);
+
+  /** One job, and the counter that includes it. */
+  private record Entry(JobSpec job, FairQueue.Place place, String client, Room room) {
+    int size() {
+      return job.payload().size();
+    }
+  }
 
   JobQueue(JobQueueLimits limits) {
     this.limits = limits;
-    this.jobs = new Track(limits.activeMax(), limits.activeBytesMax());
-    this.batches = new Track(limits.activeMax(), limits.activeBytesMax() / 2);
     for (Priority priority : Priority.values()) {
       waiting.put(priority, new Room());
     }
   }
 
   /**
-   * Reserves room for a job: among the active ones if it can start at once, else in the queue of
-   * its priority. Ends with {@link #over}, also if the job is never written.
+   * Reserves room for a job: among the active ones if it can start at once, else among the waiting
+   * ones of its priority. Ends with {@link #over}, also if the job is never written.
    *
    * @return false if there is no room
    */
   boolean enter(JobSpec job, String client) {
     int size = job.payload().size();
-    Track track = trackOf(job);
-    Room queue = waiting(job.preferences().priority());
-    Room room = track.hasRoom(track.unfinished, size) ? entering : queue;
-    if (room == queue && !queue.fits(size, limits.queueMax(), limits.queueBytesMax())) {
+    Room queue = waiting(job);
+    Room room = queue;
+    if (job.isBatch()) {
+      room = batches;
+      if (!batches.hasRoom(size, limits.activeMax(), limits.activeBytesMax() / 2)) {
+        return false;
+      }
+    } else if (unfinished.hasRoom(size, limits.activeMax(), limits.activeBytesMax())) {
+      room = entering;
+    } else if (!queue.fits(size, limits.queueMax(), limits.queueBytesMax())) {
       return false;
     }
-    put(job, client, room, false);
+    put(job, client, room);
     return true;
-  }
-
-  /** Lets a job that has entered wait for its turn. */
-  void await(JobId job) {
-    Entry entry = entries.get(job);
-    if (entry != null) {
-      entry.track.line.add(entry.priority, entry.client, job);
-    }
   }
 
   /**
@@ -76,33 +79,95 @@ final class JobQueue {
    * @param hasWorker whether a worker may have it; then it is active at once
    */
   void resume(JobSpec job, boolean hasWorker) {
-    Room room = hasWorker ? trackOf(job).active : waiting(job.preferences().priority());
-    put(job, RESUMED, room, hasWorker);
-    if (!hasWorker) {
-      await(job.id());
+    put(job, RESUMED, job.isBatch() ? batches : hasWorker ? active : waiting(job));
+  }
+
+  private void put(JobSpec job, String client, Room room) {
+    FairQueue.Place place = queue.newPlace(job.preferences().priority(), client);
+    if (entries.putIfAbsent(job.id(), new Entry(job, place, client, room)) != null) {
+      throw new IllegalStateException("job " + job.id() + " is here already");
+    }
+    room.enter(job.payload().size());
+    if (!job.isBatch()) {
+      unfinished.enter(job.payload().size());
     }
   }
 
-  /** Makes the next jobs active while there is room, and returns them. */
-  List<JobId> turns() {
-    List<JobId> turns = new ArrayList<>();
-    addTurns(jobs, turns);
-    addTurns(batches, turns);
-    return turns;
+  /**
+   * Lets a job that has entered wait for a slot, in the place that it had before.
+   *
+   * @param size 1, or the number of items of a batch that can run
+   */
+  void await(JobId job, Line line, int size) {
+    Entry entry = entries.get(job);
+    if (entry != null) {
+      queue.add(job, line, entry.place(), size);
+    }
   }
 
-  private void addTurns(Track track, List<JobId> turns) {
-    while (true) {
-      JobId next = track.line.peek().orElse(null);
-      Entry entry = next == null ? null : entries.get(next);
-      if (next == null || entry == null || !track.hasRoom(track.active, entry.size)) {
-        return;
-      }
-      track.line.poll();
-      entry.room.leave(entry.size);
-      track.active.enter(entry.size);
-      entries.put(next, entry.inTurn());
-      turns.add(next);
+  /** The job does not need a slot any more. */
+  void leave(JobId job) {
+    queue.remove(job);
+  }
+
+  boolean isWaiting(JobId job) {
+    return queue.has(job);
+  }
+
+  /** The next job of the lines that are not held; empty if none waits there. */
+  Optional<JobId> next() {
+    return queue.next();
+  }
+
+  /** Leaves out a line whose first job cannot start, until {@link #release}. */
+  void hold(Line line) {
+    queue.hold(line);
+  }
+
+  /** Opens all lines. */
+  void release() {
+    queue.release();
+  }
+
+  Optional<Line> lineOf(JobId job) {
+    return queue.lineOf(job);
+  }
+
+  /** The lines of a kind. */
+  Set<Line> linesOf(Kind kind) {
+    return queue.linesOf(kind);
+  }
+
+  /** The number of waiting jobs of a kind, the items of batches included. */
+  int waiting(Kind kind) {
+    return queue.size(kind);
+  }
+
+  /** Whether the limits allow one more active job. Any job has room alone. */
+  boolean mayStart(JobId job) {
+    Entry entry = entries.get(job);
+    return entry != null
+        && (entry.room() == active
+            || active.hasRoom(
+                entry.room() == batches ? 0 : entry.size(),
+                limits.activeMax(),
+                limits.activeBytesMax()));
+  }
+
+  /** The job gets a slot. A batch waits again with {@link #await}, behind other clients. */
+  void start(JobId job) {
+    Entry entry = entries.get(job);
+    if (entry == null) {
+      return;
+    }
+    queue.start(job);
+    if (entry.room() == batches) {
+      FairQueue.Place next = queue.newPlace(entry.place().priority(), entry.client());
+      entries.put(job, new Entry(entry.job(), next, entry.client(), batches));
+    } else if (entry.room() != active) {
+      entry.room().leave(entry.size());
+      active.enter(entry.size());
+      entries.put(job, new Entry(entry.job(), entry.place(), entry.client(), active));
     }
   }
 
@@ -116,14 +181,15 @@ final class JobQueue {
     if (entry == null) {
       return Optional.empty();
     }
-    entry.room.leave(entry.size);
-    entry.track.unfinished.leave(entry.size);
-    if (entry.started) {
-      rate.note(now);
-    } else {
-      entry.track.line.remove(job);
+    queue.remove(job);
+    entry.room().leave(entry.size());
+    if (entry.room() != batches) {
+      unfinished.leave(entry.size());
     }
-    return Optional.of(entry.client).filter(client -> !client.equals(RESUMED));
+    if (entry.room() == active) {
+      rate.note(now);
+    }
+    return Optional.of(entry.client()).filter(client -> !client.equals(RESUMED));
   }
 
   /**
@@ -131,7 +197,7 @@ final class JobQueue {
    * will end at the current rate.
    */
   Duration retryAfter(Instant now) {
-    int others = (entries.size() - jobs.active.jobs - batches.active.jobs) / 10 + 1;
+    int others = (entries.size() - active.jobs - batches.jobs) / 10 + 1;
     return rate.timeFor(others, now, limits.retryAfter(), JobQueueLimits.RETRY_AFTER_MAX);
   }
 
@@ -142,7 +208,7 @@ final class JobQueue {
 
   /** The number of active jobs, without batches. */
   int active() {
-    return jobs.active.jobs;
+    return active.jobs;
   }
 
   /** The number of unfinished jobs. */
@@ -154,59 +220,17 @@ final class JobQueue {
   Map<Priority, Integer> waiting() {
     Map<Priority, Integer> counts = new EnumMap<>(Priority.class);
     for (Priority priority : Priority.values()) {
-      counts.put(priority, jobs.line.size(priority) + batches.line.size(priority));
+      counts.put(priority, queue.size(priority));
     }
     return counts;
   }
 
-  private Track trackOf(JobSpec job) {
-    return job.isBatch() ? batches : jobs;
-  }
-
-  private void put(JobSpec job, String client, Room room, boolean started) {
-    int size = job.payload().size();
-    Track track = trackOf(job);
-    Entry entry = new Entry(track, job.preferences().priority(), client, size, room, started);
-    if (entries.putIfAbsent(job.id(), entry) != null) {
-      throw new IllegalStateException("job " + job.id() + " is here already");
-    }
-    track.unfinished.enter(size);
-    room.enter(size);
-  }
-
-  private Room waiting(Priority priority) {
-    Room room = waiting.get(priority);
+  private Room waiting(JobSpec job) {
+    Room room = waiting.get(job.preferences().priority());
     if (room == null) {
       throw new IllegalStateException("every priority has its room");
     }
     return room;
-  }
-
-  /** One job, and the counter that includes it. */
-  private record Entry(
-      Track track, Priority priority, String client, int size, Room room, boolean started) {
-    Entry inTurn() {
-      return new Entry(track, priority, client, size, track.active, true);
-    }
-  }
-
-  /** Jobs that take turns with each other. */
-  private static final class Track {
-    private final int activeMax;
-    private final long bytesMax;
-    private final FairQueue<JobId> line = new FairQueue<>();
-    private final Room unfinished = new Room();
-    private final Room active = new Room();
-
-    Track(int activeMax, long bytesMax) {
-      this.activeMax = activeMax;
-      this.bytesMax = bytesMax;
-    }
-
-    /** Any job has room alone, since no other one has to end for it. */
-    boolean hasRoom(Room used, int size) {
-      return used.jobs == 0 || used.fits(size, activeMax, bytesMax);
-    }
   }
 
   /** A count of jobs and bytes. */
@@ -216,6 +240,11 @@ final class JobQueue {
 
     boolean fits(int size, int jobsMax, long bytesMax) {
       return jobs < jobsMax && bytes + size <= bytesMax;
+    }
+
+    /** Any job has room alone, since no other one has to end for it. */
+    boolean hasRoom(int size, int jobsMax, long bytesMax) {
+      return jobs == 0 || fits(size, jobsMax, bytesMax);
     }
 
     void enter(int size) {

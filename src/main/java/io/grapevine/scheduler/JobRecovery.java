@@ -30,7 +30,7 @@ final class JobRecovery {
     SUSPENDED,
     /** It is unknown whether the journal has the job. */
     UNCERTAIN,
-    /** Its auction failed because of a defect, and the job has to end. */
+    /** Its state machine failed because of a defect, and the job has to end. */
     FAULTED
   }
 

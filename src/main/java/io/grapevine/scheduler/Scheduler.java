@@ -1,14 +1,7 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.auction.Auction;
-import io.grapevine.auction.AuctionEffect;
-import io.grapevine.auction.AuctionEvent;
-import io.grapevine.auction.ResponseEstimator;
-import io.grapevine.auction.StandingBids;
-import io.grapevine.auction.ranking.Ranking;
 import io.grapevine.crawl.CrawlLimits;
 import io.grapevine.job.BatchProgress;
-import io.grapevine.job.Bid;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
@@ -17,8 +10,13 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.Kind;
+import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Refusal;
+import io.grapevine.job.ScoredBid;
+import io.grapevine.job.WaitReason;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.Rejection;
 import io.grapevine.scheduler.batch.BatchContext;
@@ -26,6 +24,7 @@ import io.grapevine.scheduler.batch.BatchScheduler;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,25 +33,26 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs all jobs of one requester from submission to outcome: admission, queue, auctions, batches,
- * and recovery after a failure of the journal or a restart.
+ * Runs all jobs of one requester from submission to outcome: admission, attempts, batches, and
+ * recovery after a failure of the journal or a restart. The {@link Dispatcher} brings jobs and
+ * slots together.
  *
  * <p>This is a pure state machine: events and the time go in, effects come out. So the same class
  * runs in peers and in simulations. {@link ActiveJob} decides which messages wait for the journal.
  */
 public final class Scheduler {
   private final SchedulerConfig config;
-  private final Ranking ranking;
-  private final StandingBids standing;
   private final Supplier<JobId> ids;
   private final Effects effects;
   private final JobQueue queue;
+  private final Dispatcher dispatcher;
   private final ClientQuotas quotas;
-  private final ResponseEstimator responses = new ResponseEstimator();
   private final BatchScheduler batches;
   private final JobRecovery recovery = new JobRecovery();
   private final Deadlines<JobId> deadlines = new Deadlines<>();
@@ -63,7 +63,7 @@ public final class Scheduler {
   private final Map<JobId, ActiveJob> jobs = new LinkedHashMap<>();
 
   /**
-   * Outcomes that are being written of jobs without an auction: batches, and jobs that ended by a
+   * Outcomes that are being written of jobs without attempts: batches, and jobs that ended by a
    * defect.
    */
   private final Map<JobId, Conclusion> conclusions = new LinkedHashMap<>();
@@ -74,7 +74,7 @@ public final class Scheduler {
   private boolean owned = true;
   private boolean draining;
 
-  private record Admission(JobEvent.Submitted entry, Set<PeerId> failedBefore, long write) {}
+  private record Admission(JobEvent.Submitted entry, long write) {}
 
   private record Conclusion(JobSpec spec, long write, JobEvent.Concluded event, Runnable then) {}
 
@@ -82,14 +82,19 @@ public final class Scheduler {
    * A scheduler without jobs.
    *
    * @param ids creates ids for the shares of batches, each later than all before
+   * @param workDone seconds of work that each worker has done for any requester
+   * @param capable number of peers that announce a work type; 0 if none is known
    */
-  public Scheduler(SchedulerConfig config, Ranking ranking, Supplier<JobId> ids) {
+  public Scheduler(
+      SchedulerConfig config,
+      Supplier<JobId> ids,
+      ToDoubleFunction<PeerId> workDone,
+      ToIntFunction<WorkType> capable) {
     this.config = config;
-    this.ranking = ranking;
-    this.standing = new StandingBids(ranking);
     this.ids = ids;
     this.effects = new Effects(config.writesMax());
     this.queue = new JobQueue(config.queue());
+    this.dispatcher = new Dispatcher(config, queue, new Jobs(), workDone, capable);
     this.quotas = new ClientQuotas(config.clients());
     this.batches = new BatchScheduler(new Batches());
   }
@@ -111,7 +116,15 @@ public final class Scheduler {
         withdraw(job);
         batches.shareRejected(job);
       }
-      case SchedulerEvent.Network(var job, var heard) -> heard(job, heard);
+      case SchedulerEvent.Attempt(var news) ->
+          step(news.attempt().job(), news.getClass().getSimpleName(), job -> job.handle(news));
+      case SchedulerEvent.OfferPublished(long offer, int recipients, int subscribers) ->
+          dispatcher
+              .published(offer, recipients, subscribers)
+              .ifPresent(job -> step(job, "its offer", first -> first.offered(recipients)));
+      case SchedulerEvent.BidReceived(var bid) -> dispatcher.bidReceived(bid, now);
+      case SchedulerEvent.RefusalReceived(var refusal) -> dispatcher.refusalReceived(refusal, now);
+      case SchedulerEvent.Disconnected(var peer) -> dispatcher.disconnected(peer);
       case SchedulerEvent.CancelRequested(var job, var reason) -> cancel(job, reason);
       case SchedulerEvent.Recovered(var history) -> resume(history);
       case SchedulerEvent.Found(var job) -> {
@@ -139,7 +152,9 @@ public final class Scheduler {
 
   /** When to send {@link SchedulerEvent.DeadlineReached}; empty if no timer is set. */
   public Optional<Instant> nextDeadline() {
-    return Stream.concat(deadlines.earliest().stream(), recovery.nextDeadline().stream())
+    Optional<Instant> dispatch = awardsJobs() ? dispatcher.nextDeadline() : Optional.empty();
+    return Stream.of(deadlines.earliest(), recovery.nextDeadline(), dispatch)
+        .flatMap(Optional::stream)
         .min(Instant::compareTo);
   }
 
@@ -148,24 +163,37 @@ public final class Scheduler {
     return new SchedulerLoad(queue.active(), queue.waiting(), queue.size(), effects.unwritten());
   }
 
-  /** Runs the delayed actions and starts the jobs whose turn it is, until nothing is left. */
+  /**
+   * What a job or the rest of a batch waits for; empty if it has a worker, or is not an unfinished
+   * job here.
+   */
+  public Optional<WaitReason> waitReason(JobId id, Instant now) {
+    if (batches.has(id)) {
+      return queue.isWaiting(id)
+          ? Optional.of(dispatcher.waitReason(batches.spec(id), now))
+          : Optional.empty();
+    }
+    ActiveJob job = jobs.get(id);
+    return job == null || job.hasWorker() || job.isOver()
+        ? Optional.empty()
+        : Optional.of(dispatcher.waitReason(job.spec(), now));
+  }
+
+  /** Runs the delayed actions and awards jobs, until nothing is left. */
   private void settle() {
-    List<JobId> turns;
     do {
       for (Runnable next = later.poll(); next != null; next = later.poll()) {
         next.run();
       }
-      turns = queue.turns();
-      turns.forEach(this::start);
-    } while (!turns.isEmpty() || !later.isEmpty());
+      if (awardsJobs()) {
+        dispatcher.dispatch(effects.now());
+      }
+    } while (!later.isEmpty());
   }
 
-  private void start(JobId id) {
-    if (batches.has(id)) {
-      batches.start(id);
-    } else {
-      step(id, "its start", ActiveJob::start);
-    }
+  /** A requester that stops leaves the waiting jobs to the journal, if it has one. */
+  private boolean awardsJobs() {
+    return !draining || !config.durable();
   }
 
   private void submit(JobEvent.Submitted entry, String client) {
@@ -177,8 +205,8 @@ public final class Scheduler {
     } else {
       switch (quotas.enter(client, effects.now())) {
         case ClientQuotas.Answer.Entered(String account) -> {
-          if (enter(spec, account)) {
-            write(entry, Set.of());
+          if (queue.enter(spec, account)) {
+            write(entry);
           } else {
             quotas.leave(account);
             reject(spec, Rejection.QUEUE_FULL, queue.retryAfter(effects.now()));
@@ -197,41 +225,46 @@ public final class Scheduler {
     return spec.delivery() != Delivery.LIVE;
   }
 
-  private boolean enter(JobSpec spec, String account) {
-    return queue.enter(spec, account);
-  }
-
   private void reject(JobSpec spec, Rejection reason, Duration retryAfter) {
     effects.add(new SchedulerEffect.Rejected(spec.id(), reason, retryAfter));
   }
 
-  /** An auction that starts while the submission is being written saves the time of a commit. */
-  private void write(JobEvent.Submitted entry, Set<PeerId> failedBefore) {
+  /** A job that is awarded while its submission is being written saves the time of a commit. */
+  private void write(JobEvent.Submitted entry) {
     JobSpec spec = entry.spec();
     if (spec.isBatch()) {
       // First, since a client may ask for the results as soon as the entry is written.
       batches.add(entry);
     }
-    admissions.put(spec.id(), new Admission(entry, failedBefore, effects.write(entry, null)));
+    admissions.put(spec.id(), new Admission(entry, effects.write(entry, null)));
     if (!spec.isBatch() && config.durable() && recovery.nextDeadline().isEmpty()) {
-      awaitTurn(add(spec, auction(spec, failedBefore)), entry, false);
-      queue.await(spec.id());
+      await(add(spec, entry.at()));
     }
   }
 
-  private Auction auction(JobSpec spec, Set<PeerId> failedBefore) {
-    return new Auction(spec, config.self(), config.auction(), ranking, standing, failedBefore);
-  }
-
-  private ActiveJob add(JobSpec spec, Auction auction) {
-    ActiveJob job = new ActiveJob(spec, auction, effects, responses, new Owner());
+  private ActiveJob add(JobSpec spec, Instant submittedAt) {
+    WorkerPool pool = dispatcher.pool(Kind.of(spec));
+    ActiveJob job = new ActiveJob(spec, submittedAt, config, pool, effects, new Owner());
     jobs.put(spec.id(), job);
     return job;
   }
 
-  private void awaitTurn(ActiveJob job, JobEvent.Submitted entry, boolean resumed) {
-    job.awaitTurn(entry.at(), resumed);
-    deadlines.set(job.id(), job.nextDeadline());
+  /** Puts a job into the queue if it needs a slot, and sets its timer. */
+  private void await(ActiveJob job) {
+    JobId id = job.id();
+    boolean isWanted = job.wantsSlot();
+    boolean isHedging = job.isHedging();
+    dispatcher.hedge(id, isWanted && isHedging);
+    if (!isWanted || isHedging) {
+      queue.leave(id);
+    } else {
+      Line line = Line.of(job.spec(), job.pausing());
+      if (!queue.lineOf(id).filter(line::equals).isPresent()) {
+        queue.await(id, line, 1);
+      }
+    }
+    deadlines.set(id, job.nextDeadline());
+    dispatcher.changed();
   }
 
   private void stored(JobId id, long write) {
@@ -259,11 +292,10 @@ public final class Scheduler {
       // It was suspended while it was being written, and is in the journal after all.
       recovery.add(spec.id(), JobRecovery.Reason.SUSPENDED, effects.now());
     } else {
-      if (!jobs.containsKey(spec.id())) {
-        if (!spec.isBatch()) {
-          awaitTurn(add(spec, auction(spec, admission.failedBefore())), entry, false);
-        }
-        queue.await(spec.id());
+      if (spec.isBatch()) {
+        batches.start(spec.id());
+      } else if (!jobs.containsKey(spec.id())) {
+        await(add(spec, entry.at()));
       }
       batches.shareAdmitted(spec.id());
       leaveIfDraining(spec.id());
@@ -284,7 +316,7 @@ public final class Scheduler {
     }
   }
 
-  /** Removes a job whose submission is not in the journal, and rejects its bids. */
+  /** Removes a job whose submission is not in the journal, and frees its slot. */
   private void withdraw(JobId id) {
     Admission admission = admissions.remove(id);
     if (admission == null) {
@@ -296,21 +328,6 @@ public final class Scheduler {
     }
     remove(id);
     leaveQueue(id);
-  }
-
-  private void heard(JobId id, AuctionEvent event) {
-    switch (event) {
-      case AuctionEvent.BidReceived(Bid bid) ->
-          responses.responseReceived(bid.offer(), bid.worker());
-      case AuctionEvent.RefusalReceived(Refusal refusal) ->
-          responses.responseReceived(refusal.offer(), refusal.worker());
-      default -> {}
-    }
-    if (jobs.containsKey(id)) {
-      step(id, event.getClass().getSimpleName(), job -> job.handle(event));
-    } else if (event instanceof AuctionEvent.BidReceived(Bid bid)) {
-      reject(bid);
-    }
   }
 
   private void cancel(JobId id, String reason) {
@@ -356,7 +373,7 @@ public final class Scheduler {
       fault(id, on, defect);
     }
     if (jobs.containsKey(id)) {
-      deadlines.set(id, job.nextDeadline());
+      await(job);
       leaveIfDraining(id);
     }
   }
@@ -424,7 +441,12 @@ public final class Scheduler {
   }
 
   private void remove(JobId id) {
-    jobs.remove(id);
+    ActiveJob job = jobs.remove(id);
+    if (job != null) {
+      job.detach();
+    }
+    queue.leave(id);
+    dispatcher.hedge(id, false);
     deadlines.set(id, Optional.empty());
     if (batches.has(id)) {
       batches.remove(id);
@@ -441,6 +463,7 @@ public final class Scheduler {
 
   private void leaveQueue(JobId id) {
     queue.over(id, effects.now()).ifPresent(quotas::leave);
+    dispatcher.changed();
   }
 
   private void recover(Set<JobId> read, Map<JobId, List<JobEvent>> histories) {
@@ -484,22 +507,14 @@ public final class Scheduler {
     if (history.getLast() instanceof JobEvent.Concluded over) {
       republish(over);
     } else if (!queue.has(spec.id())) {
-      // A batch has no worker itself, and starts at once.
-      boolean hasWorker = spec.isBatch() || ActiveJob.hasWorker(history);
-      queue.resume(spec, hasWorker);
+      AttemptHistory attempts = new AttemptHistory(history);
+      queue.resume(spec, attempts.hasWorker());
       effects.add(new SchedulerEffect.Resumed(history));
       if (spec.isBatch()) {
         batches.resume(entry);
-        return;
-      }
-      Auction auction = Auction.resume(history, config.self(), config.auction(), ranking, standing);
-      ActiveJob job = add(spec, auction);
-      job.follow(history);
-      if (hasWorker) {
-        step(spec.id(), "its recovery", ActiveJob::resume);
       } else {
-        awaitTurn(job, entry, true);
-        leaveIfDraining(spec.id());
+        add(spec, entry.at());
+        step(spec.id(), "its recovery", job -> job.resume(attempts));
       }
     }
   }
@@ -523,47 +538,105 @@ public final class Scheduler {
         () -> {
           for (Job.Attempt attempt : job.attempts()) {
             if (attempt.end() == null) {
-              effects.add(new SchedulerEffect.Network(job.spec(), FaultedJobs.abandon(attempt)));
+              effects.add(FaultedJobs.abandon(attempt));
             }
           }
           effects.add(new SchedulerEffect.Publish(outcome));
         });
   }
 
-  /** Writes the outcome of a job that has no auction. */
+  /** Writes the outcome of a job that has no attempts. */
   private void conclude(JobSpec spec, Outcome outcome, @Nullable Content result, Runnable then) {
     JobEvent.Concluded event = new JobEvent.Concluded(spec.id(), effects.now(), outcome);
     conclusions.put(spec.id(), new Conclusion(spec, effects.write(event, result), event, then));
   }
 
-  private void reject(Bid bid) {
-    effects.add(new SchedulerEffect.RejectBid(bid));
-  }
-
-  /** Carries out the effects of auctions. */
+  /** Gives active jobs what they need. */
   private final class Owner implements ActiveJob.Owner {
-    @Override
-    public void send(JobSpec job, AuctionEffect.NetworkEffect effect) {
-      if (effect instanceof AuctionEffect.PublishOffer(var offer)) {
-        if (draining && config.durable()) {
-          return;
-        }
-        responses.offerPublished(offer, effects.now());
-      } else if (effect instanceof AuctionEffect.Dial) {
-        batches.jobAwarded(job.id());
-      }
-      effects.add(new SchedulerEffect.Network(job, effect));
-    }
-
-    @Override
-    public void reject(Bid bid) {
-      Scheduler.this.reject(bid);
-    }
-
     @Override
     public void finished(ActiveJob job) {
       finish(job.spec());
     }
+
+    @Override
+    public Collection<Refusal> refusals(JobSpec job) {
+      return dispatcher.refusals(Kind.of(job));
+    }
+
+    @Override
+    public int recipients(JobSpec job) {
+      return dispatcher.recipients(Kind.of(job));
+    }
+  }
+
+  /** A batch in the queue. Its items have their own sizes and attempts. */
+  private final class WaitingBatch implements WaitingJob {
+    private final JobSpec spec;
+
+    WaitingBatch(JobSpec spec) {
+      this.spec = spec;
+    }
+
+    @Override
+    public JobSpec spec() {
+      return spec;
+    }
+
+    /** Items that failed at one worker wait for another one, if there is one. */
+    @Override
+    public boolean mayStartAt(KnownWorker worker, Instant now) {
+      return !effects.isBehind()
+          && batches.ready(spec.id()) > 0
+          && spec.preferences().accepts(worker.id())
+          && !(hasTried(worker.id()) && isAnotherPresent(worker, now));
+    }
+
+    private boolean isAnotherPresent(KnownWorker worker, Instant now) {
+      return dispatcher.pool(Kind.of(spec)).workers().stream()
+          .filter(other -> other != worker && spec.preferences().accepts(other.id()))
+          .anyMatch(other -> other.isPresent(now) && !other.isResting(now));
+    }
+
+    @Override
+    public boolean hasTried(PeerId worker) {
+      return batches.hasFailedAt(spec.id(), worker);
+    }
+  }
+
+  /** Gives the dispatcher the jobs and batches of the queue. */
+  private final class Jobs implements Dispatcher.Jobs {
+    @Override
+    public WaitingJob find(JobId id) {
+      ActiveJob job = jobs.get(id);
+      return job == null ? new WaitingBatch(batches.spec(id)) : job;
+    }
+
+    @Override
+    public void award(JobId id, KnownWorker worker, List<ScoredBid> bids, int waiting) {
+      queue.start(id);
+      ActiveJob job = jobs.get(id);
+      if (job == null) {
+        job = startShare(id, worker);
+      }
+      JobId awarded = job.id();
+      step(awarded, "its award", one -> one.award(worker, bids, waiting));
+    }
+
+    @Override
+    public void publish(Offer offer) {
+      effects.add(new SchedulerEffect.PublishOffer(offer));
+    }
+  }
+
+  /** Cuts a share of a batch for a slot. It is written together with its award. */
+  private ActiveJob startShare(JobId batch, KnownWorker worker) {
+    int slots = dispatcher.pool(Kind.of(batches.spec(batch))).slots(effects.now());
+    JobSpec share = batches.cut(batch, worker.id(), slots);
+    JobEvent.Submitted entry =
+        new JobEvent.Submitted(share.id(), effects.now(), share, config.self());
+    queue.resume(share, true);
+    admissions.put(share.id(), new Admission(entry, effects.write(entry, null)));
+    return add(share, entry.at());
   }
 
   /** Carries out the requests of batches. */
@@ -576,18 +649,6 @@ public final class Scheduler {
     @Override
     public JobId nextId() {
       return ids.get();
-    }
-
-    @Override
-    public boolean submit(JobSpec share, Set<PeerId> failedBefore) {
-      if (draining
-          || !owned
-          || effects.isBehind()
-          || !enter(share, String.valueOf(share.batch()))) {
-        return false;
-      }
-      write(new JobEvent.Submitted(share.id(), effects.now(), share, config.self()), failedBefore);
-      return true;
     }
 
     @Override
@@ -613,6 +674,16 @@ public final class Scheduler {
     @Override
     public void shareFinished(JobId batch, JobId share, boolean again) {
       effects.add(new SchedulerEffect.ShareFinished(batch, share, again));
+    }
+
+    @Override
+    public void itemsChanged(JobId batch, int ready) {
+      if (ready == 0 || draining) {
+        queue.leave(batch);
+      } else {
+        queue.await(batch, Line.of(batches.spec(batch), Set.of()), ready);
+        dispatcher.changed();
+      }
     }
 
     @Override

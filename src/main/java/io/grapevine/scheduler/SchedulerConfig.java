@@ -1,13 +1,17 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.auction.AuctionConfig;
+import io.grapevine.job.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
 
 /**
  * Identity and limits of a scheduler.
  *
  * @param self the requester
- * @param auction limits of each auction
+ * @param policy how to choose a worker for a job without a policy
+ * @param dialTimeout for dialling a worker and its answer to the award
+ * @param lease how long a worker may be silent before its attempt is given up
+ * @param reconnect how long a worker is searched that may have a job
  * @param queue limits of active and waiting jobs
  * @param clients limits of each client
  * @param durable whether jobs survive the end of the process
@@ -15,7 +19,10 @@ import io.grapevine.libp2p.peer.PeerId;
  */
 public record SchedulerConfig(
     PeerId self,
-    AuctionConfig auction,
+    SelectionPolicy policy,
+    Duration dialTimeout,
+    Duration lease,
+    ReconnectPolicy reconnect,
     JobQueueLimits queue,
     ClientLimits clients,
     boolean durable,

@@ -1,14 +1,17 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.auction.AuctionEffect;
 import io.grapevine.crawl.CrawlLimits;
+import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.AttemptId;
 import io.grapevine.job.BatchProgress;
-import io.grapevine.job.Bid;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.ReservationId;
+import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -33,11 +36,53 @@ public sealed interface SchedulerEffect {
   /** An entry is durable: notify watchers and meters. */
   record Notify(JobEvent event) implements SchedulerEffect {}
 
-  /** Send a message to other peers; answered by {@link SchedulerEvent.Network}. */
-  record Network(JobSpec job, AuctionEffect.NetworkEffect effect) implements SchedulerEffect {}
+  /** Gossip an offer; answered by {@link SchedulerEvent.OfferPublished}. */
+  record PublishOffer(Offer offer) implements SchedulerEffect {}
 
-  /** Reject a bid that came too late, or for a job that needs none. */
-  record RejectBid(Bid bid) implements SchedulerEffect {}
+  /** An effect on one attempt. If it fails because of a defect, only its job ends. */
+  sealed interface AttemptEffect extends SchedulerEffect {
+    AttemptId attempt();
+  }
+
+  /**
+   * Present an award to a worker, on the stream of its slot or on a new one. The answer is {@link
+   * AttemptEvent.AwardConfirmed}, {@link AttemptEvent.AwardDeclined} or {@link
+   * AttemptEvent.DialFailed}.
+   *
+   * @param reservation that of the slot
+   * @param waiting how many more jobs wait for which this worker could hold slots
+   * @param timeout for the dial and the worker's answer together
+   * @param timeLeft for the attempt
+   * @param lease how long the worker may be silent
+   */
+  record Dial(
+      JobSpec job,
+      AttemptId attempt,
+      PeerId worker,
+      ReservationId reservation,
+      int waiting,
+      Duration timeout,
+      Duration timeLeft,
+      Duration lease)
+      implements AttemptEffect {}
+
+  /**
+   * Send the payload after the award. The stream may not be open yet, and the award not confirmed.
+   */
+  record SendPayload(AttemptId attempt, Content payload) implements AttemptEffect {
+    /**
+     * Largest payload, in bytes, that is sent before its award is confirmed. A declined award
+     * wastes little of the network then, and a worker accepts so much before it has checked the
+     * award.
+     */
+    public static final int EARLY_SIZE_MAX = 64 << 10;
+  }
+
+  /** Cancel the attempt at its worker, if it can be reached, and close the stream. */
+  record AbandonAttempt(AttemptId attempt, AttemptEnd reason) implements AttemptEffect {}
+
+  /** Acknowledge the result to its worker. The stream stays open for the next award. */
+  record AcknowledgeResult(AttemptId attempt) implements AttemptEffect {}
 
   /** End the work streams of a job without a reason; the workers continue. */
   record Detach(JobId job) implements SchedulerEffect {}
@@ -54,7 +99,7 @@ public sealed interface SchedulerEffect {
   /** The scheduler continues a job of the journal. */
   record Resumed(List<JobEvent> history) implements SchedulerEffect {}
 
-  /** An auction failed because of a defect; its job ends with an internal failure. */
+  /** A job failed because of a defect of this software, and ends with an internal failure. */
   record Faulted(JobId job, String on, RuntimeException fault) implements SchedulerEffect {}
 
   /** Read the histories of those jobs that belong to this requester or are over. */

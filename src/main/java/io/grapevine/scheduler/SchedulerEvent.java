@@ -1,10 +1,12 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.crawl.FoundLinks;
+import io.grapevine.job.Bid;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.Refusal;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.batch.ShareResult;
 import java.util.List;
 import java.util.Map;
@@ -30,8 +32,25 @@ public sealed interface SchedulerEvent {
   /** The journal has another job with the same idempotency key, so this job is not stored. */
   record Duplicate(JobId job) implements SchedulerEvent {}
 
-  /** The network has an event for the auction of a job. */
-  record Network(JobId job, AuctionEvent event) implements SchedulerEvent {}
+  /** The network has news of an attempt. */
+  record Attempt(AttemptEvent event) implements SchedulerEvent {}
+
+  /**
+   * Gossip sent an offer.
+   *
+   * @param recipients peers that it was sent to, this one included if it does such work
+   * @param subscribers connected peers that subscribe to such work, likewise
+   */
+  record OfferPublished(long offer, int recipients, int subscribers) implements SchedulerEvent {}
+
+  /** A worker holds slots for jobs of this requester; its identity is proven. */
+  record BidReceived(Bid bid) implements SchedulerEvent {}
+
+  /** A worker refuses an offer; its identity is proven. */
+  record RefusalReceived(Refusal refusal) implements SchedulerEvent {}
+
+  /** The last connection with a peer has ended, so its slots cannot be used. */
+  record Disconnected(PeerId peer) implements SchedulerEvent {}
 
   /** The client cancels a job. */
   record CancelRequested(JobId job, String reason) implements SchedulerEvent {}

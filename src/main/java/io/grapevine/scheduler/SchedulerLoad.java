@@ -6,7 +6,7 @@ import java.util.Map;
 /**
  * The numbers of jobs and writes of a scheduler.
  *
- * @param active jobs with an auction
+ * @param active unfinished jobs that have had an award
  * @param waiting jobs that wait for their turn, by priority
  * @param unfinished all jobs without an outcome, those that are being written included
  * @param unwritten entries that wait for the journal

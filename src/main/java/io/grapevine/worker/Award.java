@@ -5,28 +5,20 @@ import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
-import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
 import java.time.Duration;
 import java.time.Instant;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An accepted award, with its durations limited to what is reasonable.
  *
- * @param wanted what the job asks of a worker; absent for a share of a batch, whose run time says
- *     nothing about a single job
+ * @param bid on which it came
  * @param payloadDigest the digest that the payload must have
  * @param lease how long the requester waits for a sign of life
  * @param endsAt the job's deadline
  */
 record Award(
-    WorkType type,
-    @Nullable Requirements wanted,
-    long payloadSize,
-    Digest payloadDigest,
-    Duration lease,
-    Instant endsAt) {
+    Reservation bid, long payloadSize, Digest payloadDigest, Duration lease, Instant endsAt) {
   /** A shorter lease would need too many heartbeats. */
   static final Duration LEASE_MIN = Duration.ofMillis(100);
 
@@ -38,19 +30,17 @@ record Award(
 
   private static final int HEARTBEATS_PER_LEASE = 3;
 
-  static Award of(WorkerEvent.AwardReceived event, Instant now) {
+  static Award of(WorkerEvent.AwardReceived event, Reservation bid, Instant now) {
     return new Award(
-        event.type(),
-        Requirements.NONE,
+        bid,
         event.payloadSize(),
         event.payloadDigest(),
         max(LEASE_MIN, min(event.lease(), LEASE_MAX)),
         now.plus(max(Duration.ZERO, min(event.timeLeft(), TIME_LEFT_MAX))));
   }
 
-  /** The same award on a bid for an offer with these requirements. */
-  Award forWork(@Nullable Requirements requirements) {
-    return new Award(type, requirements, payloadSize, payloadDigest, lease, endsAt);
+  WorkType type() {
+    return bid.purpose().kind().type();
   }
 
   boolean isFor(Content payload) {

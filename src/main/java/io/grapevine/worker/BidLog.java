@@ -7,30 +7,32 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
-import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 
 /**
  * The bids of this worker since its start, and the attempts on them that are over. A bid is
- * remembered for longer than its slots are held, so that a requester can come back to a bidder when
- * a better one has failed.
+ * remembered for longer than its slots are held, so that a requester can use it while there is
+ * room.
  *
  * <p>This ensures that no attempt runs twice: an attempt begins only on a bid that is in the log,
  * and only if the log does not say that it is over. A bid is removed together with its attempts,
  * and its reservation id is never used again.
  */
 final class BidLog {
-  /** Most bids; the oldest is removed. */
+  /** Most bids; the one that was unused for longest is removed. */
   static final int BIDS_MAX = 10_000;
 
-  /** Most attempts that are over, of all bids; the oldest bids are removed. */
+  /**
+   * Most attempts that are over, of all bids; the bids that were unused for longest are removed.
+   */
   static final int ENDED_MAX = 20_000;
 
-  /** No attempt may begin on an older bid. */
+  /** No attempt may begin on a bid that was unused for longer. */
   static final Duration AGE_MAX = Duration.ofMinutes(10);
 
-  private final Map<Key, Entry> bids = new LinkedHashMap<>();
+  private final SequencedMap<Key, Entry> bids = new LinkedHashMap<>();
   private int endedInAll;
 
   /** A requester knows only the reservation ids of its own jobs. */
@@ -38,26 +40,25 @@ final class BidLog {
 
   private record Entry(Reservation bid, Instant until, Set<AttemptId> ended) {}
 
-  void add(Reservation bid, Instant now) {
-    bids.put(
-        new Key(bid.requester(), bid.id()),
-        new Entry(bid, now.plus(AGE_MAX), new LinkedHashSet<>()));
+  /** Adds a bid, or notes that its slots are used or held again. */
+  void used(Reservation bid, Instant now) {
+    Key key = new Key(bid.purpose().requester(), bid.id());
+    Entry known = bids.get(key);
+    Set<AttemptId> ended = known == null ? new LinkedHashSet<>() : known.ended();
+    bids.putLast(key, new Entry(bid, now.plus(AGE_MAX), ended));
     if (bids.size() > BIDS_MAX) {
       removeOldest();
     }
   }
 
-  /**
-   * The bid on which the attempt may begin; empty if it is unknown, too old, or if as many attempts
-   * are live on it as it had slots.
-   *
-   * @param live number of live attempts on the same bid; there may be one
-   */
-  Optional<Reservation> find(Assignment assignment, int live, Instant now) {
-    return entry(assignment)
-        .filter(entry -> now.isBefore(entry.until()))
-        .filter(entry -> live == 0)
-        .map(Entry::bid);
+  /** Whether the bid is in the log. One that was removed must not be added again. */
+  boolean has(Reservation bid) {
+    return bids.containsKey(new Key(bid.purpose().requester(), bid.id()));
+  }
+
+  /** The bid on which the attempt may begin; empty if it is unknown or too old. */
+  Optional<Reservation> find(Assignment assignment, Instant now) {
+    return entry(assignment).filter(entry -> now.isBefore(entry.until())).map(Entry::bid);
   }
 
   /** The attempt is over, and must not begin again. */
@@ -82,9 +83,6 @@ final class BidLog {
   }
 
   private void removeOldest() {
-    Entry oldest = bids.remove(bids.keySet().iterator().next());
-    if (oldest != null) {
-      endedInAll -= oldest.ended().size();
-    }
+    endedInAll -= bids.pollFirstEntry().getValue().ended().size();
   }
 }

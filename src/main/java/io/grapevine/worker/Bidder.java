@@ -1,106 +1,162 @@
 package io.grapevine.worker;
 
+import static io.grapevine.limits.Comparables.max;
+import static io.grapevine.limits.Comparables.min;
+
 import io.grapevine.job.Attributes;
 import io.grapevine.job.Bid;
-import io.grapevine.job.JobId;
+import io.grapevine.job.Kind;
 import io.grapevine.job.Load;
 import io.grapevine.job.Offer;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.Requirement;
-import io.grapevine.job.Requirements;
 import io.grapevine.job.ReservationId;
+import io.grapevine.job.RunTimes;
 import io.grapevine.job.Sampling;
 import io.grapevine.job.WellFormedText;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
-import io.grapevine.worker.WorkerReport.ReleaseReason;
+import io.grapevine.worker.Reservation.Purpose;
 import io.grapevine.worker.WorkerReport.SkipReason;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers offers: with a bid and reserved slots, or with a refusal. If the job would have to wait
- * here, the answer is delayed, and dropped when the requester has chosen another worker meanwhile.
- * When a slot becomes free, delayed offers are answered at once.
+ * Grants slots to requesters. It remembers which ones wait, so a slot that becomes free needs no
+ * new offer. There are two rules:
+ *
+ * <ul>
+ *   <li>A free slot goes to the requester that has the least of the machine. There each kind of job
+ *       gets one, then those with more requirements, since fewer machines can do them. Equal ones
+ *       share evenly and take turns.
+ *   <li>Slots that are held and not used are released when other jobs need them.
+ * </ul>
  */
 final class Bidder {
-  /** Most jobs that are remembered to be over. */
-  static final int CLOSED_MAX = 10_000;
+  /** Most demands that are remembered, and most kinds of jobs whose run times are. */
+  static final int DEMANDS_MAX = 1_000;
 
-  /** How many busy or unsuitable workers answer an offer on average, however many there are. */
-  static final int REFUSALS = 16;
+  /** A requester repeats its offer before this time is over, if it still wants slots. */
+  private static final Duration DEMAND_LIFE = Duration.ofSeconds(10);
 
-  private static final int DETAIL_LENGTH_MAX = 200;
+  /** A slot for a waiting job is held for at least this time, since an award may be on its way. */
+  private static final Duration AWARD_TIME = Duration.ofMillis(250);
 
   /**
-   * A requester can always reserve this part of the slots for a type, and at least one slot. It can
-   * reserve more only as long as no other requester wants them.
+   * If other work types fill the machine and free no slot for so long, nor for as long as its own
+   * jobs take, a type gets one anyway.
    */
-  private static final int SHARE = 4;
+  private static final Duration BLOCKED_MAX = Duration.ofSeconds(2);
 
-  /** A job that repeats its offer is charged only after this part of the time of a reservation. */
-  private static final int UNCHARGED_PART = 2;
-
-  /** After this part of its time, a reservation above the share can be taken from any requester. */
-  private static final int PROTECTED_PART = 4;
+  private static final int DETAIL_LENGTH_MAX = 200;
 
   private final WorkerContext context;
   private final WorkerConfig config;
   private final Capacity capacity;
-  private final Attempts attempts;
   private final RandomGenerator random;
-  private final OfferRates rates;
-  private final DelayedBids delayed;
-  private final RequesterCredit credit = new RequesterCredit();
-  private final Map<Reservation.Key, Reservation> reservations = new LinkedHashMap<>();
-  private final BoundedMap<Reservation.Key, Instant> closed = new BoundedMap<>(CLOSED_MAX);
+  private final OfferRates rates = new OfferRates();
+
+  /** The one that got a slot last comes last. */
+  private final SequencedMap<Purpose, Demand> demands = new LinkedHashMap<>();
+
+  private final BoundedMap<Kind, RunTimes> runTimes = new BoundedMap<>(DEMANDS_MAX);
   private double cpu;
   private double memory;
 
-  Bidder(WorkerContext context, Attempts attempts, RandomGenerator random) {
+  Bidder(WorkerContext context, RandomGenerator random) {
     this.context = context;
     this.config = context.config;
     this.capacity = context.capacity;
-    this.attempts = attempts;
     this.random = random;
-    this.rates = new OfferRates(config.requesters().offersPerSecond());
-    this.delayed = new DelayedBids(context.self, config.busyDelay());
   }
 
-  /** The load of the worker; the parameters are those of {@link Worker#load}. */
+  // Load
+
+  /** The load of the worker, with the slots of the work that runs; see {@link Worker#load}. */
   Load load(double cpuShare, double memoryShare) {
+    int slots =
+        demands.values().stream()
+            .filter(each -> each.running > 0)
+            .mapToInt(
+                each ->
+                    each.readiness.slots() > 0
+                        ? each.readiness.slots()
+                        : capacity.limit(each.type()))
+            .max()
+            .orElse(config.processors());
+    int running = sum(_ -> true, each -> each.running);
+    int held = sum(_ -> true, each -> each.held);
     return new Load(
-        attempts.count(SlotKind.RUN),
-        reserved(),
-        attempts.count(SlotKind.QUEUE),
-        config.slots(),
-        inRange(cpuShare),
-        inRange(memoryShare));
+        running, held, Math.max(slots, running), rounded(cpuShare), rounded(memoryShare));
   }
 
-  private static double inRange(double measured) {
-    return measured >= 0 ? Math.min(measured, 1) : 0;
+  /** The load of the slots for which these jobs compete. */
+  private Load load(Demand demand) {
+    int running = sum(rivalsOf(demand), each -> each.running);
+    int held = sum(rivalsOf(demand), each -> each.held);
+    return new Load(running, held, running + held + room(demand), rounded(cpu), rounded(memory));
+  }
+
+  /** Two digits are enough to compare workers, and every history has them. */
+  private static double rounded(double share) {
+    return share >= 0 ? Math.round(Math.min(share, 1) * 100) / 100.0 : 0;
+  }
+
+  private int sum(Predicate<Demand> which, ToIntFunction<Demand> count) {
+    int sum = 0;
+    for (Demand each : demands.values()) {
+      sum += which.test(each) ? count.applyAsInt(each) : 0;
+    }
+    return sum;
+  }
+
+  /** The demands whose slots leave less room for this one, which is among them. */
+  private Predicate<Demand> rivalsOf(Demand demand) {
+    Readiness own = demand.readiness;
+    return other ->
+        capacity.areShared(demand.type(), other.type())
+            && (own.slots() == 0 || own.attributes().equals(other.readiness.attributes()));
+  }
+
+  /** How many more slots there are for these jobs. */
+  private int room(Demand demand) {
+    int room = capacity.room(demand.type());
+    if (room == 0 && capacity.used(demand.type()) == 0 && isBlocked(demand)) {
+      return 1;
+    }
+    if (room > 0 && demand.readiness.slots() > 0) {
+      room = Math.min(room, demand.readiness.slots() - sum(rivalsOf(demand), Demand::slots));
+    }
+    return Math.clamp(Bid.SLOTS_MAX - (long) demand.slots(), 0, Math.max(0, room));
+  }
+
+  private boolean isBlocked(Demand demand) {
+    Duration longest = max(BLOCKED_MAX, Objects.requireNonNullElse(runTime(demand), Duration.ZERO));
+    return demands.values().stream()
+        .filter(other -> other.slots() > 0 && capacity.areShared(demand.type(), other.type()))
+        .allMatch(other -> context.isPast(other.heldSince.plus(longest)));
   }
 
   // Offers
 
-  /**
-   * Answers an offer now, later or never. If an offer is repeated, or is the next round of its job,
-   * it takes over the slots that the job has reserved.
-   */
+  /** Answers an offer: with a bid if slots are free, else with a refusal. */
   void offerReceived(WorkerEvent.OfferReceived event) {
     Offer offer = event.offer();
     cpu = event.cpu();
@@ -108,104 +164,107 @@ final class Bidder {
     if (!config.concurrency().containsKey(offer.type())) {
       return;
     }
-    Readiness readiness = event.readiness();
-    Reservation.Key key = Reservation.Key.of(offer);
-    if (!Sampling.includes(offer.id(), offer.samplingRate(), context.self)) {
+    boolean isMeant = offer.workers().isEmpty() || offer.workers().contains(context.self);
+    if (!isMeant || !Sampling.includes(offer.id(), offer.samplingRate(), context.self)) {
       skip(offer, SkipReason.NOT_SAMPLED);
-    } else if (closed.containsKey(key)) {
-      skip(offer, SkipReason.CLOSED);
     } else if (!rates.admits(offer.requester(), context.now())) {
       skip(offer, SkipReason.TOO_OFTEN);
-    } else if (!isOutdated(key, offer)) {
-      delayed.remove(key);
-      boolean isRefused = refusalByRule(offer, readiness).isPresent();
-      boolean mustWait = !isRefused && delayed.isEnabled() && !canStart(offer);
-      if (reservations.containsKey(key) || !(isRefused || mustWait)) {
-        answer(offer, readiness);
-      } else if (!isAmongRefusals(offer, event.capablePeers())) {
-        skip(offer, SkipReason.BUSY);
-      } else if (isRefused) {
-        answer(offer, readiness);
-      } else if (!delayed.add(offer, readiness, load(cpu, memory), context.now())) {
-        skip(offer, SkipReason.TOO_OFTEN);
-      }
+    } else {
+      answer(offer, event.readiness());
     }
   }
 
-  /** Of very many busy workers only some answer, so that the requester is not flooded. */
-  private boolean isAmongRefusals(Offer offer, int capablePeers) {
-    return Sampling.includes(offer.id(), Sampling.rateFor(REFUSALS, capablePeers), context.self);
+  private void answer(Offer offer, Readiness readiness) {
+    Purpose purpose = new Purpose(offer.requester(), new Kind(offer.type(), offer.requirements()));
+    Demand demand = demands.get(purpose);
+    Optional<Refusal> refusal = refusalOf(offer, readiness);
+    if (refusal.isPresent()) {
+      if (demand != null) {
+        demand.isRefused = true;
+        release(demand);
+      }
+      refuse(offer, refusal.get());
+      return;
+    }
+    if (demand == null) {
+      demand = add(purpose, offer, readiness);
+    }
+    demand.offer = offer;
+    demand.readiness = readiness;
+    demand.isRefused = false;
+    heard(demand, offer.jobs());
+    boolean isAnswered = grantFree().contains(demand);
+    if (demand.held == 0) {
+      refuse(offer, refusal(offer, RefusalReason.BUSY, "every slot is taken"));
+    } else if (!isAnswered) {
+      bid(demand);
+    }
   }
 
-  private boolean isOutdated(Reservation.Key key, Offer offer) {
-    Optional<OfferId> known =
-        Optional.ofNullable(reservations.get(key))
-            .map(Reservation::offer)
-            .or(() -> delayed.find(key).map(waiting -> waiting.offer().id()));
-    return known.filter(latest -> latest.round() > offer.id().round()).isPresent();
+  /** At the limit, the demand without slots is forgotten that was silent for longest. */
+  private Demand add(Purpose purpose, Offer offer, Readiness readiness) {
+    if (demands.size() >= DEMANDS_MAX) {
+      demands.values().stream()
+          .filter(each -> each.slots() == 0)
+          .min(Comparator.comparing(each -> each.heardAt))
+          .ifPresent(oldest -> demands.remove(oldest.purpose));
+    }
+    Demand demand = new Demand(purpose, offer, readiness, context.now());
+    demands.put(purpose, demand);
+    return demand;
+  }
+
+  private void heard(Demand demand, int waiting) {
+    demand.waiting = Math.min(waiting, Offer.JOBS_MAX);
+    demand.heardAt = context.now();
+    capacity.adapt(
+        demand.type(),
+        limit ->
+            limit.waiting(
+                sum(each -> each.type().equals(demand.type()), each -> each.waiting),
+                context.now()));
   }
 
   private void skip(Offer offer, SkipReason why) {
     context.report(new WorkerReport.Skipped(offer.id(), why));
   }
 
-  private void answer(Offer offer, Readiness readiness) {
-    Reservation held = reservations.get(Reservation.Key.of(offer));
-    Instant since = context.now();
-    if (held != null) {
-      remove(held);
-      if (context.isPast(held.since().plus(config.reservation().dividedBy(UNCHARGED_PART)))) {
-        credit.wasted(held.requester());
-      } else {
-        since = held.since();
-      }
-    }
-    Optional<Refusal> refusal = refusalOf(offer, readiness);
-    boolean isRepeated = refusal.isEmpty() && held != null && held.offer().equals(offer.id());
-    if (held != null && !isRepeated) {
-      context.report(new WorkerReport.Released(held.offer(), ReleaseReason.EXPIRED));
-    }
-    if (refusal.isPresent()) {
-      context.emit(new WorkerEffect.SendRefusal(offer.requester(), refusal.get()));
-      context.report(new WorkerReport.Refused(offer.id(), refusal.get().reason()));
-    } else {
-      bid(offer, readiness, isRepeated, since);
-    }
+  private void refuse(Offer offer, Refusal refusal) {
+    context.emit(new WorkerEffect.SendRefusal(offer.requester(), refusal));
+    context.report(new WorkerReport.Refused(offer.id(), refusal.reason()));
   }
 
-  private void bid(Offer offer, Readiness readiness, boolean isRepeated, Instant since) {
-    SlotKind kind = slotFor(offer).orElseThrow();
-    if (!capacity.hasRoomFor(offer.type(), kind)) {
-      yielding(offer, kind).ifPresent(this::takeOneFrom);
+  /** The refusal that does not depend on how busy the worker is. */
+  private Optional<Refusal> refusalOf(Offer offer, Readiness readiness) {
+    if (!config.requesters().admits(offer.requester())) {
+      return Optional.of(
+          refusal(
+              offer, RefusalReason.NOT_ALLOWED, "this requester is not allowed to send work here"));
     }
-    Duration startsIn = startsIn(offer.type());
-    Reservation held = reserve(offer, kind, startsIn.isZero(), since);
-    if (!isRepeated) {
-      context.report(new WorkerReport.Reserved(offer.id()));
+    if (context.isDraining) {
+      return Optional.of(
+          refusal(offer, RefusalReason.SHUTTING_DOWN, "this worker is about to stop"));
     }
-    Bid bid =
-        new Bid(
-            offer.id(),
-            context.self,
-            held.id(),
-            load(cpu, memory),
-            config.reservation(),
-            startsIn,
-            runTime(offer, readiness),
-            attributesFor(offer.requirements(), readiness));
-    context.emit(new WorkerEffect.SendBid(offer.requester(), bid));
+    if (readiness.obstacle() != null) {
+      return Optional.of(refusal(offer, RefusalReason.UNAVAILABLE, readiness.obstacle()));
+    }
+    Attributes attributes = attributes(readiness);
+    return offer.requirements().stream()
+        .filter(requirement -> !requirement.isMetBy(attributes))
+        .findFirst()
+        .map(missed -> refusal(offer, RefusalReason.UNSUITABLE, describe(missed, attributes)));
   }
 
-  private @Nullable Duration runTime(Offer offer, Readiness readiness) {
-    return readiness.runTime() != null
-        ? readiness.runTime()
-        : attempts.expectedRunTime(offer.type(), offer.requirements()).orElse(null);
+  private static String describe(Requirement missed, Attributes attributes) {
+    return attributes
+        .find(missed.attribute())
+        .map(value -> "%s is %s here".formatted(missed.attribute(), value))
+        .orElse("this worker does not have %s %s".formatted(missed.attribute(), missed.value()));
   }
 
-  private Attributes attributesFor(Requirements requirements, Readiness readiness) {
-    SortedMap<String, String> values = new TreeMap<>(attributes(readiness).values());
-    values.keySet().retainAll(requirements.attributes());
-    return new Attributes(values);
+  private Refusal refusal(Offer offer, RefusalReason reason, String detail) {
+    String text = WellFormedText.shortened(detail, DETAIL_LENGTH_MAX);
+    return new Refusal(offer.id(), context.self, reason, text);
   }
 
   /** Those of the worker, with those of the handler. */
@@ -226,246 +285,261 @@ final class Bidder {
     return new Attributes(all);
   }
 
-  /** Answers delayed offers whose jobs could start now. */
-  void answerDelayed() {
-    for (DelayedBids.Pending pending : delayed.all()) {
-      if (canStart(pending.offer())) {
-        delayed.remove(Reservation.Key.of(pending.offer()));
-        answer(pending.offer(), pending.readiness());
+  // Slots
+
+  /** Grants the free slots to jobs that wait, and returns the demands that got a bid. */
+  Set<Demand> grantFree() {
+    forgetSilent();
+    releaseUnused(waiting -> waiting.wantsSlot() && room(waiting) < waiting.waiting - waiting.held);
+    Map<Demand, Integer> granted = new LinkedHashMap<>();
+    for (Demand next = nextInTurn(); next != null; next = nextInTurn()) {
+      hold(next);
+      granted.merge(next, 1, Integer::sum);
+    }
+    granted.forEach(
+        (demand, slots) -> {
+          context.report(new WorkerReport.Reserved(demand.offer.id(), slots));
+          bid(demand);
+        });
+    return granted.keySet();
+  }
+
+  private void forgetSilent() {
+    Instant limit = context.now().minus(DEMAND_LIFE);
+    for (Iterator<Demand> all = demands.values().iterator(); all.hasNext(); ) {
+      Demand demand = all.next();
+      if (!demand.heardAt.isAfter(limit)) {
+        demand.waiting = 0;
+        if (demand.slots() == 0) {
+          all.remove();
+        }
       }
     }
-  }
-
-  // Refusals
-
-  private Optional<Refusal> refusalOf(Offer offer, Readiness readiness) {
-    return refusalByRule(offer, readiness)
-        .or(
-            () ->
-                slotFor(offer).isEmpty()
-                    ? refusal(offer, RefusalReason.BUSY, "every slot is taken or reserved")
-                    : refusalByShare(offer));
-  }
-
-  /** The refusal that does not depend on how busy the worker is. */
-  private Optional<Refusal> refusalByRule(Offer offer, Readiness readiness) {
-    if (!config.requesters().admits(offer.requester())) {
-      return refusal(
-          offer, RefusalReason.NOT_ALLOWED, "this requester is not allowed to send work here");
-    }
-    if (offer.payloadSize() > config.payloadSizeMax()) {
-      return refusal(
-          offer,
-          RefusalReason.PAYLOAD_TOO_LARGE,
-          "the largest payload here is " + config.payloadSizeMax() + " bytes");
-    }
-    if (context.isDraining) {
-      return refusal(offer, RefusalReason.SHUTTING_DOWN, "this worker is about to stop");
-    }
-    if (readiness.obstacle() != null) {
-      return refusal(offer, RefusalReason.UNAVAILABLE, readiness.obstacle());
-    }
-    Attributes attributes = attributes(readiness);
-    Optional<Requirement> missed =
-        offer.requirements().hard().stream()
-            .filter(requirement -> !requirement.isMetBy(attributes))
-            .findFirst();
-    if (missed.isPresent()) {
-      String name = missed.get().attribute();
-      String detail =
-          attributes
-              .find(name)
-              .map(value -> "%s is %s here".formatted(name, value))
-              .orElse("this worker does not have %s %s".formatted(name, missed.get().value()));
-      return refusal(offer, RefusalReason.UNSUITABLE, detail);
-    }
-    return Optional.empty();
-  }
-
-  /** The refusal because of the slots that the requester already uses here. */
-  private Optional<Refusal> refusalByShare(Offer offer) {
-    int reserved = reservedFor(offer.requester());
-    int used = reserved + attempts.of(offer.requester());
-    if (reserved >= reservationsMax(offer.requester())) {
-      return refusal(
-          offer,
-          RefusalReason.TOO_MANY_OFFERS,
-          "this requester already reserves %d slots, its limit".formatted(reserved));
-    }
-    if (used >= config.requesters().slotsMax()) {
-      return refusal(
-          offer,
-          RefusalReason.TOO_MANY_OFFERS,
-          "this requester already holds %d slots, the per-requester limit".formatted(used));
-    }
-    return Optional.empty();
-  }
-
-  private Optional<Refusal> refusal(Offer offer, RefusalReason reason, String detail) {
-    String text = WellFormedText.shortened(detail, DETAIL_LENGTH_MAX);
-    return Optional.of(new Refusal(offer.id(), context.self, reason, text));
-  }
-
-  // Reservations
-
-  /** The job is over: frees its slots, and ignores further offers of it. */
-  void jobClosed(PeerId requester, JobId job) {
-    Reservation.Key key = new Reservation.Key(requester, job);
-    closed.put(key, context.now());
-    delayed.remove(key).ifPresent(pending -> skip(pending.offer(), SkipReason.CLOSED));
-    Reservation held = reservations.get(key);
-    if (held != null) {
-      release(held, ReleaseReason.REJECTED);
-    }
-  }
-
-  /** The requester rejects a bid; a bid for another round of the job stays valid. */
-  void bidRejected(PeerId requester, ReservationId reservation) {
-    reservations.values().stream()
-        .filter(held -> held.requester().equals(requester) && held.id().equals(reservation))
-        .findFirst()
-        .ifPresent(held -> release(held, ReleaseReason.REJECTED));
   }
 
   /**
-   * An award has come: frees one slot that the job has reserved in any round, or that of the bid.
+   * The demand that gets the next slot; absent if none can. One whose jobs need more of the machine
+   * than is free keeps its turn, or smaller jobs would starve it.
    */
-  void awarded(JobId job, Reservation bid) {
-    credit.awarded(bid.requester());
-    Reservation.Key key = new Reservation.Key(bid.requester(), job);
-    delayed.remove(key);
-    Reservation held = reservations.getOrDefault(key, reservations.get(bid.key()));
-    if (held != null && (held.key().equals(key) || held.id().equals(bid.id()))) {
-      release(held, ReleaseReason.AWARDED);
+  private @Nullable Demand nextInTurn() {
+    for (Demand demand : demands.values()) {
+      if (demand.wantsSlot() && room(demand) > 0) {
+        Demand first = firstRival(demand);
+        if (room(first) > 0) {
+          return first;
+        }
+      }
+    }
+    return null;
+  }
+
+  /** The waiting demand whose turn it is among the rivals of this one; this one if none waits. */
+  private Demand firstRival(Demand demand) {
+    List<Demand> rivals = demands.values().stream().filter(rivalsOf(demand)).toList();
+    Map<PeerId, Double> shares = new LinkedHashMap<>();
+    rivals.forEach(each -> shares.merge(each.requester(), share(each), Double::sum));
+    return rivals.stream()
+        .filter(Demand::wantsSlot)
+        .filter(each -> each.readiness.slots() == 0 || room(each) > 0)
+        .min(
+            Comparator.comparingDouble((Demand each) -> shares.getOrDefault(each.requester(), 0.0))
+                .thenComparingInt(
+                    each ->
+                        each.slots() == 0 ? Integer.MIN_VALUE : -each.offer.requirements().size())
+                .thenComparingDouble(this::share)
+                .thenComparing(each -> each.heldSince))
+        .orElse(demand);
+  }
+
+  private double share(Demand demand) {
+    return (double) demand.slots() / capacity.limit(demand.type());
+  }
+
+  private void hold(Demand demand) {
+    capacity.take(demand.type());
+    demand.held++;
+    demand.heldSince = context.now();
+    demands.putLast(demand.purpose, demand);
+  }
+
+  /** The bid tells of all slots that are held, so a restarted requester learns of earlier ones. */
+  private void bid(Demand demand) {
+    // A new id each time, since a restarted requester may give an attempt number again.
+    Reservation reservation = new Reservation(ReservationId.draw(random), demand.purpose);
+    context.bids.used(reservation, context.now());
+    Bid bid =
+        new Bid(
+            demand.offer.id(),
+            context.self,
+            reservation.id(),
+            demand.held,
+            demand.running,
+            Duration.between(context.now(), demand.heldSince.plus(config.reservation())),
+            config.payloadSizeMax(),
+            load(demand),
+            runTime(demand),
+            attributes(demand.readiness));
+    context.emit(new WorkerEffect.SendBid(demand.requester(), bid));
+  }
+
+  private boolean isUnused(Demand demand) {
+    return demand.held > 0
+        && (demand.waiting == 0 || context.isPast(demand.heldSince.plus(AWARD_TIME)));
+  }
+
+  /** Releases the unused slots that are in the way of a demand in need. */
+  private void releaseUnused(Predicate<Demand> isInNeed) {
+    for (Demand holder : demands.values()) {
+      if (isUnused(holder)
+          && demands.values().stream()
+              .anyMatch(
+                  other ->
+                      other != holder && isInNeed.test(other) && rivalsOf(other).test(holder))) {
+        release(holder);
+      }
     }
   }
 
-  /** Takes a slot from another requester. Its bid stays valid if there is room when it awards. */
-  private void takeOneFrom(Reservation held) {
-    credit.wasted(held.requester());
-    release(held, ReleaseReason.EXPIRED);
+  /** Frees the held slots. The requester has to ask again. */
+  private void release(Demand demand) {
+    if (demand.held > 0) {
+      context.report(new WorkerReport.Released(demand.held));
+    }
+    for (; demand.held > 0; demand.held--) {
+      capacity.free(demand.type());
+    }
+    demand.waiting = 0;
   }
 
-  private void release(Reservation held, ReleaseReason reason) {
-    remove(held);
-    context.report(new WorkerReport.Released(held.offer(), reason));
+  // Attempts
+
+  /**
+   * An award has come for this bid: it uses a slot that is held for it, or a free one.
+   *
+   * @param waiting jobs that still wait at the requester
+   * @return false if no slot is free
+   */
+  boolean award(Reservation bid, int waiting) {
+    Demand demand = demands.get(bid.purpose());
+    if (demand == null || demand.isRefused) {
+      return false;
+    }
+    if (demand.held == 0) {
+      releaseUnused(other -> other == demand && room(demand) == 0);
+      if (room(demand) == 0) {
+        heard(demand, waiting + 1);
+        return false;
+      }
+      hold(demand);
+    }
+    demand.held--;
+    demand.running++;
+    heard(demand, waiting);
+    context.bids.used(bid, context.now());
+    return true;
   }
 
-  private void remove(Reservation held) {
-    reservations.remove(held.key());
-    capacity.free(held.type(), held.kind());
+  /**
+   * The slot of an attempt is free. The requester keeps it for its next job, unless it is the turn
+   * of other jobs.
+   *
+   * @return how long the slot is held; zero if it is not
+   */
+  Duration freed(Reservation bid) {
+    forgetSilent();
+    Demand demand = demandOf(bid);
+    demand.running--;
+    capacity.free(demand.type());
+    if (demand.isRefused
+        || room(demand) == 0
+        || firstRival(demand) != demand
+        || !context.bids.has(bid)) {
+      return Duration.ZERO;
+    }
+    hold(demand);
+    context.bids.used(bid, context.now());
+    return config.reservation();
   }
 
-  private Reservation reserve(Offer offer, SlotKind kind, boolean startsAtOnce, Instant since) {
-    Reservation held =
-        new Reservation(
-            ReservationId.draw(random),
-            offer.requester(),
-            offer.id(),
-            offer.type(),
-            offer.requirements(),
-            kind,
-            startsAtOnce,
-            since,
-            context.in(config.reservation()));
-    capacity.take(offer.type(), kind);
-    reservations.put(held.key(), held);
-    context.bids.add(held, context.now());
-    return held;
+  private Demand demandOf(Reservation attempt) {
+    return Objects.requireNonNull(demands.get(attempt.purpose()), "a demand with slots stays");
   }
 
-  /** Frees reservations whose time is over, and answers delayed offers that are due. */
+  // Run times
+
+  /** A run of so many items has succeeded, and its slot is not free yet. */
+  void succeeded(Reservation bid, Instant startedAt, int items) {
+    Demand demand = demandOf(bid);
+    double seconds = Duration.between(startedAt, context.now()).toNanos() / 1e9 / items;
+    learn(bid.purpose().kind(), seconds);
+    // A slot whose next job is on its way is busy, too.
+    ToIntFunction<Demand> busy = each -> isUnused(each) ? each.running : each.slots();
+    WorkType type = demand.type();
+    boolean isFull = capacity.room(type) == 0;
+    capacity.adapt(
+        type,
+        limit -> {
+          if (capacity.used(type) > limit.limit()) {
+            limit.exceeded(context.now());
+          } else {
+            limit.succeeded(startedAt, seconds, sum(rivalsOf(demand), busy), isFull, context.now());
+          }
+        });
+  }
+
+  /** Adds the run times of earlier jobs, the oldest first. */
+  void remember(WorkType type, List<Duration> took) {
+    took.forEach(each -> learn(new Kind(type, List.of()), each.toNanos() / 1e9));
+  }
+
+  private void learn(Kind kind, double seconds) {
+    RunTimes known = runTimes.computeIfAbsent(kind, _ -> new RunTimes());
+    runTimes.putLast(kind, known);
+    known.add(seconds);
+  }
+
+  private @Nullable Duration runTime(Demand demand) {
+    RunTimes known = runTimes.get(demand.purpose.kind());
+    return demand.readiness.runTime() != null || known == null
+        ? demand.readiness.runTime()
+        : Duration.ofMillis(Math.round(known.expected() * 1e3));
+  }
+
+  // Time
+
+  /** Frees slots that were not used in time. */
   void expire() {
-    for (Reservation held : List.copyOf(reservations.values())) {
-      if (context.isPast(held.until())) {
-        credit.wasted(held.requester());
-        release(held, ReleaseReason.EXPIRED);
-      }
-    }
-    for (DelayedBids.Pending pending : delayed.all()) {
-      if (context.isPast(pending.due())) {
-        delayed.remove(Reservation.Key.of(pending.offer()));
-        answer(pending.offer(), pending.readiness());
+    for (Demand demand : demands.values()) {
+      if (demand.held > 0 && context.isPast(demand.heldSince.plus(config.reservation()))) {
+        release(demand);
       }
     }
   }
 
-  /** Frees all reservations, because the worker accepts no more awards. */
+  /** Frees all slots that are held, because the worker accepts no more awards. */
   void releaseAll() {
-    delayed.clear();
-    List.copyOf(reservations.values()).forEach(held -> release(held, ReleaseReason.EXPIRED));
+    for (Demand demand : demands.values()) {
+      demand.isRefused = true;
+      release(demand);
+    }
   }
 
   Optional<Instant> nextDeadline() {
-    return Stream.concat(
-            reservations.values().stream().map(Reservation::until), delayed.nextDeadline().stream())
+    boolean isContested = demands.size() > 1 && sum(Demand::wantsSlot, _ -> 1) > 0;
+    Duration shortest = min(AWARD_TIME, config.reservation());
+    return demands.values().stream()
+        .filter(each -> each.held > 0)
+        .map(
+            each ->
+                each.heldSince.plus(
+                    isContested && !isUnused(each) ? shortest : config.reservation()))
         .min(Instant::compareTo);
   }
 
-  List<SlotUse> uses() {
-    return reservations.values().stream()
-        .map(held -> new SlotUse(held.type(), held.kind()))
-        .toList();
-  }
-
-  private int reserved() {
-    return reservations.size();
-  }
-
-  private int reservedFor(PeerId requester) {
-    return (int)
-        reservations.values().stream().filter(held -> held.requester().equals(requester)).count();
-  }
-
-  /** A requester that wasted more slots than it used can reserve one at a time. */
-  private int reservationsMax(PeerId requester) {
-    return credit.of(requester) < 0 ? 1 : config.requesters().reservationsMax();
-  }
-
-  // Room
-
-  /**
-   * Whether the job could start at once, as far as known: a slot that is reserved for another bid
-   * is likely to become free, since most bids are not chosen.
-   */
-  private boolean canStart(Offer offer) {
-    return slotFor(offer).filter(SlotKind.RUN::equals).isPresent()
-        || (capacity.hasRoomFor(offer.type(), SlotKind.QUEUE) && startsIn(offer.type()).isZero());
-  }
-
-  private Duration startsIn(WorkType type) {
-    return capacity.hasRoomFor(type, SlotKind.RUN) ? Duration.ZERO : attempts.expectedWait(type);
-  }
-
-  /** The kind of slot that the job can get: free, or reserved for a requester that has to yield. */
-  private Optional<SlotKind> slotFor(Offer offer) {
-    return Stream.of(SlotKind.RUN, SlotKind.QUEUE)
-        .filter(
-            kind -> capacity.hasRoomFor(offer.type(), kind) || yielding(offer, kind).isPresent())
-        .findFirst();
-  }
-
-  /** The reservation that yields such a slot to the offer: of the requester with least credit. */
-  private Optional<Reservation> yielding(Offer offer, SlotKind kind) {
-    return reservations.values().stream()
-        .filter(held -> held.kind() == kind && yieldsTo(held, offer.requester()))
-        .filter(held -> capacity.wouldHaveRoomFor(offer.type(), kind, held.type()))
-        .min(Comparator.comparingInt(held -> credit.of(held.requester())));
-  }
-
-  /** A requester without credit yields to one with more; any requester yields above its share. */
-  private boolean yieldsTo(Reservation held, PeerId requester) {
-    PeerId holder = held.requester();
-    if (holder.equals(requester)) {
-      return false;
-    }
-    int points = credit.of(holder);
-    if (points <= 0 && credit.of(requester) > points) {
-      return true;
-    }
-    Duration protectedFor =
-        points > 0 ? config.reservation().dividedBy(PROTECTED_PART) : Duration.ZERO;
-    return context.isPast(held.since().plus(protectedFor))
-        && reservedFor(holder) > Math.max(1, capacity.slotsFor(held.type()) / SHARE);
+  /** Adds the slots that are held, by type. */
+  void addTo(Map<WorkType, Integer> uses) {
+    demands.values().stream()
+        .filter(each -> each.held > 0)
+        .forEach(each -> uses.merge(each.type(), each.held, Integer::sum));
   }
 }

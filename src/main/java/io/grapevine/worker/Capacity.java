@@ -1,115 +1,104 @@
 package io.grapevine.worker;
 
 import io.grapevine.job.WorkType;
-import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
- * Counts the slots and queue places that reservations and attempts use. There are limits for all
- * slots, for the slots of each work type, and for the queue.
+ * Counts the slots in use: those of attempts, and those that are held for requesters. Each work
+ * type has a limit. It is fixed if the handler names one. Otherwise it is found by an {@link
+ * AdaptiveLimit}, and such types share the machine: a job of a type with four slots uses a quarter
+ * of it.
  */
 final class Capacity {
-  private final int slots;
-  private final SortedMap<WorkType, Integer> limits;
-  private final int queueMax;
+  private static final double ROUNDING = 1e-6;
+
+  private final SortedMap<WorkType, Integer> fixed;
+  private final SortedMap<WorkType, AdaptiveLimit> adaptive = new TreeMap<>();
   private final SortedMap<WorkType, Integer> used = new TreeMap<>();
-  private final SortedMap<WorkType, Integer> queued = new TreeMap<>();
 
-  Capacity(int slots, Map<WorkType, Integer> limits, int queueMax) {
-    this.slots = slots;
-    this.limits = new TreeMap<>(limits);
-    this.queueMax = queueMax;
+  /**
+   * @param processors first limit of types without a fixed one
+   * @param limits for each type; 0 if it has no fixed one
+   */
+  Capacity(int processors, Map<WorkType, Integer> limits) {
+    this.fixed = new TreeMap<>(limits);
+    fixed.values().removeIf(limit -> limit == 0);
+    limits.keySet().stream()
+        .filter(type -> !fixed.containsKey(type))
+        .forEach(type -> adaptive.put(type, new AdaptiveLimit(processors)));
   }
 
-  /** How many more slots of this kind can be taken for the type. */
-  int room(WorkType type, SlotKind kind) {
-    int ofType = limits.getOrDefault(type, 0);
-    return switch (kind) {
-      case RUN -> Math.min(slots - sum(used), ofType - used.getOrDefault(type, 0));
-      case QUEUE -> ofType == 0 ? 0 : queueMax - sum(queued);
-    };
+  /** How many slots of the type there are. */
+  int limit(WorkType type) {
+    AdaptiveLimit found = adaptive.get(type);
+    return found == null ? fixed.getOrDefault(type, 0) : found.limit();
   }
 
-  boolean hasRoomFor(WorkType type, SlotKind kind) {
-    return room(type, kind) > 0;
-  }
-
-  /** Whether there would be room for the type if one slot of another type were freed. */
-  boolean wouldHaveRoomFor(WorkType type, SlotKind kind, WorkType freed) {
-    return type.equals(freed)
-        || kind == SlotKind.QUEUE
-        || used.getOrDefault(type, 0) < limits.getOrDefault(type, 0);
-  }
-
-  /** The number of slots, for all types. */
-  int slots() {
-    return slots;
-  }
-
-  /** Most slots that the type can use at once. */
-  int slotsFor(WorkType type) {
-    return Math.min(slots, limits.getOrDefault(type, 0));
-  }
-
-  /** Takes a slot; there must be room. */
-  void take(WorkType type, SlotKind kind) {
-    if (!hasRoomFor(type, kind)) {
-      throw new IllegalStateException("no %s slot is free for %s: %s".formatted(kind, type, this));
+  /** How many more slots of the type can be taken now. */
+  int room(WorkType type) {
+    int room = limit(type) - used(type);
+    if (adaptive.containsKey(type)) {
+      double free = 1 + ROUNDING;
+      for (Map.Entry<WorkType, AdaptiveLimit> each : adaptive.entrySet()) {
+        free -= (double) used(each.getKey()) / each.getValue().limit();
+      }
+      room = Math.min(room, (int) (free * limit(type)));
     }
-    usesOf(kind).merge(type, 1, Integer::sum);
+    return Math.max(0, room);
+  }
+
+  int used(WorkType type) {
+    return used.getOrDefault(type, 0);
+  }
+
+  /** Whether slots of one type leave less room for the other. */
+  boolean areShared(WorkType one, WorkType other) {
+    return one.equals(other) || (adaptive.containsKey(one) && adaptive.containsKey(other));
+  }
+
+  /** Takes a slot; the type must be below its limit. */
+  void take(WorkType type) {
+    if (used(type) >= limit(type)) {
+      throw new IllegalStateException("no slot is free for " + type + ": " + this);
+    }
+    used.merge(type, 1, Integer::sum);
   }
 
   /** Frees a slot that was taken. */
-  void free(WorkType type, SlotKind kind) {
-    if (usesOf(kind).getOrDefault(type, 0) == 0) {
-      throw new IllegalStateException("no %s slot is used by %s: %s".formatted(kind, type, this));
+  void free(WorkType type) {
+    if (used(type) == 0) {
+      throw new IllegalStateException("no slot is used by " + type + ": " + this);
     }
-    usesOf(kind).merge(type, -1, Integer::sum);
+    used.merge(type, -1, Integer::sum);
   }
 
-  private SortedMap<WorkType, Integer> usesOf(SlotKind kind) {
-    return kind == SlotKind.RUN ? used : queued;
-  }
-
-  private static int sum(SortedMap<WorkType, Integer> uses) {
-    int sum = 0;
-    for (int use : uses.values()) {
-      sum += use;
+  /** Informs the limit of a type, unless it is fixed. */
+  void adapt(WorkType type, Consumer<AdaptiveLimit> news) {
+    AdaptiveLimit found = adaptive.get(type);
+    if (found != null) {
+      news.accept(found);
     }
-    return sum;
   }
 
   /**
    * Compares the counts with the reservations and attempts themselves.
    *
-   * @throws IllegalStateException if they differ, or if a limit is exceeded
+   * @throws IllegalStateException if they differ
    */
-  void verify(List<SlotUse> uses) {
-    for (SlotKind kind : SlotKind.values()) {
-      SortedMap<WorkType, Integer> actual = new TreeMap<>();
-      uses.stream()
-          .filter(use -> use.kind() == kind)
-          .forEach(use -> actual.merge(use.type(), 1, Integer::sum));
-      SortedMap<WorkType, Integer> counted = new TreeMap<>(usesOf(kind));
-      counted.values().removeIf(count -> count == 0);
-      boolean fits =
-          kind == SlotKind.QUEUE
-              ? sum(actual) <= queueMax
-              : sum(actual) <= slots
-                  && actual.entrySet().stream()
-                      .allMatch(use -> use.getValue() <= limits.getOrDefault(use.getKey(), 0));
-      if (!actual.equals(counted) || !fits) {
-        throw new IllegalStateException(
-            "%s, but %s slots in use are %s".formatted(this, kind, actual));
-      }
+  void verify(Map<WorkType, Integer> actual) {
+    SortedMap<WorkType, Integer> counted = new TreeMap<>(used);
+    counted.values().removeIf(count -> count == 0);
+    if (!counted.equals(actual)) {
+      throw new IllegalStateException(this + ", but the slots in use are " + actual);
     }
   }
 
   @Override
   public String toString() {
-    return "%d of %d slots are taken, by type %s of %s, and %d of %d places in the queue"
-        .formatted(sum(used), slots, used, limits, sum(queued), queueMax);
+    return "slots in use are %s of fixed limits %s and found limits %s"
+        .formatted(used, fixed, adaptive.keySet());
   }
 }

@@ -13,24 +13,35 @@ import org.jspecify.annotations.Nullable;
  * @param isFault whether the obstacle is something that an operator should remove
  * @param attributes attributes that jobs can require besides those of the worker, such as the
  *     loaded models
+ * @param slots most jobs at once among those that get the same attributes, such as the requests
+ *     that the servers of one model take; 0 if only the limit of the work type applies
  */
 public record Readiness(
-    @Nullable String obstacle, boolean isFault, @Nullable Duration runTime, Attributes attributes) {
+    @Nullable String obstacle,
+    boolean isFault,
+    @Nullable Duration runTime,
+    Attributes attributes,
+    int slots) {
   /** The worker can do the job. */
   public static final Readiness READY = new Readiness(null, Attributes.NONE);
 
   /** The worker can do the job. */
   public Readiness(@Nullable Duration runTime, Attributes attributes) {
-    this(null, false, runTime, attributes);
+    this(null, false, runTime, attributes, 0);
+  }
+
+  /** The same with a limit for such jobs. */
+  public Readiness withSlots(int limit) {
+    return new Readiness(obstacle, isFault, runTime, attributes, limit);
   }
 
   /** The worker cannot do the job now. */
   public static Readiness unavailable(String obstacle) {
-    return new Readiness(obstacle, true, null, Attributes.NONE);
+    return new Readiness(obstacle, true, null, Attributes.NONE, 0);
   }
 
   /** This machine does not have what such jobs need, and nothing is wrong with that. */
   public static Readiness unequipped(String obstacle) {
-    return new Readiness(obstacle, false, null, Attributes.NONE);
+    return new Readiness(obstacle, false, null, Attributes.NONE, 0);
   }
 }

@@ -78,8 +78,13 @@ final class UnacknowledgedResults {
 
   // Requesters
 
-  /** A handler is done: sends the result if the requester is connected, and keeps it. */
-  void completed(Assignment assignment, Content result, Usage usage, boolean isConnected) {
+  /**
+   * A handler is done: sends the result if the requester is connected, and keeps it.
+   *
+   * @param slotFor how long the slot is held for the next award
+   */
+  void completed(
+      Assignment assignment, Content result, Usage usage, boolean isConnected, Duration slotFor) {
     StoredResult about =
         new StoredResult(assignment, result.digest(), result.size(), usage, context.now());
     results.put(assignment, new Kept(about, result, isConnected, DiskCopy.NONE));
@@ -98,12 +103,13 @@ final class UnacknowledgedResults {
       expire(oldestInMemory());
     }
     if (isConnected) {
-      send(about, result);
+      context.emit(new WorkerEffect.SendResult(assignment, result, usage, slotFor));
     }
   }
 
   private void send(StoredResult about, Content result) {
-    context.emit(new WorkerEffect.SendResult(about.assignment(), result, about.usage()));
+    context.emit(
+        new WorkerEffect.SendResult(about.assignment(), result, about.usage(), Duration.ZERO));
   }
 
   /** Answers the award of an attempt that is over; false if it is not known to be. */
@@ -154,6 +160,10 @@ final class UnacknowledgedResults {
 
   boolean isEmpty() {
     return results.isEmpty();
+  }
+
+  boolean areAllAwaited() {
+    return results.values().stream().allMatch(Kept::isAwaited);
   }
 
   boolean isAnyAwaited() {
@@ -255,7 +265,7 @@ final class UnacknowledgedResults {
       Failure failure =
           Failure.transientFailure(
               FailureCode.WORK_FAILED, "the result cannot be read from this worker's disk");
-      context.emit(new WorkerEffect.SendFailure(assignment, failure, true));
+      context.emit(new WorkerEffect.SendFailure(assignment, failure, true, Duration.ZERO));
     }
   }
 

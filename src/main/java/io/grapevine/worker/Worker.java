@@ -3,31 +3,29 @@ package io.grapevine.worker;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Load;
-import io.grapevine.job.ReservationId;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * The worker of a peer: bids for offers, reserves slots, accepts awards, starts handlers, and keeps
- * results until they are acknowledged.
+ * The worker of a peer: gives slots to requesters, accepts awards, starts handlers, and keeps
+ * results until they are acknowledged. Nothing waits here: a job comes when a slot is free for it.
  *
- * <p>Two guarantees hold whatever requesters and the network do. Reservations and attempts never
- * use more slots and queue places than there are; if assertions are enabled, this is verified after
- * each event. And an attempt runs at most once, because it begins only on a bid that this worker
- * has made since its start, and which it forgets together with the attempts on it.
+ * <p>Two guarantees hold whatever requesters and the network do. Held slots and attempts never use
+ * more slots than there are; if assertions are enabled, this is verified after each event. And an
+ * attempt runs at most once, because it begins only on a bid that this worker has made since its
+ * start, and which it forgets together with the attempts on it.
  *
  * <p>No message of a requester makes the worker throw: an invalid one is declined or ignored.
  */
 public final class Worker {
-  /** A job that has to wait longer than its requester was told is better off with a new offer. */
-  private static final Duration UNEXPECTED_WAIT_MAX = Duration.ofMillis(100);
-
   private final WorkerContext context;
   private final UnacknowledgedResults results;
   private final Attempts attempts;
@@ -42,8 +40,8 @@ public final class Worker {
   public Worker(PeerId self, WorkerConfig config, RandomGenerator random) {
     context = new WorkerContext(self, config);
     results = new UnacknowledgedResults(context);
-    attempts = new Attempts(context, results);
-    bidder = new Bidder(context, attempts, random);
+    bidder = new Bidder(context, random);
+    attempts = new Attempts(context, results, bidder);
   }
 
   /**
@@ -60,8 +58,7 @@ public final class Worker {
       attempts.expire();
     }
     dispatch(event);
-    attempts.startQueued();
-    bidder.answerDelayed();
+    bidder.grantFree();
     assert isCapacityRight();
     nextDeadline =
         Stream.concat(bidder.nextDeadline().stream(), attempts.nextDeadline().stream())
@@ -70,8 +67,10 @@ public final class Worker {
   }
 
   private boolean isCapacityRight() {
-    context.capacity.verify(
-        Stream.concat(bidder.uses().stream(), attempts.uses().stream()).toList());
+    SortedMap<WorkType, Integer> uses = new TreeMap<>();
+    bidder.addTo(uses);
+    attempts.addTo(uses);
+    context.capacity.verify(uses);
     return true;
   }
 
@@ -90,6 +89,11 @@ public final class Worker {
     return bidder.load(cpu, memory);
   }
 
+  /** Whether an attempt or a result has lost its requester. Only then do outcomes matter here. */
+  public boolean hasLostRequester() {
+    return attempts.hasLostRequester();
+  }
+
   /** Whether no attempt is live and no result is kept for its requester. */
   public boolean isIdle() {
     return attempts.areOver();
@@ -106,12 +110,7 @@ public final class Worker {
   private void dispatch(WorkerEvent event) {
     switch (event) {
       case WorkerEvent.OfferReceived offer -> bidder.offerReceived(offer);
-      case WorkerEvent.BidRejected(PeerId requester, ReservationId reservation) ->
-          bidder.bidRejected(requester, reservation);
-      case WorkerEvent.JobClosed(PeerId requester, JobId job) -> {
-        bidder.jobClosed(requester, job);
-        attempts.jobClosed(requester, job);
-      }
+      case WorkerEvent.JobClosed(PeerId requester, JobId job) -> attempts.jobClosed(requester, job);
       case WorkerEvent.AwardReceived award -> awardReceived(award);
       case WorkerEvent.PayloadArriving it -> attempts.payloadArriving(it.assignment());
       case WorkerEvent.PayloadReceived it ->
@@ -124,7 +123,7 @@ public final class Worker {
       case WorkerEvent.RequesterLost it -> attempts.requesterLost(it.assignment());
       case WorkerEvent.ResultAcknowledged it -> results.acknowledged(it.assignment());
       case WorkerEvent.RunTimesFound(WorkType type, List<Duration> took) ->
-          attempts.remember(type, took);
+          bidder.remember(type, took);
       case WorkerEvent.ResultsFound(List<StoredResult> found) -> results.found(found);
       case WorkerEvent.ResultStored it -> results.stored(it.assignment());
       case WorkerEvent.ResultNotStored it -> results.notStored(it.assignment());
@@ -133,7 +132,6 @@ public final class Worker {
       case WorkerEvent.DrainRequested() -> {
         context.isDraining = true;
         bidder.releaseAll();
-        attempts.handBackQueued();
       }
       case WorkerEvent.StopRequested() -> {
         context.isDraining = true;
@@ -147,59 +145,26 @@ public final class Worker {
 
   private void awardReceived(WorkerEvent.AwardReceived event) {
     Assignment assignment = event.assignment();
-    PeerId requester = assignment.requester();
-    Award award = Award.of(event, context.now());
-    if (attempts.answerAgain(assignment, award)) {
+    if (attempts.answerAgain(assignment)) {
       return;
     }
     if (context.isDraining) {
       context.decline(assignment, DeclineReason.SHUTTING_DOWN, "this worker is about to stop");
       return;
     }
-    Optional<Reservation> bid =
-        context.bids.find(assignment, attempts.onSameBid(assignment), context.now());
+    Optional<Reservation> bid = context.bids.find(assignment, context.now());
     if (bid.isEmpty()) {
-      context.decline(
-          assignment, DeclineReason.NO_BID, "this worker has no such bid, or the bid is used up");
-      return;
-    }
-    if (!event.type().equals(bid.get().type())
+      context.decline(assignment, DeclineReason.NO_BID, "this worker has no such bid");
+    } else if (!event.type().equals(bid.get().purpose().kind().type())
         || event.payloadSize() > context.config.payloadSizeMax()
         || !event.timeLeft().isPositive()) {
       context.decline(assignment, DeclineReason.INVALID, "the award does not match the bid");
-      return;
-    }
-    bidder.awarded(assignment.attempt().job(), bid.get());
-    Optional<SlotKind> slot = slotFor(bid.get());
-    if (attempts.of(requester) >= context.config.requesters().slotsMax()) {
-      turnAway(assignment, "this requester already uses all slots that one requester may have");
-    } else if (slot.isEmpty()) {
-      turnAway(assignment, "every slot is taken or reserved");
+    } else if (bidder.award(bid.get(), event.waiting())) {
+      attempts.accept(assignment, Award.of(event, bid.get(), context.now()));
     } else {
-      attempts.accept(assignment, award.forWork(bid.get().wanted()), slot.get());
+      // For good, because the requester turns to other workers.
+      context.decline(assignment, DeclineReason.NO_CAPACITY, "every slot is taken");
+      context.bids.end(assignment);
     }
-  }
-
-  /** Declines the award for good, because the requester turns to other workers. */
-  private void turnAway(Assignment assignment, String why) {
-    context.decline(assignment, DeclineReason.NO_CAPACITY, why);
-    context.bids.end(assignment);
-  }
-
-  /**
-   * An attempt is queued only if the bid said that the job would wait. While many jobs are offered
-   * at once, several requesters can be told that theirs would start at once. Those that come too
-   * late are turned away, because another worker may be idle, but only in the first round: their
-   * next bid knows the jobs that came first.
-   */
-  private Optional<SlotKind> slotFor(Reservation bid) {
-    boolean isTurnedAway =
-        bid.startsAtOnce()
-            && bid.offer().round() <= 1
-            && attempts.expectedWait(bid.type()).compareTo(UNEXPECTED_WAIT_MAX) > 0;
-    return Stream.of(SlotKind.RUN, bid.kind())
-        .filter(kind -> context.capacity.hasRoomFor(bid.type(), kind))
-        .filter(kind -> kind == SlotKind.RUN || !isTurnedAway)
-        .findFirst();
   }
 }

@@ -9,12 +9,10 @@ import java.util.TreeMap;
 /**
  * Settings of a worker.
  *
- * @param slots number of attempts and reservations at once, for all types
- * @param concurrency the same for each work type; the worker does no other types
- * @param queueMax number of attempts and reservations that may wait for a slot; 0 for none
- * @param reservation how long slots are reserved for a bid
- * @param busyDelay how long a worker without a free slot waits before it answers an offer; longer
- *     if jobs are queued; 0 for no delay
+ * @param processors how many jobs that compute can run at once
+ * @param concurrency number of attempts at once for each work type, 0 to find it; the worker does
+ *     no other types
+ * @param reservation how long a slot is held for a requester that does not use it
  * @param payloadSizeMax largest payload, in bytes
  * @param resultRetention how long a result is kept that is not acknowledged
  * @param resultsMax number of such results; the oldest is removed first
@@ -23,19 +21,15 @@ import java.util.TreeMap;
  * @param spill when such results are moved to disk
  */
 public record WorkerConfig(
-    int slots,
+    int processors,
     SortedMap<WorkType, Integer> concurrency,
-    int queueMax,
     Duration reservation,
-    Duration busyDelay,
     long payloadSizeMax,
     Duration resultRetention,
     int resultsMax,
     RequesterRules requesters,
     Attributes attributes,
     ResultSpill spill) {
-  /** Most places in a queue. */
-  public static final int QUEUE_LIMIT = 10_000;
 
   /** Copies the map. */
   public WorkerConfig {

@@ -26,7 +26,7 @@ final class WorkerContext {
   WorkerContext(PeerId self, WorkerConfig config) {
     this.self = self;
     this.config = config;
-    this.capacity = new Capacity(config.slots(), config.concurrency(), config.queueMax());
+    this.capacity = new Capacity(config.processors(), config.concurrency());
   }
 
   /** Begins with the next event. */

@@ -43,15 +43,21 @@ public sealed interface WorkerEffect {
   record SendHeartbeat(Assignment assignment, @Nullable Progress progress)
       implements WorkerEffect {}
 
-  /** Sign a receipt, and deliver the result. */
-  record SendResult(Assignment assignment, Content result, Usage usage) implements WorkerEffect {}
+  /**
+   * Sign a receipt, and deliver the result.
+   *
+   * @param slotFor how long the slot is held for the next award; zero if it is not
+   */
+  record SendResult(Assignment assignment, Content result, Usage usage, Duration slotFor)
+      implements WorkerEffect {}
 
   /**
    * Deliver a failure.
    *
    * @param started whether the handler was started
+   * @param slotFor as for {@link SendResult}
    */
-  record SendFailure(Assignment assignment, Failure failure, boolean started)
+  record SendFailure(Assignment assignment, Failure failure, boolean started, Duration slotFor)
       implements WorkerEffect {}
 
   /** An effect on the results that are stored on disk; carried out one after the other. */

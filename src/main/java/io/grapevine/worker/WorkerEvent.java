@@ -6,7 +6,6 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Progress;
-import io.grapevine.job.ReservationId;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -20,38 +19,29 @@ import java.util.List;
 public sealed interface WorkerEvent {
 
   /**
-   * A requester offers a job.
+   * A requester asks for slots.
    *
    * @param cpu share of the processors in use, 0 to 1
    * @param memory share of the memory in use, 0 to 1
-   * @param capablePeers number of peers that can do such work, 0 if it is not known
-   * @param readiness readiness of the handler for the job
+   * @param readiness readiness of the handler for such jobs
    */
-  record OfferReceived(
-      Offer offer, double cpu, double memory, int capablePeers, Readiness readiness)
-      implements WorkerEvent {
-    /** The handler is ready, and other peers are not known. */
-    public OfferReceived(Offer offer, double cpu, double memory) {
-      this(offer, cpu, memory, 0, Readiness.READY);
-    }
-  }
-
-  /** The requester does not need this bid any more. */
-  record BidRejected(PeerId requester, ReservationId reservation) implements WorkerEvent {}
+  record OfferReceived(Offer offer, double cpu, double memory, Readiness readiness)
+      implements WorkerEvent {}
 
   /** The requester broadcast that the job is over. */
   record JobClosed(PeerId requester, JobId job) implements WorkerEvent {}
 
   /**
-   * A requester presents an award on a new work stream.
+   * A requester presents an award.
    *
-   * @param assignment its job is the one that was offered, or a share of the batch that was offered
+   * @param waiting jobs that wait at the requester for further slots of this kind
    * @param timeLeft for the whole job, from receipt
    * @param lease how long the requester waits for a sign of life
    */
   record AwardReceived(
       Assignment assignment,
       WorkType type,
+      int waiting,
       long payloadSize,
       Digest payloadDigest,
       Duration timeLeft,
@@ -110,7 +100,7 @@ public sealed interface WorkerEvent {
   /** A result is no longer on disk, or cannot be read. */
   record ResultUnreadable(Assignment assignment) implements WorkerEvent {}
 
-  /** The worker accepts no new work from now on, and gives queued attempts back. */
+  /** The worker accepts no new work from now on. */
   record DrainRequested() implements WorkerEvent {}
 
   /** The worker stops: it gives all attempts back to their requesters at once. */

@@ -1,40 +1,32 @@
 package io.grapevine.worker;
 
 import io.grapevine.job.DeclineReason;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.RefusalReason;
 
 /** An action of a {@link Worker}, for meters and logs. */
 public sealed interface WorkerReport {
   /** Slots are reserved for a bid. */
-  record Reserved(OfferId offer) implements WorkerReport {}
+  record Reserved(long offer, int slots) implements WorkerReport {}
 
-  /** The last reserved slot of a bid is free again. */
-  record Released(OfferId offer, ReleaseReason cause) implements WorkerReport {}
+  /** Slots were held for a requester and not used. */
+  record Released(int slots) implements WorkerReport {}
 
   /** An offer was refused. */
-  record Refused(OfferId offer, RefusalReason reason) implements WorkerReport {}
+  record Refused(long offer, RefusalReason reason) implements WorkerReport {}
 
   /** An offer was not answered. */
-  record Skipped(OfferId offer, SkipReason why) implements WorkerReport {}
+  record Skipped(long offer, SkipReason why) implements WorkerReport {}
 
   /** Why a worker does not answer an offer. */
   enum SkipReason {
-    /** The worker is not in the sample. */
+    /** The worker is not in the sample, or the offer is for others. */
     NOT_SAMPLED,
-    /** The worker is busy or unsuitable, and enough such workers answer. */
-    BUSY,
-    /** The requester has chosen another worker, or the job is over. */
-    CLOSED,
     /** The requester sends too many offers. */
     TOO_OFTEN
   }
 
   /** An award was declined. */
   record Declined(Assignment assignment, DeclineReason reason) implements WorkerReport {}
-
-  /** An attempt waits for a slot. */
-  record Queued(Assignment assignment) implements WorkerReport {}
 
   /** A handler was started. */
   record RunStarted(Assignment assignment) implements WorkerReport {}
@@ -44,14 +36,4 @@ public sealed interface WorkerReport {
 
   /** A result was removed before it was acknowledged. */
   record ResultExpired(Assignment assignment) implements WorkerReport {}
-
-  /** Why a reservation ended. */
-  enum ReleaseReason {
-    /** It became an attempt. */
-    AWARDED,
-    /** The requester chose another worker. */
-    REJECTED,
-    /** Its time was over, a newer round replaced it, or the worker stops. */
-    EXPIRED
-  }
 }

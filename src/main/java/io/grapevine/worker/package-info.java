@@ -8,7 +8,8 @@
  *   <li>{@link io.grapevine.worker.Attempts} runs what was awarded.
  *   <li>{@link io.grapevine.worker.UnacknowledgedResults} keeps results until their requesters have
  *       them.
- *   <li>{@link io.grapevine.worker.Capacity} counts the slots that all of them use.
+ *   <li>{@link io.grapevine.worker.Capacity} counts the slots that all of them use, and {@link
+ *       io.grapevine.worker.AdaptiveLimit} finds how many there should be.
  * </ul>
  */
 @NullMarked

@@ -97,11 +97,8 @@ class PackageArrowsArchTest {
 
   @ArchTest static final ArchRule ledgerSeesJob = only("ledger", "job", "libp2p.peer", "org.slf4j");
 
-  @ArchTest static final ArchRule auctionSeesJob = only("auction", "job", "libp2p.peer");
-
   @ArchTest
-  static final ArchRule schedulerSeesTheAuction =
-      only("scheduler", "auction", "crawl", "job", "libp2p.peer");
+  static final ArchRule schedulerSeesJob = only("scheduler", "crawl", "job", "libp2p.peer");
 
   @ArchTest static final ArchRule crawlSeesJob = only("crawl", "job", "tools.jackson.core");
 
@@ -112,7 +109,6 @@ class PackageArrowsArchTest {
       only(
           "coordination",
           "job",
-          "auction",
           "crawl",
           "scheduler",
           "worker",
@@ -140,7 +136,7 @@ class PackageArrowsArchTest {
               "libp2p.gossip",
               "coordination",
               "ledger",
-              "auction",
+              "scheduler",
               "worker",
               "job",
               "membership",
@@ -233,7 +229,7 @@ class PackageArrowsArchTest {
           .dependOnClassesThat()
           .resideInAnyPackage(
               named("network"),
-              named("auction"),
+              named("scheduler"),
               named("worker"),
               named("observability"),
               named("config"));

@@ -30,7 +30,6 @@ import java.util.concurrent.ThreadLocalRandom;
 @AnalyzeClasses(packages = "io.grapevine", importOptions = ImportOption.DoNotIncludeTests.class)
 class PureCoreArchTest {
   private static final String[] CORES = {
-    "io.grapevine.auction..",
     "io.grapevine.scheduler..",
     "io.grapevine.crawl..",
     "io.grapevine.worker..",

@@ -31,7 +31,11 @@ class SizeTest {
 
   /** Long files, each with its reason. */
   private static final Map<String, String> LONG_FILES =
-      Map.of("Scheduler.java", "all events of a requester, and nothing but their order");
+      Map.of(
+          "Scheduler.java",
+          "all events of a requester, and nothing but their order",
+          "JobAttempts.java",
+          "one state machine: the attempts of a job, from award to outcome");
 
   private static final int METHOD_LINES_MAX = 60;
 

@@ -2,15 +2,14 @@ package io.grapevine.benchmark;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Bid;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.ScoredBid;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
@@ -47,14 +46,11 @@ record JobHistory(JobEvent.Submitted submitted, List<JobEvent> later) {
     JobId job = id(number);
     Instant now = Instant.now();
     AttemptId attempt = new AttemptId(job, 1);
-    OfferId offer = new OfferId(job, 1);
+
     PeerId worker = JobSamples.peer(1);
     return List.of(
-        new JobEvent.OfferAnnounced(job, now, 1, 3),
-        bid(job, now, offer, worker),
-        bid(job, now, offer, JobSamples.peer(2)),
-        bid(job, now, offer, JobSamples.peer(3)),
-        new JobEvent.Awarded(job, now, attempt, offer, worker, JobSamples.reservation(1)),
+        new JobEvent.Awarded(
+            job, now, attempt, worker, JobSamples.reservation(1), List.of(bid(1), bid(2), bid(3))),
         new JobEvent.AttemptStarted(job, now, attempt),
         new JobEvent.AttemptEnded(job, now, attempt, AttemptEnd.SUCCEEDED, ""),
         new JobEvent.Concluded(
@@ -67,16 +63,11 @@ record JobHistory(JobEvent.Submitted submitted, List<JobEvent> later) {
                 SELF,
                 worker,
                 1,
-                1,
                 null,
                 JobSamples.receipt(attempt, SELF, worker, result))));
   }
 
-  private static JobEvent.BidPlaced bid(JobId job, Instant now, OfferId offer, PeerId worker) {
-    return new JobEvent.BidPlaced(
-        job,
-        now,
-        new Bid(
-            offer, worker, JobSamples.reservation(1), JobSamples.load(1), Duration.ofSeconds(2)));
+  private static ScoredBid bid(int worker) {
+    return new ScoredBid(JobSamples.peer(worker), 1, Duration.ofMillis(5), JobSamples.load(1));
   }
 }

@@ -28,9 +28,7 @@ final class JobSteps {
 
   /** The steps of a job that goes well, each up to the event that ends it. */
   private enum Step {
-    OFFERED("journalled and accepted, its offer out meanwhile"),
-    BID("the first worker has bid, if none had before the job was journalled"),
-    AWARDED("bids are compared until one is chosen"),
+    AWARDED("a slot is chosen"),
     STARTED("the award is presented and confirmed, and journalled meanwhile"),
     DELIVERED("payload there, handler run, result back with its signed receipt"),
     TOLD("the outcome is journalled and the client told");
@@ -76,14 +74,12 @@ final class JobSteps {
         });
   }
 
-  /** A job that needed a second round or attempt tells nothing of the usual way. */
+  /** A job that needed a second attempt tells nothing of the usual way. */
   private static void split(Done done, List<JobEvent> history, Map<Step, List<Long>> steps) {
     List<Instant> ends = new ArrayList<>();
     for (Class<? extends JobEvent> kind :
         Arrays.<Class<? extends JobEvent>>asList(
             JobEvent.Submitted.class,
-            JobEvent.OfferAnnounced.class,
-            JobEvent.BidPlaced.class,
             JobEvent.Awarded.class,
             JobEvent.AttemptStarted.class,
             JobEvent.Concluded.class)) {

@@ -15,13 +15,13 @@ import java.util.stream.Collectors;
  * The service as a user meets it: fresh processes from the built jar, with their store, and 1 KiB
  * {@code echo} jobs over HTTP with {@code Prefer: wait}. Run with {@code ./mvnw -q -Pbenchmark}.
  *
- * <p>{@code -Dbenchmark.options} takes {@code rounds=}, {@code seconds=} of load, {@code
- * processes=one,each} (one for all four peers, one for each), and any number of variants that take
- * turns, as {@code NAME=[JAR][,JVM OPTION…]}; see {@link ServiceVariant}.
+ * <p>{@code -Dbenchmark.options} takes {@code rounds=}, {@code seconds=} of load, {@code workers=},
+ * {@code processes=one,each} (one for all peers, one for each), and any number of variants that
+ * take turns, as {@code NAME=[JAR][,JVM OPTION…]}; see {@link ServiceVariant}.
  */
 final class ServiceBenchmark {
   private static final Map<String, String> DEFAULTS =
-      Map.of("rounds", "1", "seconds", "20", "processes", "one,each");
+      Map.of("rounds", "1", "seconds", "20", "processes", "one,each", "workers", "3");
   private static final int FIRST_JOBS = 500;
   private static final int CALLERS = 64;
   private static final Duration SETTLING = Duration.ofSeconds(3);
@@ -52,6 +52,7 @@ final class ServiceBenchmark {
           measure(
               variant,
               processes.equals("one"),
+              options.integer("workers"),
               load,
               figure -> table.add(scenario, variant.name(), figure));
         }
@@ -64,10 +65,14 @@ final class ServiceBenchmark {
   }
 
   private static void measure(
-      ServiceVariant variant, boolean oneProcess, Duration load, Consumer<Measurement> figures)
+      ServiceVariant variant,
+      boolean oneProcess,
+      int workers,
+      Duration load,
+      Consumer<Measurement> figures)
       throws Exception {
     long start = System.nanoTime();
-    try (ServiceProcesses service = ServiceProcesses.start(variant, oneProcess)) {
+    try (ServiceProcesses service = ServiceProcesses.start(variant, oneProcess, workers)) {
       JobClient client = new JobClient(service.httpPort());
       service.awaitFirstJob(client);
       figures.accept(Measurement.low("start to first job, s", (System.nanoTime() - start) / 1e9));
@@ -82,6 +87,8 @@ final class ServiceBenchmark {
       throws IOException {
     List<Double> millis = new ArrayList<>();
     Duration before = service.cpu();
+    long switches = service.contextSwitches();
+    long writes = service.writes();
     for (int i = 0; i < FIRST_JOBS; i++) {
       long sent = System.nanoTime();
       client.job();
@@ -93,6 +100,12 @@ final class ServiceBenchmark {
     figures.accept(Measurement.low(jobs + "p50 ms", millis.get(FIRST_JOBS / 2)));
     figures.accept(Measurement.low(jobs + "p99 ms", millis.get(FIRST_JOBS * 99 / 100)));
     figures.accept(Measurement.low(jobs + "CPU ms each", cpu / FIRST_JOBS));
+    figures.accept(
+        Measurement.low(
+            jobs + "thread switches each",
+            (double) (service.contextSwitches() - switches) / FIRST_JOBS));
+    figures.accept(
+        Measurement.low(jobs + "writes each", (double) (service.writes() - writes) / FIRST_JOBS));
   }
 
   private static void idle(ServiceProcesses service, Consumer<Measurement> figures)

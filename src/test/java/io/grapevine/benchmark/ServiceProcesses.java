@@ -12,13 +12,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
- * One requester and three workers on loopback, in one process or in one each. With processes of
- * their own there is also a bystander, which does other work.
+ * One requester and its workers on loopback, in one process or in one each. With processes of their
+ * own there is also a bystander, which does other work.
  */
 final class ServiceProcesses implements AutoCloseable {
-  private static final int WORKERS = 3;
+
   private static final Duration START_MAX = Duration.ofMinutes(2);
   private static final int STOP_MAX_SECONDS = 30;
   private static final Duration POLL = Duration.ofMillis(20);
@@ -38,11 +39,13 @@ final class ServiceProcesses implements AutoCloseable {
     directory = Files.createTempDirectory(parent, variant.name());
   }
 
-  static ServiceProcesses start(ServiceVariant variant, boolean inOne) throws IOException {
+  static ServiceProcesses start(ServiceVariant variant, boolean inOne, int workers)
+      throws IOException {
     ServiceProcesses service = new ServiceProcesses(variant);
     String http = "--server.port=" + service.httpPort;
     if (inOne) {
-      service.launch("peers", http, "--spring.profiles.active=local");
+      service.launch(
+          "peers", http, "--spring.profiles.active=local", "--grapevine.local.workers=" + workers);
       return service;
     }
     String address = "/ip4/127.0.0.1/tcp/" + freePort();
@@ -56,7 +59,7 @@ final class ServiceProcesses implements AutoCloseable {
             listen + "/ip4/127.0.0.1/tcp/0",
             "--grapevine.network.bootstrap=" + address,
             "--grapevine.roles=worker");
-    for (int i = 1; i <= WORKERS; i++) {
+    for (int i = 1; i <= workers; i++) {
       service.launch("worker-" + i, worker.toArray(String[]::new));
     }
     List<String> bystander = new ArrayList<>(worker);
@@ -128,17 +131,42 @@ final class ServiceProcesses implements AutoCloseable {
     return process.info().totalCpuDuration().orElseThrow();
   }
 
-  /** Memory that all processes but the bystander occupy, as Linux counts it. */
-  double residentMebibytes() throws IOException {
-    long kibibytes = 0;
+  /** Changes of threads so far, as Linux counts them for the threads that are alive. */
+  long contextSwitches() throws IOException {
+    long sum = 0;
     for (Process process : concerned()) {
-      kibibytes +=
-          Files.readAllLines(Path.of("/proc/" + process.pid() + "/status")).stream()
-              .filter(line -> line.startsWith("VmRSS:"))
-              .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
-              .sum();
+      try (Stream<Path> threads = Files.list(Path.of("/proc/" + process.pid() + "/task"))) {
+        sum += threads.mapToLong(thread -> count(thread.resolve("status"), "ctxt_switches:")).sum();
+      }
     }
-    return (double) kibibytes / KIB;
+    return sum;
+  }
+
+  /** System calls that wrote to a file or socket so far. */
+  long writes() {
+    return count("io", "syscw:");
+  }
+
+  private long count(String file, String name) {
+    return concerned().stream()
+        .mapToLong(process -> count(Path.of("/proc/" + process.pid(), file), name))
+        .sum();
+  }
+
+  private static long count(Path file, String name) {
+    try {
+      return Files.readAllLines(file).stream()
+          .filter(line -> line.contains(name))
+          .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+          .sum();
+    } catch (IOException ended) {
+      return 0;
+    }
+  }
+
+  /** Memory that all processes but the bystander occupy, as Linux counts it. */
+  double residentMebibytes() {
+    return (double) count("status", "VmRSS:") / KIB;
   }
 
   /** Asks the processes to stop, and ends those that do not. */

@@ -55,7 +55,7 @@ class HttpPropertiesTest {
             Map.of(ENDPOINTS + ".word-count.url", "http://a/"));
     assertThat(endpoints).containsOnlyKeys("word-count");
     assertThat(endpoints.get("word-count"))
-        .isEqualTo(new Endpoint("http://a/", Map.of("x-api-key", "secret"), null, null, null, 8));
+        .isEqualTo(new Endpoint("http://a/", Map.of("x-api-key", "secret"), null, null, null, 0));
     assertThat(endpoints.toString()).doesNotContain("secret");
   }
 

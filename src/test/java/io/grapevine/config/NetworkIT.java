@@ -24,17 +24,15 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -215,25 +213,18 @@ class NetworkIT {
     try (Eavesdropper eavesdropper =
         new Eavesdropper("/grapevine/1/offers/web-scrape", overheard)) {
       await().atMost(PATIENCE).until(() -> eavesdropper.isHeardBy(requester));
-      // Gossip repeats the offers of the last seconds to a new subscriber.
-      Set<String> accepted = jobs();
 
-      String bad = "{\"url\":42}";
-      HttpResponse<String> answer =
-          post("{\"type\":\"web-scrape\",\"payload\":%s}".formatted(bad), Optional.empty());
+      HttpResponse<String> answer = post(markedScrape("42", "bad-job"), Optional.empty());
 
       assertThat(answer.statusCode()).isEqualTo(400);
       assertThat(answer.headers().firstValue("Content-Type")).hasValue("application/problem+json");
       assertThat(answer.body()).contains("/payload/url");
-      String good = "{\"url\":\"%s/page?good\"}".formatted(webAddress());
-      String id = id(submit("{\"type\":\"web-scrape\",\"payload\":%s}".formatted(good)));
-      accepted.add(id);
+      submit(markedScrape("\"%s/page?good\"".formatted(webAddress()), "good-job"));
       // The good one is heard, so the bad one would have been.
       await()
           .atMost(PATIENCE)
-          .until(() -> overheard.stream().anyMatch(offer -> isOffer(id, offer)));
-      assertThat(overheard)
-          .allMatch(offer -> accepted.stream().anyMatch(job -> isOffer(job, offer)));
+          .until(() -> overheard.stream().anyMatch(offer -> hasMark("good-job", offer)));
+      assertThat(overheard).noneMatch(offer -> hasMark("bad-job", offer));
     }
   }
 
@@ -268,17 +259,17 @@ class NetworkIT {
     assertThat(outcomes(requester)).hasSize((int) before + 1);
   }
 
-  /** An offer holds the digest of its payload. */
-  private Set<String> jobs() {
-    Set<String> ids = new HashSet<>();
-    json.readTree(get("/api/v1/jobs?limit=100").body())
-        .path("items")
-        .forEach(job -> ids.add(id(job)));
-    return ids;
+  /** An offer names no job, so the mark is a requirement that all workers meet. */
+  private static String markedScrape(String url, String mark) {
+    return """
+    {"type":"web-scrape","payload":{"url":%s},
+     "requirements":{"hard":[{"attribute":"name","is":"DIFFERS","value":"%s"}]}}
+    """
+        .formatted(url, mark);
   }
 
-  private static boolean isOffer(String job, byte[] offer) {
-    return HexFormat.of().formatHex(offer).contains(job.replace("-", ""));
+  private static boolean hasMark(String mark, byte[] offer) {
+    return new String(offer, StandardCharsets.ISO_8859_1).contains(mark);
   }
 
   private List<Peer> living() {

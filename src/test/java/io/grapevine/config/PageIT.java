@@ -155,8 +155,9 @@ class PageIT {
     gate.countDown();
     browser.see("Succeeded after");
     browser.see("Fail-over.");
+    browser.see("Chosen ");
     browser.see("Good morning");
-    photograph("job", 1200, 830);
+    photograph("job", 1200, 890);
     restart(first);
   }
 
@@ -379,8 +380,7 @@ class PageIT {
         new Receipt(
             attempt, peer.peerId(), worker, result.digest(), usage, Bytes.wrap(new byte[0]));
     Outcome outcome =
-        new Outcome(
-            id, spec.type(), JobStatus.SUCCEEDED, peer.peerId(), worker, 1, 1, null, receipt);
+        new Outcome(id, spec.type(), JobStatus.SUCCEEDED, peer.peerId(), worker, 1, null, receipt);
     peer.journal().admit(new JobEvent.Submitted(id, at, spec, peer.peerId()), null).join();
     peer.journal().append(new JobEvent.Concluded(id, at.plusSeconds(1), outcome), result).join();
     return id;
@@ -447,7 +447,7 @@ class PageIT {
                 "--server.port=" + port,
                 "--grapevine.name=" + name,
                 "--grapevine.roles=" + roles,
-                "--grapevine.worker.slots=4",
+                "--grapevine.worker.processors=4",
                 "--grapevine.jobs.drain-limit=1s",
                 "--grapevine.http.endpoints.transcribe=" + endpoint,
                 "--grapevine.http.endpoints.summarise=" + endpoint,

@@ -63,15 +63,15 @@ class SettingsCheckTest {
 
   @ParameterizedTest
   @CsvSource({
-    "grapevine.worker.slot, grapevine.worker.slots",
-    "grapevine.slots, grapevine.worker.slots",
-    "grapevine.worker.slots.max, grapevine.worker.slots",
+    "grapevine.worker.processor, grapevine.worker.processors",
+    "grapevine.processors, grapevine.worker.processors",
+    "grapevine.worker.processors.max, grapevine.worker.processors",
     "grapevine.job.max-timeout, grapevine.jobs.max-timeout",
     "grapevine.nmae, grapevine.name",
-    "grapevin.worker.slots, grapevine.worker.slots",
+    "grapevin.worker.processors, grapevine.worker.processors",
     "grapevine.jobs.allowed-workers.nas, grapevine.jobs.allowed-workers",
     "grapevine.network.listen.port, grapevine.network.listen",
-    "grapevine.worker.queue.max, grapevine.worker.queue-max",
+    "grapevine.worker.results.max, grapevine.worker.results-max",
   })
   void unknownPropertyIsRefusedWithTheNearestOne(String given, String nearest) {
     assertThat(mistakes(given + "=1"))
@@ -81,9 +81,9 @@ class SettingsCheckTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "grapevine.worker.slots=1",
-        "grapevine.worker.queueMax=1",
-        "grapevine.worker.queue_max=1",
+        "grapevine.worker.processors=1",
+        "grapevine.worker.resultsMax=1",
+        "grapevine.worker.results_max=1",
         "grapevine.libp2p.ed25519=1",
         "grapevine.roles[0]=worker",
         "grapevine.worker.attributes.region=eu",
@@ -91,7 +91,7 @@ class SettingsCheckTest {
         "grapevine.http.endpoints.word-count.url=http://a/",
         "grapevine.access.keys.nas.right=submit",
         "spring.application.name=1",
-        "grape.worker.slot=1",
+        "grape.worker.processor=1",
       })
   void knownPropertyIsAccepted(String given) {
     assertThat(mistakes(given)).doesNotContain("There is no setting");
@@ -99,10 +99,10 @@ class SettingsCheckTest {
 
   @ParameterizedTest
   @CsvSource({
-    "GRAPEVINE_WORKER_SLOT, GRAPEVINE_WORKER_SLOTS",
+    "GRAPEVINE_WORKER_PROCESSOR, GRAPEVINE_WORKER_PROCESSORS",
     "GRAPEVINE_BOOTSTRAP, GRAPEVINE_NETWORK_BOOTSTRAP",
     "GRAPEVINE_NETWORK_ANNOUNCE_OBSERVD, GRAPEVINE_NETWORK_ANNOUNCEOBSERVED",
-    "grapevine_worker_slot, GRAPEVINE_WORKER_SLOTS",
+    "grapevine_worker_processor, GRAPEVINE_WORKER_PROCESSORS",
   })
   void unknownVariableIsRefusedWithTheNearestOne(String given, String nearest) {
     assertThat(mistakesOfVariable(given))
@@ -113,9 +113,9 @@ class SettingsCheckTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "GRAPEVINE_WORKER_QUEUEMAX",
-        "GRAPEVINE_WORKER_QUEUE_MAX",
-        "grapevine_worker_slots",
+        "GRAPEVINE_WORKER_RESULTSMAX",
+        "GRAPEVINE_WORKER_RESULTS_MAX",
+        "grapevine_worker_processors",
         "GRAPEVINE_WORKER_WORKTYPES_0",
         "GRAPEVINE_WORKER_ATTRIBUTES_REGION",
         "GRAPEVINE_HTTP_ENDPOINTS_RESIZE_URL",
@@ -137,17 +137,17 @@ class SettingsCheckTest {
       delimiter = '|',
       quoteCharacter = '"',
       value = {
-        "worker.reservation=3 | worker.reservation is '3'; it has to be a time",
+        "jobs.drain-limit=3 | jobs.drain-limit is '3'; it has to be a time",
         "worker.payload-size-max=8 | worker.payload-size-max is '8'; it has to be a size",
         "worker.payloadSizeMax=8000000 | worker.payload-size-max is '8000000'; it has",
         "worker.payload-size-max=3GB | worker.payload-size-max is '3GB'; it has to be at most",
-        "worker.reservation=${HOLD:3} | worker.reservation is '${HOLD:3}'; it has to be a time",
+        "jobs.drain-limit=${HOLD:3} | jobs.drain-limit is '${HOLD:3}'; it has to be a time",
         "name=${MACHINE} | name refers to MACHINE, which is not set",
         "worker.attributes=region=eu | worker.attributes has named values. Set each by itself, as"
             + " grapevine.worker.attributes.NAME=VALUE",
-        "worker.reservation=soon | worker.reservation is 'soon'; it has to be a time",
-        "worker.slots=many | worker.slots is 'many'; it has to be a whole number",
-        "worker.slots=0 | worker.slots is '0'; it has to be at least 1",
+        "jobs.drain-limit=soon | jobs.drain-limit is 'soon'; it has to be a time",
+        "worker.processors=many | worker.processors is 'many'; it has to be a whole number",
+        "worker.processors=-1 | worker.processors is '-1'; it has to be at least 0",
         "worker.work-types=echo,Re_Size | worker.work-types is 'Re_Size'; it has to be 1 to 64",
         "roles=boss | roles is 'boss'; it has to be one of requester, worker",
         "roles= | roles is ''; it has to be requester, worker, or both",
@@ -165,8 +165,8 @@ class SettingsCheckTest {
         "network.limits.buffers-size-max=5KB | buffers-size-max (5KB) is less than 1MB",
         "local.workers=65 | local.workers is '65'; it has to be at most 64",
         "storage.lease=10ms | storage.lease is '10ms'; it has to be at least 1000ms",
-        "auction.announce-interval=5s | auction.announce-interval (5s) is longer than"
-            + " grapevine.auction.announce-interval-max",
+        "jobs.default-timeout=999d | jobs.default-timeout (999d) is longer than"
+            + " grapevine.jobs.max-timeout",
       })
   void wrongValueIsRefusedInOneSentence(String setting, String sentence) {
     assertThat(mistakes("grapevine." + setting))
@@ -218,16 +218,17 @@ class SettingsCheckTest {
   void allMistakesAreReportedAtOnce() {
     assertThat(
             mistakes(
-                    "grapevine.worker.slot=4",
-                    "grapevine.worker.reservation=soon",
-                    "grapevine.worker.queue-max=-1",
+                    "grapevine.worker.processor=4",
+                    "grapevine.jobs.drain-limit=soon",
+                    "grapevine.worker.results-max=-1",
                     "grapevine.network.connections-max=0")
                 .lines())
         .containsExactlyInAnyOrder(
-            "There is no setting grapevine.worker.slot; the nearest one is grapevine.worker.slots.",
-            "grapevine.worker.reservation is 'soon'; it has to be a time with its unit, such as"
+            "There is no setting grapevine.worker.processor; the nearest one is"
+                + " grapevine.worker.processors.",
+            "grapevine.jobs.drain-limit is 'soon'; it has to be a time with its unit, such as"
                 + " 500ms, 3s, 5m, 1h or 30d.",
-            "grapevine.worker.queue-max is '-1'; it has to be at least 0.",
+            "grapevine.worker.results-max is '-1'; it has to be at least 1.",
             "grapevine.network.connections-max is '0'; it has to be at least 1.");
   }
 
@@ -235,8 +236,8 @@ class SettingsCheckTest {
   void soundValuesAreAccepted() {
     assertThat(
             mistakes(
-                "grapevine.worker.reservation=PT3S",
-                "grapevine.worker.busy-pause=0",
+                "grapevine.jobs.lease=PT3S",
+                "grapevine.jobs.drain-limit=0",
                 "grapevine.worker.results-disk-max=0",
                 "grapevine.worker.result-retention=1h",
                 "grapevine.network.limits.buffers-size-max=0",

@@ -85,9 +85,7 @@ class TracesIT {
     String collector =
         "--management.opentelemetry.tracing.export.otlp.endpoint=" + address() + "/v1/traces";
     String often = "--management.opentelemetry.tracing.export.schedule-delay=100ms";
-    // A round whose first offer was not out by then has no span if a bid comes nevertheless.
-    String patient = "--grapevine.auction.announce-interval=2s";
-    ConfigurableApplicationContext requester = start("requester", collector, often, patient);
+    ConfigurableApplicationContext requester = start("requester", collector, often);
     startWorker(requester, collector, often);
 
     submit(requester, "00-" + TRACE + "-" + CLIENT_SPAN + "-01");
@@ -98,18 +96,17 @@ class TracesIT {
             () ->
                 assertThat(spans)
                     .extracting(Span::name)
-                    .contains("http post /api/v1/jobs", "job", "round", "attempt", "run"));
+                    .contains("http post /api/v1/jobs", "job", "attempt", "run"));
     Span request = span("http post /api/v1/jobs");
     Span job = span("job");
     Span attempt = span("attempt");
     Span run = span("run");
     assertThat(request.parent()).isEqualTo(CLIENT_SPAN);
     assertThat(job.parent()).isEqualTo(request.id());
-    assertThat(span("round").parent()).isEqualTo(job.id());
     assertThat(attempt.parent()).isEqualTo(job.id());
     assertThat(run.parent()).isEqualTo(attempt.id());
     assertThat(endpointHeard).containsExactly("00-" + TRACE + "-" + run.id() + "-01");
-    assertThat(List.of(request, job, span("round"), attempt))
+    assertThat(List.of(request, job, attempt))
         .allMatch(span -> span.trace().equals(TRACE) && span.service().equals("requester"));
     assertThat(run.trace()).isEqualTo(TRACE);
     assertThat(run.service()).isEqualTo("worker");

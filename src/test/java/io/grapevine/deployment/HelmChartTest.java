@@ -207,7 +207,7 @@ class HelmChartTest {
     String checksum = "/spec/template/metadata/annotations/checksum~1configuration";
     String before = one(helm.render(), "StatefulSet").at(checksum).asString();
     String after =
-        one(helm.render("--set", "configuration.grapevine.worker.slots=2"), "StatefulSet")
+        one(helm.render("--set", "configuration.grapevine.worker.processors=2"), "StatefulSet")
             .at(checksum)
             .asString();
     assertThat(after).isNotEmpty().isNotEqualTo(before);

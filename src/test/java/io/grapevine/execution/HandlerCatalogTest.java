@@ -186,9 +186,9 @@ class HandlerCatalogTest {
   }
 
   @Test
-  void concurrencyOfZeroIsRefused() {
-    TestHandler idle = new TestHandler(TestHandler.TYPE, "{}", "{}", 0, job -> WorkResult.json(1));
+  void negativeConcurrencyIsRefused() {
+    TestHandler idle = new TestHandler(TestHandler.TYPE, "{}", "{}", -1, job -> WorkResult.json(1));
     assertThatThrownBy(() -> new HandlerCatalog(List.of(idle)))
-        .hasMessageContaining("concurrency below 1");
+        .hasMessageContaining("negative concurrency");
   }
 }

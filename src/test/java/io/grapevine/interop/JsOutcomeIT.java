@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -29,7 +30,7 @@ import org.springframework.test.context.ActiveProfiles;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Peers on js-libp2p join a running network: one hears how a job ended, one does a job. */
+/** Peers on js-libp2p join a running network: one receives the outcome of a job, one does jobs. */
 @SpringBootTest(
     webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
     properties = {
@@ -76,7 +77,7 @@ class JsOutcomeIT {
 
   /** The worker is written from docs/protocol.md, so this shows that the page is enough. */
   @Test
-  void workerInJavaScriptRunsAJob() throws Exception {
+  void workerInJavaScriptRunsOneJobAfterAnother() throws Exception {
     Optional<String> missing = PeerKind.JS.missing();
     assumeTrue(missing.isEmpty(), missing::orElseThrow);
     try (HttpClient http = HttpClient.newHttpClient()) {
@@ -91,9 +92,14 @@ class JsOutcomeIT {
               .redirectError(ProcessBuilder.Redirect.INHERIT)
               .start();
       try {
-        // The job waits for its worker.
-        JsonNode job = send(http, job("{\"type\": \"shout\", \"payload\": \"hello\"}"));
-        assertThat(job.at("/result/json").asString("")).as(job.toString()).isEqualTo("HELLO");
+        // The first job waits for its worker. The others use the same slot.
+        for (String word : List.of("one", "two", "three")) {
+          JsonNode job = send(http, job("{\"type\": \"shout\", \"payload\": \"" + word + "\"}"));
+          assertThat(job.at("/result/json").asString(""))
+              .as(job.toString())
+              .isEqualTo(word.toUpperCase(Locale.ROOT));
+          assertThat(job.path("attempts").size()).as(job.toString()).isEqualTo(1);
+        }
       } finally {
         worker.destroyForcibly();
       }

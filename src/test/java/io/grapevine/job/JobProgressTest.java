@@ -46,12 +46,7 @@ class JobProgressTest {
     job =
         job.apply(
             new JobEvent.Awarded(
-                SPEC.id(),
-                START,
-                attempt(number),
-                new OfferId(SPEC.id(), 1),
-                peer(number),
-                reservation(number)));
+                SPEC.id(), START, attempt(number), peer(number), reservation(number), List.of()));
   }
 
   private void report(int number, Progress progress) {

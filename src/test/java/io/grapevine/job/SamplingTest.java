@@ -1,6 +1,5 @@
 package io.grapevine.job;
 
-import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,8 +10,7 @@ class SamplingTest {
   @Test
   void fullRateIncludesAllPeers() {
     assertThat(IntStream.range(0, 500))
-        .allMatch(
-            worker -> Sampling.includes(new OfferId(job(1), 1), Offer.SAMPLE_ALL, peer(worker)));
+        .allMatch(worker -> Sampling.includes(1, Offer.SAMPLE_ALL, peer(worker)));
   }
 
   @Test
@@ -20,18 +18,18 @@ class SamplingTest {
     for (int rate : new int[] {10_000, 100_000, 500_000}) {
       long included =
           IntStream.range(0, 20_000)
-              .filter(worker -> Sampling.includes(new OfferId(job(1), 1), rate, peer(worker)))
+              .filter(worker -> Sampling.includes(1, rate, peer(worker)))
               .count();
       assertThat(included).isBetween(rate / 50L * 8 / 10, rate / 50L * 12 / 10);
     }
   }
 
   @Test
-  void roundsHaveDifferentSamples() {
+  void offersHaveDifferentSamples() {
     long both =
         IntStream.range(0, 20_000)
-            .filter(worker -> Sampling.includes(new OfferId(job(1), 1), 100_000, peer(worker)))
-            .filter(worker -> Sampling.includes(new OfferId(job(1), 2), 100_000, peer(worker)))
+            .filter(worker -> Sampling.includes(1, 100_000, peer(worker)))
+            .filter(worker -> Sampling.includes(2, 100_000, peer(worker)))
             .count();
     assertThat(both).as("a tenth of a tenth").isBetween(140L, 260L);
   }
@@ -39,8 +37,8 @@ class SamplingTest {
   /** Values of an independent computation. */
   @Test
   void hashIsFixedForAllVersions() {
-    assertThat(Sampling.hash(job(1), 1, peer(1))).isEqualTo(8683645307410725600L);
-    assertThat(Sampling.hash(job(2), 1, peer(1))).isEqualTo(-4857668917811804486L);
+    assertThat(Sampling.hash(1, peer(3))).isEqualTo(-6981121702201244703L);
+    assertThat(Sampling.hash(2, peer(3))).isEqualTo(7682265587834946656L);
   }
 
   @Test

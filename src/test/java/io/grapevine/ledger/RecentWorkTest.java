@@ -112,7 +112,6 @@ class RecentWorkTest {
         peer(77),
         outcome.worker(),
         outcome.attempts(),
-        outcome.rounds(),
         null,
         new Receipt(
             receipt.attempt(),

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -40,6 +41,11 @@ class BatchAuditTest {
 
   private final List<TestPeer> workers = new ArrayList<>();
   private final List<Collection<Run>> runs = new ArrayList<>();
+
+  /** Holds up the first worker after some items, so that it is lost amid a share. */
+  private final CountDownLatch isLost = new CountDownLatch(1);
+
+  private volatile boolean isAboutToBeLost;
   private TestPeer requester;
   private BatchClient client;
 
@@ -52,7 +58,7 @@ class BatchAuditTest {
     client = new BatchClient(requester);
     for (int i = 0; i < 3; i++) {
       Collection<Run> own = new CopyOnWriteArrayList<>();
-      TestPeer worker = BatchClient.worker(audited(own), SLOTS);
+      TestPeer worker = BatchClient.worker(audited(own, i == 0), SLOTS);
       runs.add(own);
       workers.add(worker);
       requester.connect(worker);
@@ -64,6 +70,7 @@ class BatchAuditTest {
 
   @AfterEach
   void stop() {
+    isLost.countDown();
     workers.forEach(TestPeer::close);
     requester.close();
   }
@@ -77,10 +84,11 @@ class BatchAuditTest {
   }
 
   private JobId loseAWorkerAmid(Delivery delivery) throws IOException {
+    isAboutToBeLost = true;
     JobId batch = client.submit(400, delivery, n -> "{\"n\":" + n + ",\"delay\":\"PT0.02S\"}");
-    // Amid the share, so that some of its items are done and some are not.
     await().atMost(BatchClient.PATIENCE).until(() -> runs.getFirst().size() >= 5);
     workers.getFirst().kill();
+    isLost.countDown();
     return batch;
   }
 
@@ -189,12 +197,15 @@ class BatchAuditTest {
   }
 
   /** Echoes, and writes down what it begins. */
-  private static ScriptedEcho audited(Collection<Run> runs) {
+  private ScriptedEcho audited(Collection<Run> own, boolean isFirst) {
     EchoHandler echo = new EchoHandler(SLOTS);
     return new ScriptedEcho(
         echo,
         job -> {
-          runs.add(new Run(job.attempt(), job.payloadTree().path("n").asInt()));
+          own.add(new Run(job.attempt(), job.payloadTree().path("n").asInt()));
+          if (isFirst && isAboutToBeLost && own.size() >= 5) {
+            isLost.await();
+          }
           return echo.run(job);
         });
   }

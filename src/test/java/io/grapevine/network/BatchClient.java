@@ -45,7 +45,7 @@ record BatchClient(TestPeer requester) {
         Networks.OWN,
         setup ->
             setup.worker(
-                Settings.worker(slots, types).config(),
+                Settings.worker(types).config(),
                 new HandlerRunner(catalog, types, RunnerConfig.defaults())));
   }
 

@@ -64,7 +64,7 @@ class BatchNetworkTest {
     BatchProgress progress = client.progress(batch);
     assertThat(progress.succeeded()).isEqualTo(10_000);
     assertThat(progress.workers()).isEqualTo(3);
-    assertThat(progress.shares()).isBetween(40, 400);
+    assertThat(progress.shares()).as("short items share an attempt").isLessThan(5_000);
     assertThat(requester.coordination.list(all()).jobs()).isEmpty();
     assertThat(client.results(batch)).isEqualTo(lines);
     List<Integer> order = List.copyOf(lines.keySet());

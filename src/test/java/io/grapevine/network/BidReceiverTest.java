@@ -2,14 +2,15 @@ package io.grapevine.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.job.Bid;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.BidMessage;
 import io.grapevine.network.wire.RandomValues;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.Randomised;
-import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -47,23 +48,17 @@ class BidReceiverTest {
 
   @Test
   void bidIsAcceptedFromAnAllowedWorkerOnly() {
-    Bid friendly = bidOf(FRIEND);
+    Bid friendly = VALUES.bid(FRIEND);
     receiver.receive(FRIEND, new BidMessage.Placed(friendly));
-    receiver.receive(STRANGER, new BidMessage.Placed(bidOf(STRANGER)));
-    assertThat(events.auctionEvents).containsExactly(new AuctionEvent.BidReceived(friendly));
+    receiver.receive(STRANGER, new BidMessage.Placed(VALUES.bid(STRANGER)));
+    assertThat(events.schedulerEvents).containsExactly(new SchedulerEvent.BidReceived(friendly));
     assertThat(dropped).hasValue(1);
   }
 
   @Test
-  void rejectionIsAcceptedFromEveryPeerInItsOwnName() {
-    BidMessage.Rejected rejected = new BidMessage.Rejected(VALUES.reservation());
-    receiver.receive(STRANGER, rejected);
-    assertThat(events.workerEvents)
-        .containsExactly(new WorkerEvent.BidRejected(STRANGER, rejected.reservation()));
-  }
-
-  private static Bid bidOf(PeerId worker) {
-    return new Bid(
-        VALUES.offerId(), worker, VALUES.reservation(), VALUES.load(), VALUES.duration());
+  void refusalIsAcceptedFromEachPeer() {
+    Refusal refusal = new Refusal(1, STRANGER, RefusalReason.BUSY, "");
+    receiver.receive(STRANGER, new BidMessage.Refused(refusal));
+    assertThat(events.schedulerEvents).containsExactly(new SchedulerEvent.RefusalReceived(refusal));
   }
 }

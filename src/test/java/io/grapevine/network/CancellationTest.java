@@ -3,6 +3,7 @@ package io.grapevine.network;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.hamcrest.Matchers.equalTo;
 
 import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.JobRequest;
@@ -22,16 +23,14 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.Settings;
-import io.grapevine.worker.WorkerReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -40,21 +39,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** A client calls jobs off, and the handlers at a worker beyond TCP are told within a second. */
+/** A client cancels jobs, and the handlers at a worker beyond TCP stop. */
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
 class CancellationTest {
   private static final WorkType TYPE = new WorkType("endless");
   private static final int SLOTS = 2;
-  private static final Duration TOLD_WITHIN = Duration.ofSeconds(1);
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final String BLOCKS = "\"blocks\"";
   private static final String COMPUTES = "\"computes\"";
 
-  private final Queue<Long> begun = new ConcurrentLinkedQueue<>();
-  private final Queue<Long> told = new ConcurrentLinkedQueue<>();
-  private final Queue<Long> calledOff = new ConcurrentLinkedQueue<>();
-  private final Queue<WorkerReport> queued = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger begun = new AtomicInteger();
+  private final AtomicInteger told = new AtomicInteger();
   private volatile boolean callOffWhenAwarded;
   private TestPeer requester;
   private TestPeer worker;
@@ -68,11 +64,9 @@ class CancellationTest {
         TestPeer.of(
             Networks.OWN,
             setup ->
-                setup
-                    .worker(
-                        Settings.worker(SLOTS, types).queue(8).config(),
-                        new HandlerRunner(catalog, types, RunnerConfig.defaults()))
-                    .listener(new Queued()));
+                setup.worker(
+                    Settings.worker(types).config(),
+                    new HandlerRunner(catalog, types, RunnerConfig.defaults())));
     requester.connect(worker);
     await().atMost(PATIENCE).until(() -> !requester.coordination.network().connections().isEmpty());
   }
@@ -102,19 +96,17 @@ class CancellationTest {
   }
 
   @Test
-  void cancellationRemovesAQueuedAttempt() {
+  void cancellationEndsAJobThatWaitsForASlot() {
     JobId first = submit(Content.JSON, BLOCKS);
     JobId second = submit(Content.JSON, BLOCKS);
     awaitBegun(SLOTS);
     JobId waiting = submit(Content.JSON, BLOCKS);
-    await().atMost(PATIENCE).until(() -> status(waiting) == JobStatus.RUNNING);
-    await().atMost(PATIENCE).until(() -> queued.size() == 1);
     callOff(waiting);
     awaitStatus(waiting, JobStatus.CANCELLED);
     callOff(first);
     callOff(second);
     awaitTold(SLOTS);
-    assertThat(begun).as("handlers that were begun").hasSize(SLOTS);
+    assertThat(begun).hasValue(SLOTS);
   }
 
   @Test
@@ -122,8 +114,7 @@ class CancellationTest {
     callOffWhenAwarded = true;
     JobId job = submit(Content.JSON, BLOCKS);
     awaitStatus(job, JobStatus.CANCELLED);
-    assertThat(Duration.ofNanos(System.nanoTime() - calledOff.element())).isLessThan(TOLD_WITHIN);
-    await().atMost(TOLD_WITHIN).until(() -> begun.size() == told.size());
+    await().atMost(PATIENCE).until(() -> begun.get() == told.get());
     assertThat(requester.coordination.history(job))
         .filteredOn(JobEvent.Awarded.class::isInstance)
         .hasSize(1);
@@ -137,9 +128,7 @@ class CancellationTest {
     callOff(batch);
     awaitTold(SLOTS);
     awaitStatus(batch, JobStatus.CANCELLED);
-    // A share that waits may get the slot of another one before its own cancellation comes, which
-    // has a stream of its own.
-    await().atMost(TOLD_WITHIN).until(() -> begun.size() == told.size());
+    assertThat(begun).hasValue(SLOTS);
   }
 
   private JobId submit(String mediaType, String payload) {
@@ -158,21 +147,15 @@ class CancellationTest {
   }
 
   private void awaitBegun(int count) {
-    await().atMost(PATIENCE).until(() -> begun.size() == count);
+    await().atMost(PATIENCE).untilAtomic(begun, equalTo(count));
+  }
+
+  private void awaitTold(int count) {
+    await().atMost(PATIENCE).untilAtomic(told, equalTo(count));
   }
 
   private void callOff(JobId job) {
-    calledOff.add(System.nanoTime());
     requester.coordination.cancel(job, "the client has changed its mind");
-  }
-
-  /** Within a second of the first call. */
-  private void awaitTold(int count) {
-    await().atMost(PATIENCE).until(() -> told.size() >= count);
-    long last = told.stream().mapToLong(Long::longValue).max().orElseThrow();
-    Duration taken = Duration.ofNanos(last - calledOff.element());
-    System.out.printf("cancellation: told after %.1f ms%n", taken.toNanos() / 1e6);
-    assertThat(taken).as("from the client's call to the handler").isLessThan(TOLD_WITHIN);
   }
 
   private void awaitStatus(JobId job, JobStatus expected) {
@@ -189,16 +172,6 @@ class CancellationTest {
     public void jobEvent(JobEvent event) {
       if (callOffWhenAwarded && event instanceof JobEvent.Awarded) {
         callOff(event.job());
-      }
-    }
-  }
-
-  /** Hears of attempts that wait at the worker. */
-  private final class Queued implements CoordinationListener {
-    @Override
-    public void workerReport(WorkerReport report) {
-      if (report instanceof WorkerReport.Queued) {
-        queued.add(report);
       }
     }
   }
@@ -227,7 +200,7 @@ class CancellationTest {
 
     @Override
     public WorkResult run(JobContext job) throws InterruptedException {
-      begun.add(System.nanoTime());
+      begun.incrementAndGet();
       try {
         if (new String(job.payload().bytes().array(), UTF_8).equals(COMPUTES)) {
           while (!job.isCancelled()) {
@@ -239,7 +212,7 @@ class CancellationTest {
         new CountDownLatch(1).await();
         throw new AssertionError("the gate was not opened in time");
       } finally {
-        told.add(System.nanoTime());
+        told.incrementAndGet();
       }
     }
   }

@@ -117,7 +117,7 @@ class CoalescerTest {
     List<Integer> all = new ArrayList<>();
     while (all.size() < 800) {
       List<Integer> batch = sent.poll(10, TimeUnit.SECONDS);
-      assertThat(batch).as("of %d", all.size()).isNotNull().hasSizeBetween(1, 32);
+      assertThat(batch).as("of %d", all.size()).isNotNull().hasSizeBetween(1, Coalescer.BATCH_MAX);
       all.addAll(batch == null ? List.of() : batch);
     }
     assertThat(all).containsExactlyInAnyOrderElementsOf(IntStream.range(0, 800).boxed().toList());

@@ -127,7 +127,7 @@ class CrawlTest {
               Networks.OWN,
               setup ->
                   setup.worker(
-                      Settings.worker(SLOTS, types).config(),
+                      Settings.worker(types).config(),
                       new HandlerRunner(catalog, types, RunnerConfig.defaults()))));
     }
   }

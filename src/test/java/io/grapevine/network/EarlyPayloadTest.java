@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.auction.AuctionEffect;
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
@@ -14,6 +13,7 @@ import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** The worker's end of an attempt whose payload comes before the award is answered. */
 class EarlyPayloadTest {
-  private static final int LIMIT = AuctionEffect.SendPayload.EARLY_SIZE_MAX;
+  private static final int LIMIT = SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
   private static final AttemptId ATTEMPT = new AttemptId(JobId.at(1, 2, 3), 1);
 
   private final RecordedEvents events = new RecordedEvents();

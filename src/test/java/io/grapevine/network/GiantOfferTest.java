@@ -12,7 +12,6 @@ import io.grapevine.network.wire.OfferCodec;
 import io.grapevine.network.wire.RandomValues;
 import io.grapevine.network.wire.Requirement;
 import io.grapevine.testing.Randomised;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** An offer above a limit is dropped as a whole. */
@@ -21,12 +20,13 @@ class GiantOfferTest {
 
   @Test
   void offerHasALimitedNumberOfRequirements() throws MalformedException {
-    var most = small.toBuilder();
+    var most = small.toBuilder().clearRequirements();
     for (int i = 0; i < Requirements.COUNT_MAX; i++) {
-      most.addHardRequirements(requirement("cpus", "4"));
+      most.addRequirements(requirement("cpus", "4"));
     }
-    assertThat(OfferCodec.decode(most.build().toByteArray()).offers()).hasSize(1);
-    byte[] more = most.addSoftRequirements(requirement("region", "4")).build().toByteArray();
+    assertThat(OfferCodec.decode(most.build().toByteArray()).offer().requirements())
+        .hasSize(Requirements.COUNT_MAX);
+    byte[] more = most.addRequirements(requirement("region", "4")).build().toByteArray();
     assertThatThrownBy(() -> OfferCodec.decode(more))
         .isInstanceOf(MalformedException.class)
         .hasMessageContaining("too many requirements");
@@ -42,7 +42,7 @@ class GiantOfferTest {
   }
 
   private void refused(Requirement requirement) {
-    byte[] offer = small.toBuilder().addHardRequirements(requirement).build().toByteArray();
+    byte[] offer = small.toBuilder().addRequirements(requirement).build().toByteArray();
     assertThatThrownBy(() -> OfferCodec.decode(offer)).isInstanceOf(MalformedException.class);
   }
 
@@ -57,11 +57,9 @@ class GiantOfferTest {
   private static io.grapevine.network.wire.Offer small() {
     try {
       byte[] message =
-          OfferCodec.encode(List.of(new RandomValues(Randomised.ofSeed(31)).offer()), new byte[0])
-              .getFirst();
+          OfferCodec.encode(new RandomValues(Randomised.ofSeed(31)).offer(), new byte[0]);
       return io.grapevine.network.wire.Offer.parseFrom(message).toBuilder()
-          .clearHardRequirements()
-          .clearSoftRequirements()
+          .clearRequirements()
           .build();
     } catch (InvalidProtocolBufferException impossible) {
       throw new AssertionError(impossible);

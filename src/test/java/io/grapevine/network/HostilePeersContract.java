@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.auction.AuctionEffect;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Bytes;
@@ -17,7 +16,6 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Offer;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
@@ -27,10 +25,11 @@ import io.grapevine.libp2p.multiformats.UnsignedVarint;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.Verdict;
 import io.grapevine.network.wire.BidMessage;
-import io.grapevine.network.wire.Messages;
+import io.grapevine.network.wire.OfferCodec;
 import io.grapevine.network.wire.OutcomeCodec;
 import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.scheduler.SchedulerEffect;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -133,7 +132,8 @@ abstract class HostilePeersContract {
   @Test
   void declineArrivesThoughThePayloadFollowedTheAward() throws Exception {
     meet();
-    Content largest = Content.of("text/plain", new byte[AuctionEffect.SendPayload.EARLY_SIZE_MAX]);
+    Content largest =
+        Content.of("text/plain", new byte[SchedulerEffect.SendPayload.EARLY_SIZE_MAX]);
     for (int number = 1; number <= 20; number++) {
       AttemptId attempt = new AttemptId(JobId.at(1, 2, 3), number);
       try (Stream stream = hostile.open(worker.id(), Topics.WORK_PROTOCOL)) {
@@ -178,8 +178,7 @@ abstract class HostilePeersContract {
     meet();
     hostile.collectBids();
     String topic = Topics.offers(ScriptedRunner.ECHO);
-    Offer foreign = offer(JobId.at(9, 9, 9), requester.id());
-    byte[] forged = Messages.offer(foreign, new byte[0]);
+    byte[] forged = OfferCodec.encode(offer(requester.id()), new byte[0]);
     await().atMost(LIMIT).until(() -> hostile.pubSub.publish(topic, forged) > 0);
     await().atMost(LIMIT).until(() -> worker.complaints.contains(topic));
     assertThat(worker.coordination.snapshot().reserved()).isZero();
@@ -227,13 +226,12 @@ abstract class HostilePeersContract {
   void resultIsKeptForARequesterThatWasLostMeanwhile() throws Exception {
     meet();
     hostile.collectBids();
-    Offer offer = offer(JobId.at(7, 7, 7), hostile.id());
-    byte[] message = Messages.offer(offer, hostile.host.signedRecord().encoded());
+    byte[] message = OfferCodec.encode(offer(hostile.id()), hostile.host.signedRecord().encoded());
     await()
         .atMost(LIMIT)
         .until(() -> hostile.pubSub.publish(Topics.offers(ScriptedRunner.ECHO), message) > 0);
     BidMessage.Placed placed = (BidMessage.Placed) hostile.bid();
-    AttemptId attempt = new AttemptId(offer.id().job(), 1);
+    AttemptId attempt = new AttemptId(JobId.at(7, 7, 7), 1);
     WorkMessage.Award award =
         RawPeer.award(attempt, placed.bid().reservation(), PAYLOAD.size(), PAYLOAD);
     Stream first = hostile.open(worker.id(), Topics.WORK_PROTOCOL);
@@ -296,24 +294,21 @@ abstract class HostilePeersContract {
     assertThat(requester.echo("hello").status()).isEqualTo(JobStatus.SUCCEEDED);
   }
 
-  /**
-   * Ties between idle workers are broken by job and worker, so the first job may go elsewhere. The
-   * jobs name their workers, since others would stay with a worker that has just done one.
-   */
+  /** The first job may go to the honest worker, if its bid comes first. */
   private Job untilTheHostileOneIsTried() throws InterruptedException {
     for (int i = 0; i < 50; i++) {
-      Job job = requester.echo("try " + i, Set.of(worker.id(), hostile.id()));
+      Job job = requester.echo("try " + i);
       if (job.attempts().size() > 1) {
         return job;
       }
     }
-    throw new AssertionError("the hostile worker never won an auction");
+    throw new AssertionError("the hostile worker never got a job");
   }
 
   /** Delivers without a word about the award. */
   private static void rush(Stream stream) throws IOException {
     RawPeer.read(stream);
-    RawPeer.send(stream, new WorkMessage.Result("text/plain", 0, PAYLOAD.bytes()));
+    RawPeer.send(stream, new WorkMessage.Result("text/plain", 0, PAYLOAD.bytes(), Duration.ZERO));
     stream.closeWrite();
   }
 
@@ -330,21 +325,15 @@ abstract class HostilePeersContract {
             requester.id(),
             Digest.keyed(award.digestKey(), Bytes.wrap(new byte[] {1})),
             new Usage(Duration.ZERO, payload.size(), 1));
-    RawPeer.send(stream, new WorkMessage.Result("text/plain", 1, receipt.envelope()));
+    RawPeer.send(
+        stream, new WorkMessage.Result("text/plain", 1, receipt.envelope(), Duration.ZERO));
     stream.output().write(2);
     stream.output().flush();
     stream.closeWrite();
   }
 
-  private static Offer offer(JobId job, PeerId author) {
-    return new Offer(
-        new OfferId(job, 1),
-        ScriptedRunner.ECHO,
-        author,
-        PAYLOAD.size(),
-        Duration.ofSeconds(1),
-        Duration.ofSeconds(30),
-        Offer.SAMPLE_ALL);
+  private static Offer offer(PeerId author) {
+    return new Offer(1, ScriptedRunner.ECHO, author, 1, Offer.SAMPLE_ALL, List.of(), Set.of());
   }
 
   private static Outcome refusal(JobId job, PeerId requester) {
@@ -355,7 +344,6 @@ abstract class HostilePeersContract {
         requester,
         null,
         0,
-        1,
         Failure.permanent(FailureCode.NO_WORKERS, "no worker answered"),
         null);
   }

@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.auction.AuctionEffect;
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Bytes;
@@ -14,11 +12,12 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.KeyedDigest;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.Usage;
 import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.scheduler.AttemptEvent;
+import io.grapevine.scheduler.SchedulerEffect;
 import java.io.IOException;
 import java.net.SocketException;
 import java.time.Duration;
@@ -48,25 +47,25 @@ class LiveAttemptTest {
         new NetworkContext(network, Networks.CONFIG, events, NetworkObserver.NONE, JobTracing.NONE);
     new OutgoingAttempts(context, (_, _) -> requester)
         .dial(
-            new AuctionEffect.Dial(
+            new SchedulerEffect.Dial(
+                new JobSpec(
+                    ATTEMPT.job(),
+                    ScriptedRunner.ECHO,
+                    Content.of("text/plain", new byte[1]),
+                    LIMIT,
+                    new TreeMap<>(),
+                    3,
+                    Delivery.LIVE),
                 ATTEMPT,
-                new OfferId(ATTEMPT.job(), 1),
                 network.self(),
                 new ReservationId(7),
+                0,
                 LIMIT,
                 LIMIT,
-                LIMIT),
-            new JobSpec(
-                ATTEMPT.job(),
-                ScriptedRunner.ECHO,
-                Content.of("text/plain", new byte[1]),
-                LIMIT,
-                new TreeMap<>(),
-                3,
-                Delivery.LIVE));
+                LIMIT));
     digestKey = ((WorkMessage.Award) worker.read(LIMIT)).digestKey();
     worker.send(new WorkMessage.Confirmation());
-    assertThat(events.nextOfAuction()).isInstanceOf(AuctionEvent.AwardConfirmed.class);
+    assertThat(events.nextOfAttempt()).isInstanceOf(AttemptEvent.AwardConfirmed.class);
   }
 
   @AfterEach
@@ -80,7 +79,7 @@ class LiveAttemptTest {
     events.isRead = false;
     worker.send(OUTPUT);
     assertThatThrownBy(() -> worker.read(LIMIT)).isInstanceOf(SocketException.class);
-    assertThat(events.auctionEvents).noneMatch(AuctionEvent.ConnectionLost.class::isInstance);
+    assertThat(events.schedulerEvents).isEmpty();
   }
 
   @Test
@@ -95,7 +94,9 @@ class LiveAttemptTest {
     worker.send(OUTPUT);
     worker.send(
         new WorkChannel.Parcel(
-            new WorkMessage.Result("text/plain", PIECE.size(), receipt), PIECE, false));
-    assertThat(events.nextOfAuction()).isInstanceOf(AuctionEvent.InvalidResultReceived.class);
+            new WorkMessage.Result("text/plain", PIECE.size(), receipt, Duration.ZERO),
+            PIECE,
+            false));
+    assertThat(events.nextOfAttempt()).isInstanceOf(AttemptEvent.InvalidResultReceived.class);
   }
 }

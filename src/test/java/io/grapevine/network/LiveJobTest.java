@@ -72,8 +72,7 @@ class LiveJobTest {
         new HandlerRunner(
             new HandlerCatalog(List.of(new Talker(script))), types, RunnerConfig.defaults());
     TestPeer worker =
-        TestPeer.of(
-            Networks.OWN, setup -> setup.worker(Settings.worker(2, types).config(), runner));
+        TestPeer.of(Networks.OWN, setup -> setup.worker(Settings.worker(types).config(), runner));
     peers.add(worker);
     int before = requester.coordination.network().connections().size();
     requester.connect(worker);

@@ -1,6 +1,7 @@
 package io.grapevine.network;
 
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Attributes;
 import io.grapevine.job.Bid;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
@@ -71,7 +72,7 @@ public final class RawPeer implements AutoCloseable {
     host.register(new ProtocolBinding(protocol, 16, handler));
   }
 
-  /** Answers every offer of the topic with the best of all bids. */
+  /** Answers each offer of the topic with the best of all bids. */
   void bidForEverything() {
     pubSub.subscribe(
         Topics.offers(ScriptedRunner.ECHO),
@@ -110,15 +111,26 @@ public final class RawPeer implements AutoCloseable {
         DIGEST_KEY,
         Duration.ofSeconds(30),
         Duration.ofSeconds(5),
-        false);
+        false,
+        0);
   }
 
   private void bidFor(byte[] message) {
     try {
-      Offer offer = OfferCodec.decode(message).offers().getFirst();
+      Offer offer = OfferCodec.decode(message).offer();
       try (Stream stream = open(offer.requester(), Topics.BID_PROTOCOL)) {
-        Load load = new Load(0, 1, 0, 1_000, 0, 0);
-        Bid bid = new Bid(offer.id(), id(), NEVER_BID, load, Duration.ofSeconds(3));
+        Bid bid =
+            new Bid(
+                offer.id(),
+                id(),
+                NEVER_BID,
+                1,
+                null,
+                Duration.ofSeconds(3),
+                1 << 20,
+                new Load(0, 1, 1_000, 0, 0),
+                Duration.ofMillis(1),
+                Attributes.NONE);
         stream.output().write(LengthPrefixed.frame(BidCodec.encode(new BidMessage.Placed(bid))));
         stream.output().flush();
       }

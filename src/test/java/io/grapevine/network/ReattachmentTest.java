@@ -74,8 +74,7 @@ class ReattachmentTest {
     Stream second = award();
     events.nextOfWorker();
     attempts.with(assignment, attempt -> attempt.sendHeartbeat(null));
-    attempts.with(
-        assignment, attempt -> attempt.sendLast(new WorkMessage.WorkFailure(stopping(), true)));
+    attempts.with(assignment, attempt -> attempt.sendFailure(stopping(), true, Duration.ZERO));
     attempts.with(assignment, IncomingAttempt::confirm);
     attempts.with(assignment, attempt -> attempt.sendHeartbeat(null));
     assertThat(RawPeer.read(second)).isInstanceOf(WorkMessage.Confirmation.class);
@@ -87,11 +86,11 @@ class ReattachmentTest {
     Stream stream = award();
     events.nextOfWorker();
     attempts.with(assignment, IncomingAttempt::confirm);
-    attempts.with(
-        assignment, attempt -> attempt.sendLast(new WorkMessage.WorkFailure(stopping(), true)));
+    attempts.with(assignment, attempt -> attempt.sendFailure(stopping(), true, Duration.ZERO));
     attempts.close(System.nanoTime() + Duration.ofSeconds(5).toNanos());
     assertThat(RawPeer.read(stream)).isInstanceOf(WorkMessage.Confirmation.class);
-    assertThat(RawPeer.read(stream)).isEqualTo(new WorkMessage.WorkFailure(stopping(), true));
+    assertThat(RawPeer.read(stream))
+        .isEqualTo(new WorkMessage.WorkFailure(stopping(), true, Duration.ZERO));
   }
 
   private static Failure stopping() {
@@ -112,7 +111,8 @@ class ReattachmentTest {
             Bytes.wrap(new byte[Digest.SIZE_BYTES]),
             Duration.ofMinutes(1),
             Duration.ofSeconds(5),
-            false));
+            false,
+            0));
     return stream;
   }
 }

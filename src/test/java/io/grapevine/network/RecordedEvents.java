@@ -1,14 +1,14 @@
 package io.grapevine.network;
 
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.JobId;
 import io.grapevine.job.Offer;
 import io.grapevine.job.SignedOutcome;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.AttemptEvent;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.worker.WorkerEvent;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Keeps the events that the network reports. */
 final class RecordedEvents implements NetworkEvents {
-  final BlockingQueue<AuctionEvent> auctionEvents = new LinkedBlockingQueue<>();
+  final BlockingQueue<SchedulerEvent> schedulerEvents = new LinkedBlockingQueue<>();
   final BlockingQueue<WorkerEvent> workerEvents = new LinkedBlockingQueue<>();
 
   final BlockingQueue<PeerId> connected = new LinkedBlockingQueue<>();
@@ -26,11 +26,12 @@ final class RecordedEvents implements NetworkEvents {
   /** Whether a client reads output. */
   volatile boolean isRead = true;
 
-  /** Called on the stream's thread before an event of an auction is kept. */
-  volatile Runnable onAuctionEvent = () -> {};
+  /** Called on the stream's thread before an event of the scheduler is kept. */
+  volatile Runnable onSchedulerEvent = () -> {};
 
-  AuctionEvent nextOfAuction() throws InterruptedException {
-    return next(auctionEvents);
+  /** The next event, which has to be one of an attempt. */
+  AttemptEvent nextOfAttempt() throws InterruptedException {
+    return ((SchedulerEvent.Attempt) next(schedulerEvents)).event();
   }
 
   WorkerEvent nextOfWorker() throws InterruptedException {
@@ -46,9 +47,9 @@ final class RecordedEvents implements NetworkEvents {
   }
 
   @Override
-  public boolean auctionEvent(JobId job, AuctionEvent event) {
-    onAuctionEvent.run();
-    return auctionEvents.add(event);
+  public boolean schedulerEvent(SchedulerEvent event) {
+    onSchedulerEvent.run();
+    return schedulerEvents.add(event);
   }
 
   @Override

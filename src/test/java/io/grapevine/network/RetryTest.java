@@ -129,7 +129,7 @@ class RetryTest {
             Networks.OWN,
             setup ->
                 setup.worker(
-                    Settings.worker(1, types).config(),
+                    Settings.worker(types).config(),
                     new HandlerRunner(catalog, types, RunnerConfig.defaults())));
     workers.add(worker);
     requester.connect(worker);

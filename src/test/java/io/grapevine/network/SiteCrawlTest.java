@@ -166,7 +166,7 @@ class SiteCrawlTest {
         Networks.OWN,
         setup ->
             setup.worker(
-                Settings.worker(slots, types).config(),
+                Settings.worker(types).config(),
                 new HandlerRunner(
                     new HandlerCatalog(List.of(handler)), types, RunnerConfig.defaults())));
   }

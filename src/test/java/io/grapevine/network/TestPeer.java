@@ -2,7 +2,6 @@ package io.grapevine.network;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.auction.ranking.LeastLoadedRanking;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
@@ -18,9 +17,6 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.Preferences;
-import io.grapevine.job.Priority;
-import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -31,7 +27,6 @@ import io.grapevine.testing.Settings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
@@ -61,7 +56,6 @@ final class TestPeer implements AutoCloseable {
             exchange,
             new InMemoryJobJournal(1_000, 1 << 24),
             new EmptyCatalog(),
-            new LeastLoadedRanking(),
             OutcomeCodec.VERIFIER);
     coordination =
         PeerCoordination.start(change.apply(setup.bounds(draining(DRAIN_LIMIT))).build());
@@ -79,10 +73,7 @@ final class TestPeer implements AutoCloseable {
   static TestPeer worker(Networks networks, ScriptedRunner.Script script) throws IOException {
     ScriptedRunner runner = new ScriptedRunner(script);
     return new TestPeer(
-        networks,
-        setup ->
-            setup.worker(
-                Settings.worker(ScriptedRunner.SLOTS, runner.concurrency()).config(), runner));
+        networks, setup -> setup.worker(Settings.worker(runner.concurrency()).config(), runner));
   }
 
   /** A worker that waits so long for its runs when it stops. */
@@ -93,8 +84,7 @@ final class TestPeer implements AutoCloseable {
         networks,
         setup ->
             setup
-                .worker(
-                    Settings.worker(ScriptedRunner.SLOTS, runner.concurrency()).config(), runner)
+                .worker(Settings.worker(runner.concurrency()).config(), runner)
                 .bounds(draining(drainLimit)));
   }
 
@@ -106,6 +96,9 @@ final class TestPeer implements AutoCloseable {
         bounds.defaultAttempts(),
         bounds.maxAttempts(),
         bounds.payloadSizeMax(),
+        bounds.policy(),
+        bounds.dialTimeout(),
+        bounds.lease(),
         bounds.queue(),
         bounds.clients(),
         bounds.mailboxCapacity(),
@@ -128,24 +121,11 @@ final class TestPeer implements AutoCloseable {
   }
 
   JobId submit(WorkType type, String text, @Nullable Duration timeout) {
-    return submit(type, text, timeout, Preferences.NONE);
-  }
-
-  private JobId submit(
-      WorkType type, String text, @Nullable Duration timeout, Preferences preferences) {
     Content payload = Content.of("text/plain", text.getBytes(UTF_8));
     Submission answer =
         coordination.submit(
             new JobRequest(
-                type,
-                payload,
-                timeout,
-                new TreeMap<>(),
-                null,
-                Delivery.AT_LEAST_ONCE,
-                preferences,
-                "",
-                null));
+                type, payload, timeout, new TreeMap<>(), null, Delivery.AT_LEAST_ONCE, null));
     if (answer instanceof Submission.Accepted accepted) {
       return accepted.job().id();
     }
@@ -155,13 +135,6 @@ final class TestPeer implements AutoCloseable {
   /** Submits an echo job and waits for its end. */
   Job echo(String text) throws InterruptedException {
     return finished(submit(ScriptedRunner.ECHO, text, null));
-  }
-
-  /** The same for one of these workers. */
-  Job echo(String text, Set<PeerId> workers) throws InterruptedException {
-    Preferences preferences =
-        new Preferences(Requirements.NONE, null, Priority.NORMAL, null, false, workers);
-    return finished(submit(ScriptedRunner.ECHO, text, null, preferences));
   }
 
   Job finished(JobId id) throws InterruptedException {

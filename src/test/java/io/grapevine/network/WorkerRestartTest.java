@@ -107,7 +107,7 @@ class WorkerRestartTest {
   private TestPeer worker() throws IOException {
     ScriptedRunner runner = new ScriptedRunner(this::work);
     WorkerConfig config =
-        Settings.worker(ScriptedRunner.SLOTS, runner.concurrency())
+        Settings.worker(runner.concurrency())
             .spill(new ResultSpill(IN_MEMORY_MAX, 1 << 20))
             .config();
     FileResultStore files = FileResultStore.open(directory.resolve("results"), 1 << 20);

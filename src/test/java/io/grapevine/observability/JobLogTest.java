@@ -216,7 +216,6 @@ class JobLogTest {
                 Peers.SELF,
                 Peers.numbered(1),
                 1,
-                1,
                 failure,
                 null)));
     service.history(job.id()).forEach(log::jobEvent);

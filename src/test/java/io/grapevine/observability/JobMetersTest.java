@@ -4,13 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Bid;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.Load;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.WorkType;
@@ -19,7 +16,6 @@ import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobStories;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -36,18 +32,12 @@ class JobMetersTest {
   @Test
   void eachPhaseOfAJobIsTimed() {
     Story story = new Story("echo");
-    story.offered(1, 0, 10);
-    story.offered(1, 2, 30);
-    story.bid(50);
-    story.bid(55);
     story.awarded(1, 60);
     story.started(1, 100);
     story.ended(1, AttemptEnd.SUCCEEDED, 600);
     story.succeeded(1, 601);
 
-    assertThat(phase("offer")).isEqualTo(30);
-    assertThat(phase("bid")).isEqualTo(20);
-    assertThat(phase("award")).isEqualTo(10);
+    assertThat(phase("award")).isEqualTo(60);
     assertThat(phase("start")).isEqualTo(40);
     assertThat(phase("result")).isEqualTo(500);
     assertThat(
@@ -57,7 +47,6 @@ class JobMetersTest {
                 .timer()
                 .totalTime(TimeUnit.MILLISECONDS))
         .isEqualTo(601);
-    assertThat(registry.get("grapevine.round.bids").summary().totalAmount()).isEqualTo(2);
     assertThat(count("grapevine.jobs.finished", "outcome", "succeeded")).isEqualTo(1);
     assertThat(count("grapevine.attempts", "end", "succeeded")).isEqualTo(1);
   }
@@ -65,8 +54,6 @@ class JobMetersTest {
   @Test
   void failOversAreCountedByCause() {
     Story story = new Story("echo");
-    story.offered(1, 2, 10);
-    story.bid(20);
     story.awarded(1, 30);
     story.started(1, 40);
     story.ended(1, AttemptEnd.CONNECTION_LOST, 50);
@@ -104,37 +91,19 @@ class JobMetersTest {
     history.subList(1, history.size()).forEach(meters::jobEvent);
 
     assertThat(registry.get("grapevine.job.duration").timer().count()).isEqualTo(1);
-    assertThat(registry.find("grapevine.job.phase").tag("phase", "offer").timer()).isNull();
-  }
-
-  @Test
-  void bidsOfARoundAreCountedOnce() {
-    Story story = new Story("echo");
-    story.offered(1, 2, 10);
-    story.offered(2, 2, 20);
-    story.bid(21);
-    story.awarded(1, 30);
-    story.bid(31);
-    story.offered(3, 0, 40);
-    story.offered(3, 1, 50);
-    story.refused(60);
-
-    var bids = registry.get("grapevine.round.bids").summary();
-    assertThat(bids.count()).isEqualTo(3);
-    assertThat(bids.totalAmount()).isEqualTo(1);
+    assertThat(registry.find("grapevine.job.phase").tag("phase", "award").timer()).isNull();
   }
 
   @Test
   void refusalsOutcomesAndLossesAreCountedByKind() {
     Job job = service.given("echo", "1", Map.of());
-    JobStories.start(service, job);
+    JobStories.refuse(service, job);
     service.history(job.id()).forEach(meters::jobEvent);
     meters.eventDropped("OfferHeard");
     meters.invariantBroken("something");
-    JobStories.fail(service, job);
     meters.outcomeHeard(((JobEvent.Concluded) service.history(job.id()).getLast()).outcome());
 
-    assertThat(count("grapevine.refusals", "reason", "busy")).isEqualTo(1);
+    assertThat(count("grapevine.refusals", "reason", "unsuitable")).isEqualTo(1);
     assertThat(count("grapevine.events.dropped", "kind", "OfferHeard")).isEqualTo(1);
     assertThat(registry.get("grapevine.invariants.broken").counter().count()).isEqualTo(1);
     assertThat(count("grapevine.outcomes.heard", "outcome", "refused")).isEqualTo(1);
@@ -194,9 +163,9 @@ class JobMetersTest {
 
   @Test
   void phaseTimersHaveBuckets() {
-    new Story("echo").offered(1, 1, 7);
+    new Story("echo").awarded(1, 7);
 
-    var timer = registry.get("grapevine.job.phase").tag("phase", "offer").timer();
+    var timer = registry.get("grapevine.job.phase").tag("phase", "award").timer();
     assertThat(timer.takeSnapshot().histogramCounts()).hasSize(16);
   }
 
@@ -225,24 +194,6 @@ class JobMetersTest {
       return job.submittedAt().plusMillis(millis);
     }
 
-    void offered(int round, int recipients, long millis) {
-      meters.jobEvent(new JobEvent.OfferAnnounced(job.id(), at(millis), round, recipients));
-    }
-
-    void bid(long millis) {
-      JobId id = job.id();
-      meters.jobEvent(
-          new JobEvent.BidPlaced(
-              id,
-              at(millis),
-              new Bid(
-                  new OfferId(id, 1),
-                  Peers.numbered(1),
-                  ReservationId.NONE,
-                  new Load(0, 1, 0, 1, 0, 0),
-                  Duration.ofSeconds(1))));
-    }
-
     void awarded(int number, long millis) {
       JobId id = job.id();
       meters.jobEvent(
@@ -250,9 +201,9 @@ class JobMetersTest {
               id,
               at(millis),
               new AttemptId(id, number),
-              new OfferId(id, 1),
               Peers.numbered(number),
-              ReservationId.NONE));
+              ReservationId.NONE,
+              List.of()));
     }
 
     void started(int number, long millis) {
@@ -270,10 +221,6 @@ class JobMetersTest {
       Outcome outcome =
           JobStories.succeeded(job, new AttemptId(job.id(), number), number, job.spec().payload());
       meters.jobEvent(new JobEvent.Concluded(job.id(), at(millis), outcome));
-    }
-
-    void refused(long millis) {
-      meters.jobEvent(new JobEvent.Concluded(job.id(), at(millis), JobStories.refused(job)));
     }
   }
 }

@@ -7,7 +7,6 @@ import io.grapevine.coordination.JobTracing;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.WorkType;
@@ -64,16 +63,14 @@ class JobTracesTest {
     }
     service.history(job.id()).forEach(traces::jobEvent);
 
-    assertThat(ended)
-        .extracting(SpanData::getName)
-        .containsExactly("round", "attempt", "attempt", "job");
+    assertThat(ended).extracting(SpanData::getName).containsExactly("attempt", "attempt", "job");
     SpanData whole = ended.getLast();
     assertThat(whole.getParentSpanId()).isEqualTo(request.context().spanId());
-    assertThat(ended.subList(0, 3))
+    assertThat(ended.subList(0, 2))
         .allMatch(span -> span.getParentSpanId().equals(whole.getSpanId()))
         .allMatch(span -> span.getTraceId().equals(request.context().traceId()));
-    assertThat(ended.get(1).getStatus().getStatusCode()).isEqualTo(StatusCode.ERROR);
-    assertThat(ended.get(2).getStatus().getStatusCode()).isEqualTo(StatusCode.UNSET);
+    assertThat(ended.get(0).getStatus().getStatusCode()).isEqualTo(StatusCode.ERROR);
+    assertThat(ended.get(1).getStatus().getStatusCode()).isEqualTo(StatusCode.UNSET);
     assertThat(heardIn).isNotEmpty().allMatch(whole.getSpanId()::equals);
   }
 
@@ -98,7 +95,7 @@ class JobTracesTest {
     JobStories.fail(service, job);
     service.history(job.id()).forEach(traces::jobEvent);
 
-    assertThat(ended).extracting(SpanData::getName).containsExactly("round", "attempt", "job");
+    assertThat(ended).extracting(SpanData::getName).containsExactly("attempt", "job");
     assertThat(ended.getLast().getStatus().getStatusCode()).isEqualTo(StatusCode.ERROR);
   }
 
@@ -109,7 +106,7 @@ class JobTracesTest {
     service.history(job.id()).forEach(traces::jobEvent);
     traces.close();
 
-    assertThat(ended).extracting(SpanData::getName).containsExactly("round", "attempt", "job");
+    assertThat(ended).extracting(SpanData::getName).containsExactly("attempt", "job");
     assertThat(ended.getLast().getAttributes().asMap().toString()).contains("grapevine.job.left");
   }
 
@@ -149,9 +146,9 @@ class JobTracesTest {
         job.id(),
         JobStories.NOW,
         new AttemptId(job.id(), attempt),
-        new OfferId(job.id(), 1),
         Peers.numbered(attempt),
-        ReservationId.NONE);
+        ReservationId.NONE,
+        List.of());
   }
 
   /** Notes in which span it hears of a job. */

@@ -6,7 +6,6 @@ import io.grapevine.coordination.CoordinationSnapshot;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.JobId;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Priority;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ReservationId;
@@ -30,11 +29,11 @@ class OtherMetersTest {
   @Test
   void reportsOfTheWorkerAreCounted() {
     JobMeters meters = new JobMeters(registry, Peers.SELF, Set.of());
-    OfferId offer = new OfferId(JobId.at(1, 2, 3), 1);
+    long offer = 1;
     Assignment assignment =
-        new Assignment(Peers.SELF, new AttemptId(offer.job(), 1), ReservationId.NONE);
-    meters.workerReport(new WorkerReport.Reserved(offer));
-    meters.workerReport(new WorkerReport.Released(offer, WorkerReport.ReleaseReason.REJECTED));
+        new Assignment(Peers.SELF, new AttemptId(JobId.at(1, 2, 3), 1), ReservationId.NONE);
+    meters.workerReport(new WorkerReport.Reserved(offer, 3));
+    meters.workerReport(new WorkerReport.Released(2));
     meters.workerReport(new WorkerReport.Refused(offer, RefusalReason.BUSY));
     meters.workerReport(new WorkerReport.Skipped(offer, WorkerReport.SkipReason.NOT_SAMPLED));
     meters.workerReport(new WorkerReport.Declined(assignment, DeclineReason.NO_BID));
@@ -43,8 +42,8 @@ class OtherMetersTest {
     meters.workerReport(new WorkerReport.RunEnded(assignment, false));
     meters.workerReport(new WorkerReport.ResultExpired(assignment));
 
-    assertThat(count("grapevine.worker.reservations")).isEqualTo(1);
-    assertThat(count("grapevine.worker.releases", "cause", "rejected")).isEqualTo(1);
+    assertThat(count("grapevine.worker.reservations")).isEqualTo(3);
+    assertThat(count("grapevine.worker.releases")).isEqualTo(2);
     assertThat(count("grapevine.worker.refusals", "reason", "busy")).isEqualTo(1);
     assertThat(count("grapevine.worker.skips", "reason", "not_sampled")).isEqualTo(1);
     assertThat(count("grapevine.worker.declines", "reason", "no_bid")).isEqualTo(1);

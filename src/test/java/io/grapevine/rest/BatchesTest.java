@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
-import io.grapevine.job.AttemptId;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
@@ -16,15 +15,14 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JsonText;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Preferences;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.Requirement;
-import io.grapevine.job.ReservationId;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.JobSamples;
@@ -63,13 +61,6 @@ class BatchesTest extends RestTest {
             Preferences.NONE,
             ID);
     return new JobEvent.Submitted(id, JobSamples.START, spec, JobSamples.peer(1));
-  }
-
-  private void refuse(JobId share, int round, RefusalReason reason) {
-    service.happens(new JobEvent.OfferAnnounced(share, JobSamples.START, round, 1));
-    Refusal refusal =
-        new Refusal(new OfferId(share, round), JobSamples.peer(3), reason, "not this one");
-    service.happens(new JobEvent.BidRefused(share, JobSamples.START, refusal));
   }
 
   private HttpResponse<String> submitLines(String query, String body, String... headers)
@@ -276,10 +267,9 @@ class BatchesTest extends RestTest {
   @Test
   void waitingBatchSaysWhyWorkersRefuseIt() throws Exception {
     service.given(submitted(ID));
-    JobId share = service.given(submitted(JobSamples.job(8))).id();
     batches.say(new BatchProgress(2, 2, 0, 0, 1, 0));
-    refuse(share, 1, RefusalReason.BUSY);
-    refuse(share, 2, RefusalReason.UNSUITABLE);
+    Refusal refusal = new Refusal(1, JobSamples.peer(3), RefusalReason.UNSUITABLE, "not this one");
+    service.waits(ID, new WaitReason(WaitReason.Cause.NO_WORKER, List.of(), List.of(refusal), 2));
 
     JsonNode refusals = json(get("/api/v1/batches/" + ID)).path("refusals");
 
@@ -287,14 +277,8 @@ class BatchesTest extends RestTest {
     assertThat(refusals.get(0).path("reason").asString()).isEqualTo("UNSUITABLE");
     assertThat(refusals.get(0).path("detail").asString()).isEqualTo("not this one");
 
-    service.happens(
-        new JobEvent.Awarded(
-            share,
-            JobSamples.START,
-            new AttemptId(share, 1),
-            new OfferId(share, 2),
-            JobSamples.peer(4),
-            ReservationId.NONE));
+    service.waits(
+        ID, new WaitReason(WaitReason.Cause.BUSY, List.of(JobSamples.peer(3)), List.of(), 2));
     assertThat(json(get("/api/v1/batches/" + ID)).path("refusals")).isEmpty();
   }
 

@@ -6,10 +6,16 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.Progress;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
+import io.grapevine.job.ReservationId;
+import io.grapevine.job.WaitReason;
+import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.rest.model.ResultView;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobStories;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,7 +52,7 @@ class GetJobTest extends RestTest {
             "attemptTimeout",
             "workers",
             "queuedFor",
-            "rounds",
+            "waitsFor",
             "progress",
             "attempts",
             "bids",
@@ -72,24 +78,72 @@ class GetJobTest extends RestTest {
     assertThat(body.path("status").asString("")).isEqualTo("RUNNING");
     assertThat(body.path("worker").asString("")).isEqualTo(Peers.numbered(1).toString());
     assertThat(body.at("/bids/0/verdict").asString("")).isEqualTo("CHOSEN");
-    assertThat(body.at("/bids/0/score").asDouble(-1)).isEqualTo(0);
-    assertThat(body.at("/bids/1/verdict").asString("")).isEqualTo("FALLBACK");
-    assertThat(body.at("/bids/1/score").asDouble(-1)).isEqualTo(0.25);
+    assertThat(body.at("/bids/0/score").asDouble(-1)).isEqualTo(0.5);
+    assertThat(body.at("/bids/1/verdict").asString("")).isEqualTo("REJECTED");
+    assertThat(body.at("/bids/1/score").asDouble(-1)).isEqualTo(1);
     assertThat(body.at("/bids/1/worker").asString("")).isEqualTo(Peers.numbered(2).toString());
     assertThat(body.at("/bids/1/load/slots").asInt(0)).isEqualTo(4);
-    assertThat(body.at("/refusals/0/reason").asString("")).isEqualTo("BUSY");
     assertThat(body.at("/attempts/0/startedAt").asString("")).isEqualTo("2026-03-01T12:00:00Z");
     assertThat(body.at("/attempts/0/end").isNull()).isTrue();
+  }
+
+  @Test
+  void waitingJobSaysWhatItWaitsFor() throws Exception {
+    Refusal refusal = new Refusal(1, Peers.SELF, RefusalReason.UNSUITABLE, "it has no gpu");
+
+    assertThat(waitsFor(new WaitReason(Cause.NO_WORKER, List.of(), List.of(), 1)))
+        .isEqualTo("No machine that does echo is known here.");
+    assertThat(waitsFor(new WaitReason(Cause.NO_WORKER, List.of(), List.of(refusal), 1)))
+        .startsWith("No machine can do it now: me")
+        .endsWith(": it has no gpu.");
+    assertThat(waitsFor(new WaitReason(Cause.BUSY, List.of(Peers.SELF), List.of(), 3)))
+        .startsWith("All machines that can do it are busy: me")
+        .endsWith(". 3 such jobs wait.");
+    assertThat(waitsFor(new WaitReason(Cause.BUSY, List.of(Peers.SELF), List.of(), 1)))
+        .endsWith(". 1 such job waits.");
+    assertThat(waitsFor(new WaitReason(Cause.RETRY, List.of(), List.of(), 1)))
+        .contains("after a pause");
+    assertThat(waitsFor(new WaitReason(Cause.REQUESTER_FULL, List.of(), List.of(), 1)))
+        .contains("grapevine.jobs.active-max");
+  }
+
+  private String waitsFor(WaitReason reason) throws Exception {
+    Job job = service.given("echo", "1", Map.of());
+    service.waits(job.id(), reason);
+    return json(get("/api/v1/jobs/" + job.id())).path("waitsFor").asString("");
+  }
+
+  @Test
+  void runningJobWaitsForNothing() throws Exception {
+    Job job = service.given("echo", "1", Map.of());
+    service.waits(job.id(), new WaitReason(Cause.NO_WORKER, List.of(), List.of(), 1));
+    JobStories.start(service, job);
+
+    assertThat(json(get("/api/v1/jobs/" + job.id())).path("waitsFor").isNull()).isTrue();
+  }
+
+  @Test
+  void refusedJobShowsTheRefusals() throws Exception {
+    Job job = service.given("echo", "1", Map.of());
+    JobStories.refuse(service, job);
+
+    assertThat(json(get("/api/v1/jobs/" + job.id())).at("/refusals/0/reason").asString(""))
+        .isEqualTo("UNSUITABLE");
   }
 
   @Test
   void jobShowsQueueTimeAndProgress() throws Exception {
     Job job = service.given("echo", "1", Map.of());
     assertThat(json(get("/api/v1/jobs/" + job.id())).path("queuedFor").isNull()).isTrue();
-    service.happens(
-        new JobEvent.OfferAnnounced(job.id(), job.submittedAt().plusMillis(1500), 1, 3));
-    JobStories.start(service, job);
     AttemptId attempt = new AttemptId(job.id(), 1);
+    service.happens(
+        new JobEvent.Awarded(
+            job.id(),
+            job.submittedAt().plusMillis(1500),
+            attempt,
+            Peers.numbered(1),
+            ReservationId.NONE,
+            List.of()));
     service.happens(
         new JobEvent.ProgressReported(
             job.id(), JobStories.NOW, attempt, new Progress(40, "page 2 of 5")));
@@ -134,7 +188,8 @@ class GetJobTest extends RestTest {
     assertThat(body.at("/attempts/0/detail").asString("")).isEqualTo("connection reset");
     assertThat(body.at("/attempts/1/end").asString("")).isEqualTo("SUCCEEDED");
     assertThat(body.at("/bids/0/verdict").asString("")).isEqualTo("FAILED");
-    assertThat(body.at("/bids/1/verdict").asString("")).isEqualTo("CHOSEN");
+    assertThat(body.at("/bids/2/verdict").asString("")).isEqualTo("CHOSEN");
+    assertThat(body.at("/bids/2/attempt").asInt(0)).isEqualTo(2);
     assertThat(body.path("worker").asString("")).isEqualTo(Peers.numbered(2).toString());
   }
 

@@ -79,15 +79,7 @@ class InferenceBatchesTest extends RestTest {
             batch,
             JobSamples.START,
             new Outcome(
-                batch,
-                InferenceHandler.TYPE,
-                status,
-                JobSamples.peer(1),
-                null,
-                1,
-                1,
-                failure,
-                null)));
+                batch, InferenceHandler.TYPE, status, JobSamples.peer(1), null, 1, failure, null)));
     return json(get("/v1/batches/batch_" + batch));
   }
 

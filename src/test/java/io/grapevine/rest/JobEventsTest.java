@@ -51,9 +51,6 @@ class JobEventsTest extends RestTest {
         .containsExactly(
             "SUBMITTED",
             "OFFER_ANNOUNCED",
-            "BID_PLACED",
-            "BID_PLACED",
-            "BID_REFUSED",
             "AWARDED",
             "ATTEMPT_STARTED",
             "ATTEMPT_ENDED",
@@ -64,9 +61,9 @@ class JobEventsTest extends RestTest {
     assertThat(page.at("/items/1").toString())
         .isEqualTo(
             "{\"sequence\":2,\"kind\":\"OFFER_ANNOUNCED\",\"at\":\"2026-03-01T12:00:00Z\","
-                + "\"round\":1,\"recipients\":3}");
-    assertThat(page.at("/items/7/end").asString("")).isEqualTo("CONNECTION_LOST");
-    assertThat(page.at("/items/11/status").asString("")).isEqualTo("SUCCEEDED");
+                + "\"recipients\":3}");
+    assertThat(page.at("/items/4/end").asString("")).isEqualTo("CONNECTION_LOST");
+    assertThat(page.at("/items/8/status").asString("")).isEqualTo("SUCCEEDED");
     assertThat(page.path("nextCursor").isNull()).isTrue();
   }
 
@@ -103,10 +100,10 @@ class JobEventsTest extends RestTest {
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "application/json", "{}");
 
-    BufferedReader lines = open(job, "text/event-stream", "Last-Event-ID", "7");
+    BufferedReader lines = open(job, "text/event-stream", "Last-Event-ID", "4");
 
-    assertThat(next(lines)).startsWith("id: 8", "event: ATTEMPT_ENDED");
-    assertThat(next(lines)).startsWith("id: 9", "event: CONCLUDED");
+    assertThat(next(lines)).startsWith("id: 5", "event: ATTEMPT_ENDED");
+    assertThat(next(lines)).startsWith("id: 6", "event: CONCLUDED");
     assertThat(next(lines)).isEmpty();
   }
 

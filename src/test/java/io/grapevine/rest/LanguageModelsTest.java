@@ -124,8 +124,7 @@ class LanguageModelsTest extends RestTest {
     assertThat(response.body()).isEqualTo("{}\n");
     assertThat(new String(service.requests().getFirst().payload().bytes().array(), UTF_8))
         .isEqualTo("{\"url\":\"/api/generate\",\"body\":" + body + "}");
-    assertThat(service.requests().getFirst().preferences().requirements().soft())
-        .containsExactly(new Requirement("conversation", Comparison.EQUALS, "none"));
+    assertThat(service.requests().getFirst().preferences().requirements().soft()).isEmpty();
   }
 
   @ParameterizedTest

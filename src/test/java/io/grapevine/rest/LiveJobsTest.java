@@ -213,7 +213,6 @@ class LiveJobsTest extends RestTest {
               Peers.SELF,
               null,
               0,
-              1,
               Failure.permanent(code, "the reason"),
               null);
       return new Step.Over(

@@ -50,7 +50,7 @@ class NetworkResourcesTest extends RestTest {
     assertThat(items.path(0).toString())
         .isEqualTo(
             ("{\"peerId\":\"%s\",\"name\":\"gpu-box\",\"workTypes\":[\"echo\",\"http\"],\"models\":[\"llama3:8b\"],\"load\":{\"running\":1,"
-                 + "\"reserved\":0,\"queued\":0,\"slots\":4,\"cpu\":0.5,\"memory\":0.25},"
+                 + "\"reserved\":0,\"slots\":4,\"cpu\":0.5,\"memory\":0.25},"
                  + "\"lastSeen\":\"2026-03-01T12:00:00Z\",\"version\":\"1.0\",\"self\":true}")
                 .formatted(Peers.numbered(1)));
     assertThat(items.path(1).path("load").isNull()).isTrue();
@@ -185,7 +185,7 @@ class NetworkResourcesTest extends RestTest {
             Peers.numbered(number),
             "",
             workTypes,
-            new Load(1, 0, 0, 4, 0.5, 0.25),
+            new Load(1, 0, 4, 0.5, 0.25),
             "1.0",
             List.of(new Model("llama3:8b"))),
         JobStories.NOW,

@@ -1,6 +1,6 @@
 package io.grapevine.scheduler;
 
-import static io.grapevine.testing.CoordinationSamples.T0;
+import static io.grapevine.testing.JobSamples.START;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.scheduler.ClientQuotas.Answer;
@@ -16,18 +16,18 @@ class ClientQuotasTest {
   @Test
   void burstIsAllowedAndThenTheRate() {
     for (int i = 0; i < 3; i++) {
-      assertThat(enter("a", T0)).isEqualTo(new Answer.Entered("a"));
+      assertThat(enter("a", START)).isEqualTo(new Answer.Entered("a"));
     }
-    assertThat(enter("a", T0)).isEqualTo(new Answer.TooFast(Duration.ofMillis(100)));
-    assertThat(enter("a", T0.plusMillis(99))).isInstanceOf(Answer.TooFast.class);
-    assertThat(enter("a", T0.plusMillis(100))).isInstanceOf(Answer.Entered.class);
-    assertThat(enter("a", T0.plusMillis(100))).isInstanceOf(Answer.TooFast.class);
+    assertThat(enter("a", START)).isEqualTo(new Answer.TooFast(Duration.ofMillis(100)));
+    assertThat(enter("a", START.plusMillis(99))).isInstanceOf(Answer.TooFast.class);
+    assertThat(enter("a", START.plusMillis(100))).isInstanceOf(Answer.Entered.class);
+    assertThat(enter("a", START.plusMillis(100))).isInstanceOf(Answer.TooFast.class);
   }
 
   @Test
   void longPauseAllowsNoMoreThanTheBurst() {
-    Instant later = T0.plusSeconds(1_000);
-    enter("a", T0);
+    Instant later = START.plusSeconds(1_000);
+    enter("a", START);
     for (int i = 0; i < 3; i++) {
       assertThat(enter("a", later)).isInstanceOf(Answer.Entered.class);
     }
@@ -37,9 +37,9 @@ class ClientQuotasTest {
   @Test
   void openJobsOfAClientAreLimited() {
     for (int i = 0; i < OPEN; i++) {
-      assertThat(enter("a", T0.plusSeconds(i))).isInstanceOf(Answer.Entered.class);
+      assertThat(enter("a", START.plusSeconds(i))).isInstanceOf(Answer.Entered.class);
     }
-    Instant later = T0.plusSeconds(60);
+    Instant later = START.plusSeconds(60);
     assertThat(enter("a", later)).isEqualTo(new Answer.TooManyOpen());
     assertThat(enter("b", later)).as("another one").isInstanceOf(Answer.Entered.class);
     quotas.leave("a");
@@ -48,10 +48,10 @@ class ClientQuotasTest {
 
   @Test
   void clientWithoutOpenJobsIsForgotten() {
-    enter("a", T0);
-    enter("b", T0);
+    enter("a", START);
+    enter("b", START);
     quotas.leave("b");
-    Instant later = T0.plusSeconds(1);
+    Instant later = START.plusSeconds(1);
     assertThat(enter("c", later)).isEqualTo(new Answer.Entered("c"));
     assertThat(quotas.size()).isEqualTo(2);
     assertThat(enter("a", later)).as("a still has a job open").isEqualTo(new Answer.Entered("a"));
@@ -59,18 +59,18 @@ class ClientQuotasTest {
 
   @Test
   void clientsAboveTheLimitShareOneAccount() {
-    enter("a", T0);
-    enter("b", T0);
-    assertThat(enter("c", T0)).isEqualTo(new Answer.Entered(""));
-    assertThat(enter("d", T0)).isEqualTo(new Answer.Entered(""));
-    assertThat(enter("e", T0)).isEqualTo(new Answer.Entered(""));
-    assertThat(enter("f", T0)).isInstanceOf(Answer.TooFast.class);
+    enter("a", START);
+    enter("b", START);
+    assertThat(enter("c", START)).isEqualTo(new Answer.Entered(""));
+    assertThat(enter("d", START)).isEqualTo(new Answer.Entered(""));
+    assertThat(enter("e", START)).isEqualTo(new Answer.Entered(""));
+    assertThat(enter("f", START)).isInstanceOf(Answer.TooFast.class);
     assertThat(quotas.size()).isEqualTo(3);
   }
 
   @Test
   void unknownAccountIsIgnored() {
-    quotas.leave("nobody");
+    quotas.leave("unknown");
     assertThat(quotas.size()).isZero();
   }
 

@@ -2,7 +2,7 @@ package io.grapevine.scheduler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import java.time.Instant;
 import java.util.HashMap;
@@ -21,7 +21,7 @@ class DeadlinesTest {
               Map<Integer, Instant> model = new HashMap<>();
               for (int step = 0; step < 100; step++) {
                 int key = random.nextInt(10);
-                Instant at = CoordinationSamples.T0.plusSeconds(random.nextInt(20));
+                Instant at = JobSamples.START.plusSeconds(random.nextInt(20));
                 if (random.nextInt(4) == 0) {
                   deadlines.set(key, Optional.empty());
                   model.remove(key);
@@ -46,9 +46,8 @@ class DeadlinesTest {
   @Test
   void earliestDeadlineComesFirst() {
     Deadlines<String> deadlines = new Deadlines<>();
-    deadlines.set("late", Optional.of(CoordinationSamples.T0.plusSeconds(2)));
-    deadlines.set("early", Optional.of(CoordinationSamples.T0.plusSeconds(1)));
-    assertThat(deadlines.due(CoordinationSamples.T0.plusSeconds(2)))
-        .containsExactly("early", "late");
+    deadlines.set("late", Optional.of(JobSamples.START.plusSeconds(2)));
+    deadlines.set("early", Optional.of(JobSamples.START.plusSeconds(1)));
+    assertThat(deadlines.due(JobSamples.START.plusSeconds(2))).containsExactly("early", "late");
   }
 }

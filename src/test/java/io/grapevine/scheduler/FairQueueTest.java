@@ -1,70 +1,68 @@
 package io.grapevine.scheduler;
 
+import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import io.grapevine.job.JobId;
+import io.grapevine.job.Kind;
 import io.grapevine.job.Priority;
+import io.grapevine.job.WorkType;
 import io.grapevine.testing.Randomised;
 import java.util.ArrayList;
-import java.util.EnumMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class FairQueueTest {
-  private final FairQueue<String> queue = new FairQueue<>();
+  private static final Line LINE = line("echo");
+
+  private final FairQueue queue = new FairQueue();
+  private final Map<JobId, String> names = new LinkedHashMap<>();
+
+  // Priorities and clients
 
   @Test
   void tenTurnsFollowTheSharesOfThePriorities() {
     for (Priority priority : Priority.values()) {
-      fill(priority, "c", 1_000);
+      add(priority, "c", 1_000);
     }
     for (int tens = 0; tens < 50; tens++) {
-      Map<Priority, Integer> turns = new EnumMap<>(Priority.class);
-      poll(10).forEach(entry -> turns.merge(classOf(entry), 1, Integer::sum));
-      assertThat(turns)
+      assertThat(turns(10))
           .isEqualTo(
               Map.of(
-                  Priority.HIGH, FairQueue.HIGH,
-                  Priority.NORMAL, FairQueue.NORMAL,
-                  Priority.LOW, FairQueue.LOW));
+                  "HIGH", (long) FairQueue.HIGH,
+                  "NORMAL", (long) FairQueue.NORMAL,
+                  "LOW", (long) FairQueue.LOW));
     }
   }
 
   @Test
   void lowestPriorityGetsATurnWithinTen() {
-    queue.add(Priority.LOW, "patient", "LOW patient 1");
-    int turns = 0;
-    String next;
-    do {
-      queue.add(Priority.HIGH, "busy", "HIGH a " + turns);
-      queue.add(Priority.HIGH, "busy", "HIGH b " + turns);
-      queue.add(Priority.NORMAL, "busy", "NORMAL c " + turns);
-      next = queue.poll().orElseThrow();
-      turns++;
-    } while (!next.equals("LOW patient 1"));
-    assertThat(turns).isLessThanOrEqualTo(10);
+    add(Priority.HIGH, "busy", 100);
+    add(Priority.NORMAL, "busy", 100);
+    start(37);
+    add(Priority.LOW, "patient", 1);
+    assertThat(turns(10)).containsEntry("LOW", 1L);
   }
 
   @Test
-  void shareOfAnEmptyPriorityGoesToTheOthersForGood() {
-    fill(Priority.LOW, "c", 200);
-    assertThat(poll(100)).allMatch(entry -> classOf(entry) == Priority.LOW);
-    fill(Priority.HIGH, "c", 200);
-    List<String> after = poll(20);
-    assertThat(after.stream().filter(entry -> classOf(entry) == Priority.LOW).count())
-        .isBetween(2L, 4L);
-    assertThat(classOf(after.getFirst())).isEqualTo(Priority.HIGH);
+  void priorityWithoutJobsDoesNotGetItsShareBackLater() {
+    add(Priority.LOW, "c", 200);
+    assertThat(turns(100)).containsExactly(Map.entry("LOW", 100L));
+    add(Priority.HIGH, "c", 200);
+    assertThat(turns(20).get("LOW")).isBetween(2L, 4L);
   }
 
   @Test
   void clientsOfAPriorityTakeTurns() {
-    fill(Priority.NORMAL, "greedy", 100);
-    fill(Priority.NORMAL, "modest", 2);
-    assertThat(poll(5))
+    add(Priority.NORMAL, "greedy", 100);
+    add(Priority.NORMAL, "modest", 2);
+    assertThat(start(5))
         .containsExactly(
             "NORMAL greedy 0",
             "NORMAL modest 0",
@@ -74,72 +72,123 @@ class FairQueueTest {
   }
 
   @Test
-  void waitingEntryCanBeRemoved() {
-    fill(Priority.NORMAL, "c", 3);
-    assertThat(queue.remove("NORMAL c 1")).isTrue();
-    assertThat(queue.remove("NORMAL c 1")).isFalse();
-    assertThat(queue.size(Priority.NORMAL)).isEqualTo(2);
-    assertThat(poll(2)).containsExactly("NORMAL c 0", "NORMAL c 2");
-    assertThat(queue.poll()).isEmpty();
+  void jobThatWaitsAgainKeepsItsPlace() {
+    FairQueue.Place first = queue.newPlace(Priority.NORMAL, "c");
+    queue.add(job(1), LINE, first, 1);
+    queue.add(job(2), LINE, queue.newPlace(Priority.NORMAL, "c"), 1);
+    queue.start(job(1));
+    queue.add(job(1), LINE, first, 1);
+    assertThat(queue.next()).contains(job(1));
+  }
+
+  // Lines
+
+  @Test
+  void heldLineHoldsUpNoOther() {
+    Line other = line("other");
+    queue.add(job(1), LINE, queue.newPlace(Priority.HIGH, "c"), 1);
+    queue.add(job(2), LINE, queue.newPlace(Priority.NORMAL, "c"), 1);
+    queue.add(job(3), other, queue.newPlace(Priority.LOW, "c"), 1);
+    queue.hold(LINE);
+    assertThat(queue.next()).contains(job(3));
+    queue.start(job(3));
+    assertThat(queue.next()).isEmpty();
+    queue.add(job(4), LINE, queue.newPlace(Priority.HIGH, "c"), 1);
+    assertThat(queue.next()).as("also for new jobs").isEmpty();
+    queue.release();
+    assertThat(queue.next()).contains(job(1));
   }
 
   @Test
-  void sameEntryIsRefusedTwice() {
-    queue.add(Priority.NORMAL, "c", "x");
-    assertThatIllegalStateException().isThrownBy(() -> queue.add(Priority.LOW, "d", "x"));
+  void jobsOfAKindAreCountedWithTheItemsOfBatches() {
+    queue.add(job(1), LINE, queue.newPlace(Priority.HIGH, "c"), 1);
+    queue.add(job(2), LINE, queue.newPlace(Priority.LOW, "c"), 70);
+    assertThat(queue.size(LINE.kind())).isEqualTo(71);
+    assertThat(queue.size(Priority.LOW)).isEqualTo(1);
+    assertThat(queue.linesOf(LINE.kind())).containsExactly(LINE);
+    queue.start(job(1));
+    queue.remove(job(2));
+    queue.remove(job(2));
+    assertThat(queue.size(LINE.kind())).isZero();
+    assertThat(queue.linesOf(LINE.kind())).isEmpty();
   }
 
+  /** Compares the queue with a model that looks at every job. */
   @Test
-  void queueHasExactlyTheAddedEntries() {
+  void nextJobIsTheFirstOfTheOpenLines() {
     Randomised.runs(200)
         .check(
             random -> {
-              FairQueue<Integer> any = new FairQueue<>();
-              Set<Integer> model = new HashSet<>();
+              FairQueue any = new FairQueue();
+              Map<JobId, Line> model = new LinkedHashMap<>();
+              Set<Line> held = new LinkedHashSet<>();
               for (int step = 0; step < 300; step++) {
-                int entry = random.nextInt(60);
-                if (random.nextInt(3) == 0) {
-                  var next = any.peek();
-                  assertThat(any.poll()).isEqualTo(next);
-                  assertThat(next.isPresent()).isEqualTo(!model.isEmpty());
-                  next.ifPresent(taken -> assertThat(model.remove(taken)).isTrue());
-                } else if (random.nextInt(3) == 0) {
-                  assertThat(any.remove(entry)).isEqualTo(model.remove(entry));
-                } else if (model.add(entry)) {
-                  any.add(anyClass(random), "c" + random.nextInt(4), entry);
+                JobId id = job(random.nextInt(60));
+                Line line = line("type-" + random.nextInt(4));
+                switch (random.nextInt(6)) {
+                  case 0 -> {
+                    any.hold(line);
+                    held.add(line);
+                  }
+                  case 1 -> {
+                    any.release();
+                    held.clear();
+                  }
+                  case 2 -> {
+                    any.remove(id);
+                    model.remove(id);
+                  }
+                  case 3 -> {
+                    any.start(id);
+                    model.remove(id);
+                  }
+                  default -> {
+                    Priority priority = List.of(Priority.values()).get(random.nextInt(3));
+                    any.add(id, line, any.newPlace(priority, "c" + random.nextInt(4)), 1);
+                    model.put(id, line);
+                  }
                 }
-                int sum = 0;
+                List<Line> open =
+                    model.values().stream().filter(each -> !held.contains(each)).toList();
+                assertThat(any.next().map(model::get).isPresent()).isEqualTo(!open.isEmpty());
+                any.next().ifPresent(next -> assertThat(open).contains(model.get(next)));
+                assertThat(any.lineOf(id)).isEqualTo(Optional.ofNullable(model.get(id)));
+                int sizes = 0;
                 for (Priority priority : Priority.values()) {
-                  sum += any.size(priority);
+                  sizes += any.size(priority);
                 }
-                assertThat(sum).isEqualTo(model.size());
+                assertThat(sizes).isEqualTo(model.size());
               }
             });
   }
 
-  private static Priority anyClass(RandomGenerator random) {
-    return switch (random.nextInt(3)) {
-      case 0 -> Priority.HIGH;
-      case 1 -> Priority.NORMAL;
-      default -> Priority.LOW;
-    };
+  private static Line line(String type) {
+    return new Line(new Kind(new WorkType(type), List.of()), Set.of(), 1, Set.of());
   }
 
-  private void fill(Priority priority, String client, int count) {
+  private void add(Priority priority, String client, int count) {
     for (int i = 0; i < count; i++) {
-      queue.add(priority, client, priority + " " + client + " " + i);
+      JobId id = job(names.size());
+      names.put(id, priority + " " + client + " " + i);
+      queue.add(id, LINE, queue.newPlace(priority, client), 1);
     }
   }
 
-  private List<String> poll(int count) {
-    List<String> polled = new ArrayList<>();
+  private List<String> start(int count) {
+    List<String> started = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      polled.add(queue.poll().orElseThrow());
+      JobId next = queue.next().orElseThrow();
+      started.add(names.get(next));
+      queue.start(next);
     }
-    return polled;
+    return started;
   }
 
-  private static Priority classOf(String entry) {
-    return Priority.valueOf(entry.substring(0, entry.indexOf(' ')));
+  /** How many of the next turns each priority gets. */
+  private Map<String, Long> turns(int count) {
+    return start(count).stream()
+        .collect(
+            Collectors.groupingBy(
+                name -> name.substring(0, name.indexOf(' ')), Collectors.counting()));
   }
 }

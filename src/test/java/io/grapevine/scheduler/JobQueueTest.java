@@ -1,25 +1,31 @@
 package io.grapevine.scheduler;
 
-import static io.grapevine.testing.CoordinationSamples.ECHO;
-import static io.grapevine.testing.CoordinationSamples.T0;
-import static io.grapevine.testing.CoordinationSamples.job;
+import static io.grapevine.testing.JobSamples.ECHO;
+import static io.grapevine.testing.JobSamples.START;
+import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Preferences;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Requirements;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class JobQueueTest {
   private static final Duration LEAST = Duration.ofSeconds(1);
 
+  /** Two active jobs with 100 bytes, and for each priority one that waits, with 40 bytes. */
   private final JobQueue queue = new JobQueue(new JobQueueLimits(2, 100, 1, 40, LEAST));
 
   @Test
@@ -27,47 +33,35 @@ class JobQueueTest {
     assertThat(submit(1, Priority.NORMAL, 1)).isTrue();
     assertThat(submit(2, Priority.NORMAL, 1)).isTrue();
     assertThat(submit(3, Priority.NORMAL, 1)).as("waits").isTrue();
-    assertThat(submit(4, Priority.NORMAL, 1)).as("one past the limit").isFalse();
-    assertThat(submit(5, Priority.LOW, 1)).as("waits in its own class").isTrue();
-    assertThat(submit(6, Priority.HIGH, 1)).isTrue();
+    assertThat(submit(4, Priority.NORMAL, 1)).as("one above the limit").isFalse();
+    assertThat(submit(5, Priority.LOW, 1)).as("waits in its own priority").isTrue();
+    assertThat(queue.waiting())
+        .isEqualTo(Map.of(Priority.HIGH, 0, Priority.NORMAL, 3, Priority.LOW, 1));
+    assertThat(startAll()).hasSize(2);
     assertThat(queue.active()).isEqualTo(2);
-    assertThat(queue.waiting()).containsValues(1, 1, 1);
-    assertThat(queue.size()).isEqualTo(5);
+    assertThat(queue.size()).isEqualTo(4);
   }
 
   @Test
   void jobsCountFromTheirEntry() {
-    for (int i = 1; i <= 3; i++) {
-      assertThat(queue.enter(spec(i, Priority.NORMAL, 1), "c")).isTrue();
+    for (int number = 1; number <= 3; number++) {
+      assertThat(queue.enter(spec(number, Priority.NORMAL, 1), "c")).isTrue();
     }
     assertThat(queue.enter(spec(4, Priority.NORMAL, 1), "c")).isFalse();
-    assertThat(queue.turns()).as("nothing is written down yet").isEmpty();
-    queue.await(job(3));
-    assertThat(queue.turns()).containsExactly(job(3));
-    assertThat(queue.over(job(1), T0)).as("it could not be written down").contains("c");
+    assertThat(queue.next()).as("none is written yet").isEmpty();
+    assertThat(queue.over(job(3), START)).as("it could not be written").contains("c");
     assertThat(queue.enter(spec(5, Priority.NORMAL, 1), "c")).isTrue();
   }
 
   @Test
   void endedJobMakesRoomForTheNext() {
-    for (int i = 1; i <= 3; i++) {
-      submit(i, Priority.NORMAL, 1);
+    for (int number = 1; number <= 3; number++) {
+      submit(number, Priority.NORMAL, 1);
     }
-    assertThat(queue.over(job(1), T0)).contains("c");
-    assertThat(queue.over(job(1), T0)).isEmpty();
-    assertThat(queue.turns()).containsExactly(job(3));
-    assertThat(submit(4, Priority.NORMAL, 1)).isTrue();
-  }
-
-  @Test
-  void cancelledWaitingJobGetsNoTurn() {
-    for (int i = 1; i <= 3; i++) {
-      submit(i, Priority.NORMAL, 1);
-    }
-    queue.over(job(3), T0);
-    queue.over(job(1), T0);
-    assertThat(queue.turns()).isEmpty();
-    assertThat(queue.active()).isEqualTo(1);
+    startAll();
+    assertThat(queue.over(job(1), START)).contains("c");
+    assertThat(queue.over(job(1), START)).isEmpty();
+    assertThat(startAll()).containsExactly(job(3));
   }
 
   @Test
@@ -75,54 +69,123 @@ class JobQueueTest {
     assertThat(submit(1, Priority.NORMAL, 90)).isTrue();
     assertThat(submit(2, Priority.NORMAL, 41)).as("too large to wait").isFalse();
     assertThat(submit(3, Priority.NORMAL, 40)).isTrue();
-    assertThat(queue.active()).as("the second place is too small").isEqualTo(1);
-    queue.over(job(1), T0);
-    assertThat(queue.turns()).containsExactly(job(3));
+    assertThat(startAll()).as("the second place is too small").containsExactly(job(1));
+    queue.over(job(1), START);
+    assertThat(startAll()).containsExactly(job(3));
+  }
+
+  @Test
+  void jobThatWasActiveMayStartAgain() {
+    submit(1, Priority.NORMAL, 1);
+    submit(2, Priority.NORMAL, 1);
+    startAll();
+    await(1, 1);
+    assertThat(queue.mayStart(job(1))).isTrue();
+  }
+
+  @Test
+  void batchUsesNoRoomOfJobsButItsSharesDo() {
+    JobSpec batch = batch(9);
+    assertThat(queue.enter(batch, "c")).isTrue();
+    queue.await(batch.id(), Line.of(batch, Set.of()), 1_000);
+    assertThat(queue.active()).isZero();
+    for (int share = 1; share <= 2; share++) {
+      assertThat(queue.mayStart(batch.id())).isTrue();
+      queue.start(batch.id());
+      queue.resume(spec(share, Priority.NORMAL, 1), true);
+      queue.await(batch.id(), Line.of(batch, Set.of()), 1_000);
+    }
+    assertThat(queue.mayStart(batch.id())).as("two jobs are active").isFalse();
+  }
+
+  @Test
+  void batchTakesTurnsWithJobsOfOthers() {
+    JobQueue large = new JobQueue(new JobQueueLimits(100, 10_000, 100, 10_000, LEAST));
+    JobSpec batch = batch(9);
+    large.enter(batch, "batch");
+    large.await(batch.id(), Line.of(batch, Set.of()), 1_000);
+    for (int number = 1; number <= 3; number++) {
+      JobSpec job = spec(number, Priority.NORMAL, 1);
+      large.enter(job, "other");
+      large.await(job.id(), Line.of(job, Set.of()), 1);
+    }
+    List<JobId> turns = new ArrayList<>();
+    for (int turn = 0; turn < 6; turn++) {
+      JobId next = large.next().orElseThrow();
+      turns.add(next);
+      large.start(next);
+      if (next.equals(batch.id())) {
+        large.await(next, Line.of(batch, Set.of()), 1_000);
+      }
+    }
+    assertThat(turns).containsExactly(job(9), job(1), job(2), job(9), job(3), job(9));
   }
 
   @Test
   void resumedJobsAreAcceptedAboveTheLimits() {
-    for (int i = 1; i <= 3; i++) {
-      queue.resume(spec(i, Priority.NORMAL, 90), true);
+    for (int number = 1; number <= 3; number++) {
+      queue.resume(spec(number, Priority.NORMAL, 90), true);
     }
     queue.resume(spec(4, Priority.LOW, 90), false);
-    queue.resume(spec(5, Priority.LOW, 90), false);
+    await(4, 90);
     assertThat(queue.active()).isEqualTo(3);
-    assertThat(queue.turns()).isEmpty();
-    List.of(1, 2, 3)
-        .forEach(
-            number -> assertThat(queue.over(job(number), T0)).as("on nobody's account").isEmpty());
-    assertThat(queue.turns()).containsExactly(job(4));
-    assertThat(queue.waiting()).containsEntry(Priority.LOW, 1);
+    assertThat(startAll()).isEmpty();
+    for (int number = 1; number <= 3; number++) {
+      assertThat(queue.over(job(number), START)).as("its client is unknown").isEmpty();
+    }
+    assertThat(startAll()).containsExactly(job(4));
   }
 
   @Test
   void retryAfterFollowsTheRateAtWhichJobsEnd() {
     JobQueue large = new JobQueue(new JobQueueLimits(10, 100, 1_000, 1_000, LEAST));
-    assertThat(large.retryAfter(T0)).as("nothing is known").isEqualTo(LEAST);
-    for (int i = 0; i < 110; i++) {
-      assertThat(large.enter(spec(i, Priority.NORMAL, 0), "c")).isTrue();
-      large.await(job(i));
+    assertThat(large.retryAfter(START)).as("nothing is known").isEqualTo(LEAST);
+    for (int number = 0; number < 110; number++) {
+      assertThat(large.enter(spec(number, Priority.NORMAL, 0), "c")).isTrue();
     }
-    large.turns();
-    large.over(job(0), T0);
-    large.over(job(1), T0.plusSeconds(2));
-    large.turns();
-    // 98 wait, of which a tenth is 9; with the one that asks that is 10, at one per second
-    assertThat(large.retryAfter(T0.plusSeconds(2))).isEqualTo(Duration.ofSeconds(10));
-    assertThat(large.retryAfter(T0.plusSeconds(999))).isEqualTo(JobQueueLimits.RETRY_AFTER_MAX);
+    for (int number = 0; number < 12; number++) {
+      large.start(job(number));
+    }
+    large.over(job(0), START);
+    large.over(job(1), START.plusSeconds(2));
+    // 98 wait, of which a tenth is 9. With the one that asks that is 10, at one per second.
+    assertThat(large.retryAfter(START.plusSeconds(2))).isEqualTo(Duration.ofSeconds(10));
+    assertThat(large.retryAfter(START.plusSeconds(999))).isEqualTo(JobQueueLimits.RETRY_AFTER_MAX);
   }
 
   private boolean submit(int number, Priority priority, int size) {
-    boolean entered = queue.enter(spec(number, priority, size), "c");
-    if (entered) {
-      queue.await(job(number));
-      queue.turns();
+    boolean isEntered = queue.enter(spec(number, priority, size), "c");
+    if (isEntered) {
+      await(number, size);
     }
-    return entered;
+    return isEntered;
+  }
+
+  private void await(int number, int size) {
+    queue.await(job(number), Line.of(spec(number, Priority.NORMAL, size), Set.of()), 1);
+  }
+
+  /** Starts all jobs that may start. */
+  private List<JobId> startAll() {
+    List<JobId> started = new ArrayList<>();
+    Optional<JobId> next = queue.next();
+    while (next.isPresent() && queue.mayStart(next.get())) {
+      queue.start(next.get());
+      started.add(next.get());
+      next = queue.next();
+    }
+    return started;
+  }
+
+  private static JobSpec batch(int number) {
+    return spec(number, Priority.NORMAL, 1, job(number));
   }
 
   private static JobSpec spec(int number, Priority priority, int size) {
+    return spec(number, priority, size, null);
+  }
+
+  private static JobSpec spec(int number, Priority priority, int size, @Nullable JobId batch) {
     return new JobSpec(
         job(number),
         ECHO,
@@ -132,6 +195,6 @@ class JobQueueTest {
         3,
         Delivery.AT_LEAST_ONCE,
         new Preferences(Requirements.NONE, null, priority, null, false, Set.of()),
-        null);
+        batch);
   }
 }

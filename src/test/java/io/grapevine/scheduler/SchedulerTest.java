@@ -1,140 +1,398 @@
 package io.grapevine.scheduler;
 
-import static io.grapevine.testing.CoordinationSamples.SELF;
-import static io.grapevine.testing.CoordinationSamples.T0;
-import static io.grapevine.testing.CoordinationSamples.job;
-import static io.grapevine.testing.CoordinationSamples.submitted;
-import static io.grapevine.testing.CoordinationSamples.submittedIn;
+import static io.grapevine.testing.JobSamples.START;
+import static io.grapevine.testing.JobSamples.content;
+import static io.grapevine.testing.JobSamples.job;
+import static io.grapevine.testing.JobSamples.peer;
+import static io.grapevine.testing.JobSamples.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.auction.AuctionEffect;
-import io.grapevine.auction.ranking.LeastLoadedRanking;
-import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.Offer;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.WaitReason;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.Settings;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class SchedulerTest {
-  private static final int ACTIVE_MAX = 2;
+  private static final Duration SECOND = Duration.ofSeconds(1);
 
-  private final Scheduler scheduler =
-      new Scheduler(
-          new SchedulerConfig(
-              SELF,
-              Settings.auction(),
-              new JobQueueLimits(ACTIVE_MAX, 1_000, 100, 10_000, Duration.ofSeconds(1)),
-              Settings.clients(),
-              true,
-              1_000),
-          new LeastLoadedRanking(),
-          this::nextShare);
-  private final Map<JobId, List<JobEvent>> journal = new HashMap<>();
-  private final List<SchedulerEffect> effects = new ArrayList<>();
-  private Instant now = T0.plusSeconds(1);
-  private int shares = 1_000;
+  private final SchedulerFixture fixture = new SchedulerFixture();
+
+  // Awards
 
   @Test
-  void batchesLeaveRoomForTheirShares() {
-    for (int batch = 1; batch <= ACTIVE_MAX; batch++) {
-      submitBatch(batch);
+  void burstSpreadsOverAllWorkers() {
+    for (int worker = 1; worker <= 3; worker++) {
+      fixture.worker(worker, 16, SECOND);
     }
-    assertThat(offeredJobs()).hasSize(ACTIVE_MAX);
+    fixture.submit(range(1, 30));
+    fixture.run(Duration.ofMillis(500));
+    assertThat(fixture.awardsByWorker()).isEqualTo(Map.of(1, 10L, 2, 10L, 3, 10L));
+  }
+
+  @Test
+  void burstSpreadsAlthoughOneWorkerIsKnownAlready() {
+    for (int worker = 1; worker <= 3; worker++) {
+      fixture.worker(worker, 16, SECOND);
+    }
+    fixture.submit(101);
+    fixture.run(SECOND.multipliedBy(2));
+    fixture.awards.clear();
+    fixture.submit(range(1, 30));
+    fixture.run(Duration.ofMillis(500));
+    assertThat(fixture.awardsByWorker().values()).hasSize(3).allMatch(count -> count >= 9);
+  }
+
+  @Test
+  void jobsOfOneKindAndPriorityStartInTheirOrder() {
+    fixture.worker(1, 2, SECOND);
+    fixture.submit(range(1, 9));
+    fixture.run(SECOND.multipliedBy(6));
+    assertThat(fixture.awards)
+        .containsExactlyElementsOf(
+            IntStream.rangeClosed(1, 9).mapToObj(number -> number + " at 1").toList());
+    assertThat(fixture.succeeded()).isEqualTo(9);
+  }
+
+  @Test
+  void resultFreesTheSlotForTheNextJobWithoutAnOffer() {
+    fixture.worker(1, 1, Duration.ofMillis(100));
+    fixture.submit(range(1, 10));
+    fixture.run(Duration.ofMillis(50));
+    int offers = fixture.offers.size();
+    Instant start = fixture.now;
+    while (fixture.succeeded() < 10) {
+      fixture.run(Duration.ofMillis(10));
+    }
+    assertThat(Duration.between(start, fixture.now)).isLessThan(Duration.ofMillis(1_050));
+    assertThat(fixture.offers).as("some look for more workers").hasSizeLessThan(offers + 5);
+  }
+
+  @Test
+  void offerIsMadeForAllWaitingJobs() {
+    fixture.submit(range(1, 100));
+    fixture.run(SECOND);
+    assertThat(fixture.offers).hasSizeLessThan(15);
+    assertThat(fixture.offers.getLast().jobs()).isEqualTo(100);
+  }
+
+  @Test
+  void nextJobGetsAnOfferAtOnceAfterTheOnlyWaitingOneWasCancelled() {
+    fixture.submit(1);
+    fixture.run(SECOND.multipliedBy(10));
+    fixture.handle(new SchedulerEvent.CancelRequested(job(1), "changed my mind"));
+    fixture.offers.clear();
+    fixture.submit(2);
+    fixture.run(Duration.ofMillis(5));
+    assertThat(fixture.offers).hasSize(1);
+  }
+
+  @Test
+  void jobForANamedWorkerHoldsUpNoOther() {
+    fixture.worker(1, 2, SECOND);
+    fixture.submit(naming(1, peer(9)));
+    fixture.submit(2, 3);
+    fixture.run(SECOND.multipliedBy(2));
+    assertThat(fixture.awards).containsExactly("2 at 1", "3 at 1");
+    fixture.worker(9, 1, SECOND);
+    fixture.run(SECOND.multipliedBy(4));
+    assertThat(fixture.awards).endsWith("1 at 9");
+    assertThat(fixture.succeeded()).isEqualTo(3);
+  }
+
+  /** Twelve slots of speed 1, 1/2 and 1/10 need 18.8 s for 120 jobs of one second. */
+  @Test
+  void workersOfUnequalSpeedFinishTogether() {
+    fixture.worker(1, 4, SECOND);
+    fixture.worker(2, 4, SECOND.multipliedBy(2));
+    fixture.worker(3, 4, SECOND.multipliedBy(10));
+    fixture.submit(range(1, 120));
+    fixture.run(Duration.ofMillis(21_600));
+    assertThat(fixture.succeeded()).as("in 1.15 times the least time").isEqualTo(120);
+  }
+
+  @Test
+  void slowWorkerGetsNoJobsThatTheFastOneFinishesSooner() {
+    fixture.worker(1, 4, SECOND);
+    fixture.worker(2, 4, SECOND.multipliedBy(10));
+    for (int first : List.of(1, 101, 201)) {
+      fixture.awards.clear();
+      fixture.submit(range(first, first + 19));
+      fixture.run(SECOND.multipliedBy(20));
+    }
+    assertThat(fixture.awardsByWorker()).isEqualTo(Map.of(1, 20L));
+  }
+
+  @Test
+  void lostWorkersDelayTheirJobsOnly() {
+    SchedulerFixture.Machine first = fixture.worker(1, 4, SECOND);
+    fixture.worker(2, 4, SECOND);
+    fixture.submit(range(1, 8));
+    fixture.run(Duration.ofMillis(500));
+    fixture.lose(first);
+    fixture.run(SECOND.multipliedBy(4));
+    assertThat(fixture.succeeded()).isEqualTo(8);
+  }
+
+  @Test
+  void workerThatFailsAtOnceGetsFewJobs() {
+    fixture
+        .worker(9, 4, SECOND)
+        .failing(Failure.transientFailure(FailureCode.WORK_FAILED, "broken"));
+    for (int worker = 1; worker <= 4; worker++) {
+      fixture.worker(worker, 4, Duration.ofMillis(400));
+    }
+    for (int number = 1; number <= 1_200; number++) {
+      fixture.submit(number);
+      fixture.run(Duration.ofMillis(50));
+    }
+    fixture.run(SECOND.multipliedBy(5));
+    assertThat(fixture.succeeded()).isEqualTo(1_200);
+    assertThat(fixture.awardsByWorker().get(9)).isBetween(3L, 15L);
+  }
+
+  // Limits
+
+  @Test
+  void jobsAboveTheLimitWaitWithoutAnOffer() {
+    SchedulerConfig usual = Settings.scheduler(SchedulerFixture.SELF);
+    SchedulerFixture small =
+        new SchedulerFixture(
+            new SchedulerConfig(
+                usual.self(),
+                usual.policy(),
+                usual.dialTimeout(),
+                usual.lease(),
+                usual.reconnect(),
+                new JobQueueLimits(2, 10_000, 100, 10_000, SECOND),
+                usual.clients(),
+                true,
+                10_000));
+    small.worker(1, 8, SECOND);
+    small.submit(range(1, 6));
+    small.run(Duration.ofMillis(500));
+    assertThat(small.awards).hasSize(2);
+    assertThat(small.scheduler.waitReason(job(3), small.now).orElseThrow().cause())
+        .isEqualTo(WaitReason.Cause.REQUESTER_FULL);
+    small.run(SECOND.multipliedBy(5));
+    assertThat(small.succeeded()).isEqualTo(6);
+  }
+
+  /** Each of these jobs failed at the only worker, so that it pauses for each of them. */
+  @Test
+  void manyPausingJobsAreFewLines() {
+    SchedulerFixture.Machine broken = fixture.worker(1, 8, Duration.ofMillis(10));
+    broken.failing(Failure.transientFailure(FailureCode.UNREACHABLE, "down"));
+    fixture.submit(range(1, 2_000));
+    fixture.run(SECOND);
+    broken.failing(null);
+    fixture.run(SECOND.multipliedBy(30));
+    assertThat(fixture.succeeded()).isEqualTo(2_000);
+  }
+
+  // Time
+
+  @Test
+  void slotThatComesAfterTheDeadlineIsNotUsed() {
+    fixture.submit(1);
+    fixture.submitBatch(2, 3);
+    fixture.run(SECOND);
+    long offer = fixture.offers.getLast().id();
+    fixture.now = START.plus(Duration.ofMinutes(2));
+    fixture.handle(new SchedulerEvent.BidReceived(SchedulerFixture.bid(offer, 1, 4)));
+    assertThat(fixture.awards).isEmpty();
+    fixture.run(SECOND);
+    assertThat(fixture.outcome(1)).isPresent();
+    assertThat(fixture.outcome(2).orElseThrow().status()).isEqualTo(JobStatus.EXPIRED);
+  }
+
+  @Test
+  void timerStopsWhenThePeerIsAboutToStop() {
+    fixture.submit(1);
+    fixture.run(SECOND);
+    fixture.handle(new SchedulerEvent.Drain());
+    assertThat(fixture.scheduler.nextDeadline()).isEmpty();
+    assertThat(fixture.outcome(1)).as("it stays in the journal").isEmpty();
+    assertThat(fixture.scheduler.load().unfinished()).isZero();
+  }
+
+  @Test
+  void hedgedJobGetsASecondWorkerWhenNoOtherJobNeedsTheSlot() {
+    fixture.worker(1, 1, SECOND);
+    fixture.submit(range(1, 3));
+    fixture.run(SECOND.multipliedBy(5));
+    JobSpec hedged = JobAttemptsTest.preferring(null, true, Set.of()).withPayload(content("x"));
+    fixture.submit(numbered(hedged, 50));
+    fixture.run(Duration.ofMillis(500));
+    assertThat(fixture.awards).endsWith("50 at 1");
+    fixture.stall(1);
+    fixture.worker(2, 1, SECOND);
+    fixture.run(SECOND.multipliedBy(6));
+    assertThat(fixture.awards).endsWith("50 at 2");
+    assertThat(fixture.outcome(50).orElseThrow().worker()).isEqualTo(peer(2));
+  }
+
+  // Journal
+
+  @Test
+  void jobIsAwardedWhileItsSubmissionIsWrittenAndGetsItsPayloadAfterwards() {
+    JobEvent.Submitted entry =
+        new JobEvent.Submitted(
+            job(1), START, spec(1, 3, Delivery.AT_LEAST_ONCE), SchedulerFixture.SELF);
+    Scheduler scheduler = fixture.scheduler;
+    List<SchedulerEffect> first =
+        scheduler.handle(new SchedulerEvent.Submitted(entry, "client"), START);
+    Offer offer = only(first, SchedulerEffect.PublishOffer.class).offer();
+    List<SchedulerEffect> award =
+        scheduler.handle(
+            new SchedulerEvent.BidReceived(SchedulerFixture.bid(offer.id(), 1, 1)), START);
+    assertThat(award)
+        .hasAtLeastOneElementOfType(SchedulerEffect.Dial.class)
+        .doesNotHaveAnyElementsOfTypes(SchedulerEffect.SendPayload.class);
+    long write = only(award, SchedulerEffect.Write.class).write();
+    scheduler.handle(new SchedulerEvent.Stored(job(1), 1), START);
+    assertThat(scheduler.handle(new SchedulerEvent.Stored(job(1), write), START))
+        .hasAtLeastOneElementOfType(SchedulerEffect.SendPayload.class);
+  }
+
+  @Test
+  void resultIsAcknowledgedAfterItsOutcomeIsStored() {
+    fixture.worker(1, 1, SECOND);
+    fixture.submit(1);
+    fixture.run(SECOND.multipliedBy(2));
+    List<String> order =
+        fixture.effects.stream()
+            .filter(
+                effect ->
+                    effect instanceof SchedulerEffect.AcknowledgeResult
+                        || effect instanceof SchedulerEffect.Publish
+                        || (effect instanceof SchedulerEffect.Notify(JobEvent event)
+                            && event instanceof JobEvent.Concluded))
+            .map(effect -> effect.getClass().getSimpleName())
+            .toList();
+    assertThat(order).containsExactly("Notify", "Publish", "AcknowledgeResult");
   }
 
   @Test
   void jobIsContinuedIfTheLeaseIsLostWhileItsHistoryIsRead() {
-    handle(new SchedulerEvent.Submitted(submitted(1), "client"));
-    handle(new SchedulerEvent.OwnershipLost());
-    handle(new SchedulerEvent.OwnershipRegained());
+    fixture.submit(1);
+    fixture.handle(new SchedulerEvent.OwnershipLost());
+    fixture.handle(new SchedulerEvent.OwnershipRegained());
     Set<JobId> read = historiesToRead();
-    handle(new SchedulerEvent.OwnershipLost());
-    handle(new SchedulerEvent.HistoriesRead(read, journal));
-    handle(new SchedulerEvent.OwnershipRegained());
+    fixture.handle(new SchedulerEvent.OwnershipLost());
+    fixture.handle(new SchedulerEvent.HistoriesRead(read, Map.copyOf(fixture.journal)));
+    fixture.handle(new SchedulerEvent.OwnershipRegained());
     assertThat(historiesToRead()).containsExactly(job(1));
   }
 
   @Test
+  void workerOfAJobThatWasSuspendedCountsAsAbsentLater() {
+    fixture.worker(1, 1, SECOND);
+    fixture.submit(1);
+    fixture.run(Duration.ofMillis(100));
+    fixture.handle(new SchedulerEvent.OwnershipLost());
+    fixture.handle(new SchedulerEvent.OwnershipRegained());
+    fixture.now = fixture.now.plusSeconds(6);
+    fixture.submit(2);
+    assertThat(fixture.scheduler.waitReason(job(2), fixture.now).orElseThrow().cause())
+        .isEqualTo(WaitReason.Cause.NO_WORKER);
+  }
+
+  @Test
   void cancelledJobEndsIfItsSubmissionOnlySeemedToFail() {
-    JobEvent.Submitted entry = submitted(1);
-    scheduler.handle(new SchedulerEvent.Submitted(entry, "client"), now);
-    handle(new SchedulerEvent.StoreFailed(entry.job(), 1));
-    handle(new SchedulerEvent.CancelRequested(entry.job(), "changed my mind"));
-    journal.put(entry.job(), List.of(entry));
-    handle(new SchedulerEvent.HistoriesRead(historiesToRead(), Map.copyOf(journal)));
-    assertThat(journal.get(entry.job()))
-        .last()
-        .isInstanceOfSatisfying(
-            JobEvent.Concluded.class,
-            end -> assertThat(end.outcome().status()).isEqualTo(JobStatus.CANCELLED));
+    JobEvent.Submitted entry =
+        new JobEvent.Submitted(
+            job(1), START, spec(1, 3, Delivery.AT_LEAST_ONCE), SchedulerFixture.SELF);
+    fixture.scheduler.handle(new SchedulerEvent.Submitted(entry, "client"), START);
+    fixture.handle(new SchedulerEvent.StoreFailed(job(1), 1));
+    fixture.handle(new SchedulerEvent.CancelRequested(job(1), "changed my mind"));
+    Map<JobId, List<JobEvent>> journal = Map.of(job(1), List.of(entry));
+    fixture.handle(new SchedulerEvent.HistoriesRead(historiesToRead(), journal));
+    assertThat(fixture.outcome(1).orElseThrow().status()).isEqualTo(JobStatus.CANCELLED);
   }
 
-  private JobId nextShare() {
-    return job(shares++);
+  // Batches
+
+  @Test
+  void batchUsesSlotsLikeJobs() {
+    fixture.worker(1, 4, Duration.ofMillis(10));
+    fixture.worker(2, 4, Duration.ofMillis(10));
+    fixture.submitBatch(1, 1_000);
+    fixture.run(Duration.ofMillis(100));
+    fixture.submit(2);
+    fixture.run(Duration.ofMillis(400));
+    assertThat(fixture.outcome(2)).as("it does not wait for the batch").isPresent();
+    fixture.run(SECOND.multipliedBy(2));
+    assertThat(fixture.outcome(1).orElseThrow().status()).isEqualTo(JobStatus.SUCCEEDED);
+    assertThat(fixture.awardsByWorker()).containsOnlyKeys(1, 2);
   }
 
-  private void submitBatch(int number) {
-    JobSpec plain = submittedIn(number, job(number)).spec();
-    byte[] items = "1\n2\n".getBytes(StandardCharsets.UTF_8);
-    JobSpec batch = plain.withPayload(Content.of(ShareFormat.ITEMS_MEDIA_TYPE, items));
-    handle(
-        new SchedulerEvent.Submitted(
-            new JobEvent.Submitted(batch.id(), now, batch, SELF), "client"));
+  @Test
+  void lostWorkerCostsABatchOnlyTheItemsUnderWay() {
+    SchedulerFixture.Machine first = fixture.worker(1, 1, Duration.ofMillis(100));
+    fixture.worker(2, 1, Duration.ofMillis(100));
+    fixture.submitBatch(1, 60);
+    fixture.run(SECOND);
+    fixture.lose(first);
+    fixture.run(SECOND.multipliedBy(8));
+    assertThat(fixture.outcome(1).orElseThrow().status()).isEqualTo(JobStatus.SUCCEEDED);
+    long items =
+        fixture.journal.values().stream()
+            .map(history -> ((JobEvent.Submitted) history.getFirst()).spec())
+            .filter(spec -> spec.batch() != null && !spec.isBatch())
+            .mapToLong(spec -> ShareFormat.count(spec.payload()))
+            .sum();
+    assertThat(items).as("those of the lost share were sent twice").isBetween(61L, 64L);
   }
 
-  /** Handles an event with everything that follows from a journal that stores at once. */
-  private void handle(SchedulerEvent event) {
-    Queue<SchedulerEvent> events = new ArrayDeque<>(List.of(event));
-    while (!events.isEmpty()) {
-      for (SchedulerEffect effect : scheduler.handle(events.remove(), now)) {
-        effects.add(effect);
-        if (effect instanceof SchedulerEffect.Write(long write, JobEvent entry, Content _)) {
-          journal.merge(
-              entry.job(),
-              List.of(entry),
-              (history, next) -> {
-                List<JobEvent> longer = new ArrayList<>(history);
-                longer.addAll(next);
-                return longer;
-              });
-          events.add(new SchedulerEvent.Stored(entry.job(), write));
-        }
-      }
-    }
-  }
-
-  private List<JobId> offeredJobs() {
-    return effects.stream()
-        .filter(SchedulerEffect.Network.class::isInstance)
-        .map(SchedulerEffect.Network.class::cast)
-        .filter(sent -> sent.effect() instanceof AuctionEffect.PublishOffer)
-        .map(sent -> sent.job().id())
-        .distinct()
-        .toList();
-  }
-
-  /** The jobs whose histories the scheduler asks for within a few seconds. */
   private Set<JobId> historiesToRead() {
-    effects.clear();
-    now = now.plusSeconds(5);
-    handle(new SchedulerEvent.DeadlineReached());
-    return effects.stream()
+    fixture.effects.clear();
+    fixture.run(SECOND.multipliedBy(5));
+    return fixture.effects.stream()
         .filter(SchedulerEffect.ReadHistories.class::isInstance)
         .map(effect -> ((SchedulerEffect.ReadHistories) effect).jobs())
         .findFirst()
         .orElse(Set.of());
+  }
+
+  private static <T> T only(List<SchedulerEffect> effects, Class<T> type) {
+    List<T> found = effects.stream().filter(type::isInstance).map(type::cast).toList();
+    assertThat(found).hasSize(1);
+    return found.getFirst();
+  }
+
+  private static int[] range(int first, int last) {
+    return IntStream.rangeClosed(first, last).toArray();
+  }
+
+  private static JobSpec naming(int number, PeerId worker) {
+    return numbered(JobAttemptsTest.preferring(null, false, Set.of(worker)), number);
+  }
+
+  private static JobSpec numbered(JobSpec spec, int number) {
+    return new JobSpec(
+        job(number),
+        spec.type(),
+        spec.payload(),
+        spec.timeout(),
+        spec.labels(),
+        spec.maxAttempts(),
+        spec.delivery(),
+        spec.preferences(),
+        null);
   }
 }

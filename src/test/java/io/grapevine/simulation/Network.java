@@ -1,7 +1,7 @@
 package io.grapevine.simulation;
 
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
 import java.time.Instant;
@@ -91,23 +91,20 @@ final class Network {
   }
 
   /** A message to the requester on the stream of its attempt. */
-  void toRequester(WorkStream stream, AuctionEvent event) {
+  void toRequester(WorkStream stream, AttemptEvent event) {
     deliver(
-        stream,
-        stream.worker,
-        stream.requester,
-        () -> stream.requester.peer.tellAuction(stream.assignment.attempt().job(), event));
+        stream, stream.worker, stream.requester, () -> stream.requester.peer.tellAttempt(event));
   }
 
   /** A last message to the requester, after which the worker's end is closed. */
-  void closeWith(WorkStream stream, AuctionEvent event) {
+  void closeWith(WorkStream stream, AttemptEvent event) {
     deliver(
         stream,
         stream.worker,
         stream.requester,
         () -> {
           stream.requester.open = false;
-          stream.requester.peer.tellAuction(stream.assignment.attempt().job(), event);
+          stream.requester.peer.tellAttempt(event);
         });
     stream.worker.open = false;
   }
@@ -166,9 +163,8 @@ final class Network {
   private void noticeAtRequester(WorkStream stream) {
     if (stream.requester.isAlive()) {
       stream.requester.open = false;
-      stream.requester.peer.tellAuction(
-          stream.assignment.attempt().job(),
-          new AuctionEvent.ConnectionLost(stream.assignment.attempt(), "reset"));
+      stream.requester.peer.tellAttempt(
+          new AttemptEvent.ConnectionLost(stream.assignment.attempt(), "reset"));
     }
   }
 

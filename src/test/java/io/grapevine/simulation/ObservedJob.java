@@ -1,15 +1,12 @@
 package io.grapevine.simulation;
 
-import io.grapevine.auction.AuctionConfig;
-import io.grapevine.auction.AuctionEffect;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.ReservationId;
-import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.SchedulerConfig;
+import io.grapevine.scheduler.SchedulerEffect;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -20,31 +17,8 @@ import org.jspecify.annotations.Nullable;
 /** One job and what was seen of it. */
 final class ObservedJob {
   SimulatedPeer requester;
-  AuctionConfig config;
+  SchedulerConfig config;
   final Instant deadline;
-  final Set<Bidder> bidders = new LinkedHashSet<>();
-  final Set<Integer> busyRounds = new LinkedHashSet<>();
-  final Set<Integer> answeredRounds = new LinkedHashSet<>();
-  final Set<Integer> silentRounds = new LinkedHashSet<>();
-
-  /** Whose latest answer in this life of the requester is a refusal for good. */
-  private final Set<PeerId> refusers = new LinkedHashSet<>();
-
-  private final Map<PeerId, Integer> latestAnswers = new LinkedHashMap<>();
-
-  /** Peers that had one offer in this life of the requester, at most. */
-  private int recipientsMax;
-
-  /**
-   * Whether there was hope at any time since the latest offer: the next round may have been decided
-   * on then.
-   */
-  boolean wasHopeLeft;
-
-  /** When the window of the latest offer is over. */
-  Instant windowEnds = Instant.MAX;
-
-  int latestRound;
   Job job;
   int runs;
   boolean accepted;
@@ -54,9 +28,6 @@ final class ObservedJob {
 
   boolean lost;
   boolean resultLost;
-
-  /** Rounds of before the latest restart, which do not count. */
-  int roundsBefore;
 
   @Nullable Instant resumedAt;
 
@@ -81,7 +52,7 @@ final class ObservedJob {
 
   ObservedJob(SimulatedPeer requester, JobSpec spec) {
     this.requester = requester;
-    this.config = requester.requester().auctionConfig();
+    this.config = requester.requester().config();
     this.deadline = requester.clock().plus(spec.timeout());
     this.job =
         Job.submitted(new JobEvent.Submitted(spec.id(), requester.clock(), spec, requester.id()));
@@ -99,51 +70,8 @@ final class ObservedJob {
     return asked.isAfter(deadline) ? asked : deadline;
   }
 
-  /** Whether the job has an auction of its own, whose offers go out. */
-  boolean isAuctioned() {
-    return job.spec().batch() == null;
-  }
-
   /** Notes that an attempt is presented, and says whether it is for the first time. */
-  boolean isFirst(AuctionEffect.Dial dial) {
+  boolean isFirst(SchedulerEffect.Dial dial) {
     return dialled.add(dial.attempt());
   }
-
-  /** Answers that were overtaken say nothing. */
-  void answered(OfferId offer, PeerId worker, boolean forGood) {
-    int round = offer.round();
-    if (round > roundsBefore && round >= latestAnswers.getOrDefault(worker, 0)) {
-      latestAnswers.put(worker, round);
-      refusers.remove(worker);
-      if (forGood) {
-        refusers.add(worker);
-      }
-      wasHopeLeft |= isHopeLeft();
-    }
-  }
-
-  void opened(int round) {
-    latestRound = round;
-    wasHopeLeft = isHopeLeft();
-  }
-
-  void reached(int recipients) {
-    recipientsMax = Math.max(recipientsMax, recipients);
-    wasHopeLeft |= isHopeLeft();
-  }
-
-  void forgetAnswers() {
-    refusers.clear();
-    latestAnswers.clear();
-    recipientsMax = 0;
-    wasHopeLeft = false;
-  }
-
-  /** Whether there is a worker of which it is not known that it will never do it. */
-  boolean isHopeLeft() {
-    return refusers.size() < recipientsMax;
-  }
-
-  /** Who bid for what. */
-  record Bidder(OfferId offer, PeerId worker, ReservationId reservation) {}
 }

@@ -1,7 +1,5 @@
 package io.grapevine.simulation;
 
-import io.grapevine.auction.AuctionEffect;
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Bid;
@@ -14,20 +12,16 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Load;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.Refusal;
-import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect;
-import io.grapevine.worker.WorkerReport;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -35,18 +29,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** What must hold after every step of every peer, whatever goes wrong. */
 final class Safety {
-  /** After a restart, in case that the history lacks the latest. */
-  private static final int ROUNDS_SKIPPED = 4;
-
   private static final Duration PAUSE_MIN = Duration.ofSeconds(1);
 
   private final Map<JobId, ObservedJob> jobs = new LinkedHashMap<>();
-  private final Map<SimulatedPeer, List<OfferId>> reserved = new LinkedHashMap<>();
   private final Map<PeerId, Set<AttemptId>> started = new LinkedHashMap<>();
   private final Map<JobStatus, Integer> outcomes = new EnumMap<>(JobStatus.class);
   private final Map<AttemptEnd, Integer> ends = new EnumMap<>(AttemptEnd.class);
@@ -58,10 +47,13 @@ final class Safety {
     jobs.put(spec.id(), new ObservedJob(requester, spec));
   }
 
-  /** A bid that a requester has for any of its jobs. */
-  private record StandingBid(PeerId requester, PeerId worker, ReservationId reservation) {}
+  /** A bid that one life of a requester has received. */
+  private record ReceivedBid(
+      PeerId requester, int life, PeerId worker, ReservationId reservation) {}
 
-  private final Set<StandingBid> bids = new LinkedHashSet<>();
+  private final Set<ReceivedBid> bids = new LinkedHashSet<>();
+
+  private final Map<AttemptId, JobEvent.Awarded> awards = new LinkedHashMap<>();
 
   /** The client was told that its job is taken in. */
   void accepted(JobId id) {
@@ -105,7 +97,7 @@ final class Safety {
   private void resumed(SimulatedPeer requester, List<JobEvent> history) {
     ObservedJob watched = observed(history.getFirst().job());
     watched.requester = requester;
-    watched.config = requester.requester().auctionConfig();
+    watched.config = requester.requester().config();
     watched.confirmed.clear();
     watched.resumedAt = requester.clock();
     watched.concluded = false;
@@ -113,14 +105,6 @@ final class Safety {
     for (JobEvent event : history.subList(1, history.size())) {
       watched.job = watched.job.apply(event);
     }
-    watched.busyRounds.clear();
-    watched.silentRounds.clear();
-    // Rounds of which nothing was written come again under their numbers.
-    watched.answeredRounds.clear();
-    watched.forgetAnswers();
-    watched.bidders.clear();
-    watched.windowEnds = Instant.MAX;
-    watched.roundsBefore = roundsOf(watched.job);
     watched.live.clear();
     watched.dialled.clear();
     for (Job.Attempt attempt : watched.job.attempts()) {
@@ -132,21 +116,7 @@ final class Safety {
     }
   }
 
-  /** An answer may be written of an offer whose announcement was not yet. */
-  private static int roundsOf(Job job) {
-    int known =
-        IntStream.concat(
-                IntStream.of(job.rounds()),
-                IntStream.concat(
-                    job.bids().stream().mapToInt(bid -> bid.offer().round()),
-                    job.refusals().stream().mapToInt(refusal -> refusal.offer().round())))
-            .max()
-            .orElseThrow();
-    return known + ROUNDS_SKIPPED;
-  }
-
   void died(SimulatedPeer peer, boolean keepsDisk) {
-    reserved.remove(peer);
     if (!keepsDisk) {
       for (ObservedJob watched : jobs.values()) {
         boolean isGone = watched.requester == peer;
@@ -197,55 +167,41 @@ final class Safety {
       SimulatedPeer requester, SchedulerEvent event, List<SchedulerEffect> effects) {
     seen.add(event.getClass());
     effects.forEach(effect -> seen.add(effect.getClass()));
-    if (event instanceof SchedulerEvent.Network(JobId job, AuctionEvent heard)) {
-      heard(observed(job), heard);
-    } else if (event instanceof SchedulerEvent.DeadlineReached) {
-      jobs.values().stream()
-          .filter(job -> job.requester == requester)
-          .filter(job -> !requester.clock().isBefore(job.windowEnds))
-          .forEach(Safety::closed);
+    if (event instanceof SchedulerEvent.Attempt(AttemptEvent news)) {
+      seen.add(news.getClass());
+      heard(observed(news.attempt().job()), news);
+      slotKept(requester, news);
+    } else if (event instanceof SchedulerEvent.BidReceived(Bid bid)) {
+      bids.add(new ReceivedBid(requester.id(), requester.life(), bid.worker(), bid.reservation()));
     }
     effects.forEach(effect -> step(requester, effect));
   }
 
-  private void heard(ObservedJob watched, AuctionEvent event) {
+  /** A worker that ends an attempt may hold the slot for the next job, which is like a bid. */
+  private void slotKept(SimulatedPeer requester, AttemptEvent event) {
+    Duration slotFor =
+        switch (event) {
+          case AttemptEvent.ResultReceived received -> received.slotFor();
+          case AttemptEvent.WorkFailed failed -> failed.slotFor();
+          default -> Duration.ZERO;
+        };
+    JobEvent.Awarded award = awards.get(event.attempt());
+    if (slotFor.isPositive() && award != null) {
+      bids.add(
+          new ReceivedBid(requester.id(), requester.life(), award.worker(), award.reservation()));
+    }
+  }
+
+  private static void heard(ObservedJob watched, AttemptEvent event) {
     switch (event) {
-      case AuctionEvent.BidReceived(Bid bid) -> {
-        watched.bidders.add(new ObservedJob.Bidder(bid.offer(), bid.worker(), bid.reservation()));
-        bids.add(new StandingBid(watched.requester.id(), bid.worker(), bid.reservation()));
-        watched.answeredRounds.add(bid.offer().round());
-        watched.answered(bid.offer(), bid.worker(), false);
-      }
-      case AuctionEvent.RefusalReceived(Refusal refusal) -> {
-        if (refusal.reason() == RefusalReason.SHUTTING_DOWN) {
-          closed(watched);
-        } else {
-          watched.answeredRounds.add(refusal.offer().round());
-        }
-        if (refusal.reason().isTemporary()) {
-          watched.busyRounds.add(refusal.offer().round());
-        }
-        watched.answered(refusal.offer(), refusal.worker(), refusal.reason().isPermanent());
-      }
-      case AuctionEvent.OfferPublished(OfferId _, int recipients, int _) when recipients > 0 -> {
-        watched.windowEnds = watched.requester.clock().plus(watched.config.bidWindow());
-        watched.reached(recipients);
-      }
-      case AuctionEvent.AwardConfirmed(AttemptId attempt) -> {
+      case AttemptEvent.AwardConfirmed(AttemptId attempt) -> {
         Instant until = watched.dialledUntil.getOrDefault(attempt, Instant.MIN);
         if (watched.requester.clock().isBefore(until)) {
           watched.confirmed.add(attempt);
         }
       }
-      case AuctionEvent.DialFailed failed -> watched.confirmed.remove(failed.attempt());
+      case AttemptEvent.DialFailed failed -> watched.confirmed.remove(failed.attempt());
       default -> {}
-    }
-  }
-
-  /** A round is over, because its window is, or because a late bid was awarded. */
-  private static void closed(ObservedJob watched) {
-    if (!watched.answeredRounds.contains(watched.latestRound)) {
-      watched.silentRounds.add(watched.latestRound);
     }
   }
 
@@ -267,7 +223,8 @@ final class Safety {
           recorded(watched, event);
         }
       }
-      case SchedulerEffect.Network(JobSpec job, var wanted) -> step(observed(job.id()), wanted);
+      case SchedulerEffect.AttemptEffect wanted ->
+          step(requester, observed(wanted.attempt().job()), wanted);
       case SchedulerEffect.Publish(Outcome outcome) ->
           require(
               outcome.equals(observed(outcome.job()).outcome),
@@ -278,25 +235,22 @@ final class Safety {
     }
   }
 
-  private void step(ObservedJob watched, AuctionEffect.NetworkEffect effect) {
+  private void step(
+      SimulatedPeer requester, ObservedJob watched, SchedulerEffect.AttemptEffect effect) {
     switch (effect) {
-      case AuctionEffect.Dial dial -> {
+      case SchedulerEffect.Dial dial -> {
         watched.dialledUntil.put(dial.attempt(), watched.requester.clock().plus(dial.timeout()));
         require(
             watched.live.contains(dial.attempt()), "an award is recorded before its dial", dial);
         require(
             !watched.isFirst(dial)
-                || !watched.isAuctioned()
-                || watched.bidders.contains(
-                    new ObservedJob.Bidder(dial.offer(), dial.worker(), dial.reservation()))
-                || (dial.offer().round() == OfferId.NONE
-                    && bids.contains(
-                        new StandingBid(
-                            watched.requester.id(), dial.worker(), dial.reservation()))),
+                || bids.contains(
+                    new ReceivedBid(
+                        requester.id(), requester.life(), dial.worker(), dial.reservation())),
             "awards go to bidders only",
             dial);
       }
-      case AuctionEffect.SendPayload(AttemptId attempt) -> {
+      case SchedulerEffect.SendPayload(AttemptId attempt, var _) -> {
         require(
             watched.awardsWritten.contains(attempt),
             "an award is durable before its payload leaves",
@@ -307,24 +261,12 @@ final class Safety {
             "a start that is not to be repeated is durable before its payload leaves",
             attempt);
       }
-      case AuctionEffect.PublishOffer publish when watched.isAuctioned() -> {
-        int round = publish.offer().id().round();
-        int spared = watched.busyRounds.size() + watched.silentRounds.size();
-        require(
-            // An offer that reached nobody is announced again.
-            round == watched.latestRound
-                || watched.wasHopeLeft
-                || round <= watched.config.roundsMax() + spared + watched.roundsBefore,
-            "rounds that all refused are within their budget",
-            publish);
-        watched.opened(round);
-      }
-      case AuctionEffect.AcknowledgeResult(AttemptId attempt) ->
+      case SchedulerEffect.AcknowledgeResult(AttemptId attempt) ->
           require(
               watched.outcome != null,
               "a worker may forget its result only when the outcome is durable",
               attempt);
-      default -> {}
+      case SchedulerEffect.AbandonAttempt _ -> {}
     }
   }
 
@@ -347,14 +289,14 @@ final class Safety {
     watched.job = watched.job.apply(event);
     switch (event) {
       case JobEvent.Awarded awarded -> {
+        awards.put(awarded.attempt(), awarded);
         require(
             watched.live.size() < leasesMax(watched.job.spec()),
             "never two live leases, save by the client's wish",
             awarded,
             watched.live);
         watched.live.add(awarded.attempt());
-        closed(watched);
-        int most = 4 * watched.job.spec().maxAttempts();
+        int most = 16 * watched.job.spec().maxAttempts();
         require(watched.job.attempts().size() <= most, "dials are within their budget", awarded);
       }
       case JobEvent.AttemptStarted attempt -> {
@@ -415,31 +357,16 @@ final class Safety {
   }
 
   void workerStepped(SimulatedPeer worker, List<WorkerEffect> effects) {
-    List<OfferId> held = reserved.computeIfAbsent(worker, _ -> new ArrayList<>());
     for (WorkerEffect effect : effects) {
-      switch (effect) {
-        case WorkerEffect.StartRun start -> runStarted(worker, start.assignment());
-        // A job that is taken over is offered again under the same number, by another requester.
-        case WorkerEffect.Report(WorkerReport.Reserved(OfferId offer)) -> held.add(offer);
-        case WorkerEffect.Report(WorkerReport.Released(OfferId offer, var cause)) ->
-            require(held.remove(offer), "what is released was held", offer, cause);
-        default -> {}
+      if (effect instanceof WorkerEffect.StartRun start) {
+        runStarted(worker, start.assignment());
       }
     }
     Load load = worker.worker().load(0, 0);
+    int slots = worker.workerConfig().concurrency().values().stream().mapToInt(each -> each).sum();
     require(
-        // A bid for a batch holds several slots.
-        load.reserved() >= held.size() && held.isEmpty() == (load.reserved() == 0),
-        "the load counts the reservations",
-        worker,
-        held,
-        load);
-    int slots = worker.workerConfig().slots();
-    require(load.running() <= slots, "attempts are within the slots", worker, load);
-    require(
-        load.running() + load.reserved() + load.queued()
-            <= slots + worker.workerConfig().queueMax(),
-        "reservations and attempts are within the slots and the queue",
+        load.running() + load.reserved() <= slots,
+        "held slots and attempts are within the slots",
         worker,
         load);
   }

@@ -1,8 +1,7 @@
 package io.grapevine.simulation;
 
-import io.grapevine.auction.AuctionEvent;
-import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.JobSamples;
@@ -129,9 +128,9 @@ final class SimulatedPeer {
     requester.restart();
   }
 
-  /** Another peer tells of the auction of a job. */
-  void tellAuction(JobId job, AuctionEvent event) {
-    requester.handle(new SchedulerEvent.Network(job, event));
+  /** A worker has news of an attempt. */
+  void tellAttempt(AttemptEvent event) {
+    requester.handle(new SchedulerEvent.Attempt(event));
   }
 
   void tellWorker(WorkerEvent event) {

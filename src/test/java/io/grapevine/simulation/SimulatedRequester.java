@@ -1,20 +1,18 @@
 package io.grapevine.simulation;
 
-import io.grapevine.auction.AuctionConfig;
-import io.grapevine.auction.AuctionEffect;
-import io.grapevine.auction.AuctionEvent;
-import io.grapevine.auction.ranking.Ranking;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Bid;
+import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Offer;
+import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.Scheduler;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.Readiness;
 import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -34,7 +32,6 @@ final class SimulatedRequester {
   private final Safety safety;
   private final SimulatedStore store;
   private final SchedulerConfig config;
-  private final Ranking ranking;
   private final Map<AttemptId, WorkStream> streams = new LinkedHashMap<>();
   private final Set<AttemptId> payloadsSent = new LinkedHashSet<>();
   private Scheduler scheduler;
@@ -52,20 +49,15 @@ final class SimulatedRequester {
     this.safety = safety;
     this.store = store;
     this.config = config;
-    this.ranking = new HastyRanking(world.random(), world.between(50, 1_000));
     this.scheduler = newScheduler();
   }
 
   private Scheduler newScheduler() {
-    return new Scheduler(config, ranking, world::nextJob);
+    return new Scheduler(config, world::nextJob, _ -> 0, _ -> network.peers().size());
   }
 
   SchedulerConfig config() {
     return config;
-  }
-
-  AuctionConfig auctionConfig() {
-    return config.auction();
   }
 
   SimulatedStore store() {
@@ -124,8 +116,14 @@ final class SimulatedRequester {
   private void carryOut(SchedulerEffect effect) {
     switch (effect) {
       case SchedulerEffect.Write write -> store.write(peer, write);
-      case SchedulerEffect.Network(JobSpec job, var wanted) -> send(job, wanted);
-      case SchedulerEffect.RejectBid(Bid bid) -> reject(bid);
+      case SchedulerEffect.PublishOffer(Offer offer) -> publish(offer);
+      case SchedulerEffect.Dial dial -> dial(dial);
+      case SchedulerEffect.SendPayload(AttemptId attempt, Content payload) ->
+          sendPayload(attempt, payload);
+      case SchedulerEffect.AbandonAttempt abandon ->
+          closeWith(abandon.attempt(), WorkerEvent.CancelReceived::new);
+      case SchedulerEffect.AcknowledgeResult(AttemptId attempt) ->
+          closeWith(attempt, WorkerEvent.ResultAcknowledged::new);
       case SchedulerEffect.Detach(JobId job) ->
           streams
               .values()
@@ -142,7 +140,7 @@ final class SimulatedRequester {
       case SchedulerEffect.ReadShare request -> store.readShare(peer, request);
       case SchedulerEffect.ReadShares request -> store.readShares(peer, request);
       case SchedulerEffect.Faulted(JobId job, String on, RuntimeException defect) ->
-          throw new AssertionError("the auction of " + job + " failed on " + on, defect);
+          throw new AssertionError(job + " failed on " + on, defect);
       case SchedulerEffect.Notify _,
           SchedulerEffect.Publish _,
           SchedulerEffect.Rejected _,
@@ -151,19 +149,6 @@ final class SimulatedRequester {
           SchedulerEffect.BatchProgressed _,
           SchedulerEffect.ShareFinished _,
           SchedulerEffect.BatchClosed _ -> {}
-    }
-  }
-
-  private void send(JobSpec job, AuctionEffect.NetworkEffect effect) {
-    switch (effect) {
-      case AuctionEffect.PublishOffer(Offer offer) -> publish(offer);
-      case AuctionEffect.Dial dial -> dial(job, dial);
-      case AuctionEffect.SendPayload(AttemptId attempt) -> sendPayload(job, attempt);
-      case AuctionEffect.AbandonAttempt abandon ->
-          closeWith(abandon.attempt(), WorkerEvent.CancelReceived::new);
-      case AuctionEffect.RejectBid(Bid bid) -> reject(bid);
-      case AuctionEffect.AcknowledgeResult(AttemptId attempt) ->
-          closeWith(attempt, WorkerEvent.ResultAcknowledged::new);
     }
   }
 
@@ -177,7 +162,11 @@ final class SimulatedRequester {
           recipients++;
           double cpu = world.random().nextDouble();
           network.send(
-              peer, other, () -> other.tellWorker(new WorkerEvent.OfferReceived(offer, cpu, 0.5)));
+              peer,
+              other,
+              () ->
+                  other.tellWorker(
+                      new WorkerEvent.OfferReceived(offer, cpu, 0.5, Readiness.READY)));
         }
       }
     }
@@ -185,13 +174,14 @@ final class SimulatedRequester {
       recipients = 0;
     }
     if (world.faults().drop() == 0 || !world.chance(GOSSIP_NEVER_ANSWERS)) {
-      AuctionEvent published = new AuctionEvent.OfferPublished(offer.id(), recipients, capable);
+      SchedulerEvent published = new SchedulerEvent.OfferPublished(offer.id(), recipients, capable);
       int life = peer.life();
-      world.after(world.upTo(2), () -> hear(life, offer.id().job(), published));
+      world.after(world.upTo(2), () -> hear(life, published));
     }
   }
 
-  private void dial(JobSpec job, AuctionEffect.Dial dial) {
+  private void dial(SchedulerEffect.Dial dial) {
+    JobSpec job = dial.job();
     SimulatedPeer worker = network.peer(dial.worker());
     if (!worker.isAlive() || !network.canReach(peer, worker)) {
       if (world.chance(0.8)) {
@@ -203,6 +193,7 @@ final class SimulatedRequester {
         new WorkerEvent.AwardReceived(
             new Assignment(peer.id(), dial.attempt(), dial.reservation()),
             job.type(),
+            dial.waiting(),
             job.payload().size(),
             job.payload().digest(),
             dial.timeLeft(),
@@ -256,21 +247,23 @@ final class SimulatedRequester {
         wait,
         () -> {
           boolean payloadLeft = streams.containsKey(attempt) && payloadsSent.contains(attempt);
-          hear(life, attempt.job(), new AuctionEvent.DialFailed(attempt, why, payloadLeft));
+          hear(
+              life,
+              new SchedulerEvent.Attempt(new AttemptEvent.DialFailed(attempt, why, payloadLeft)));
         });
   }
 
-  private void hear(int life, JobId job, AuctionEvent event) {
+  private void hear(int life, SchedulerEvent event) {
     if (peer.life() == life) {
-      handle(new SchedulerEvent.Network(job, event));
+      handle(event);
     }
   }
 
-  private void sendPayload(JobSpec job, AttemptId attempt) {
+  private void sendPayload(AttemptId attempt, Content payload) {
     payloadsSent.add(attempt);
     WorkStream stream = streams.get(attempt);
     if (stream != null) {
-      network.toWorker(stream, new WorkerEvent.PayloadReceived(stream.assignment, job.payload()));
+      network.toWorker(stream, new WorkerEvent.PayloadReceived(stream.assignment, payload));
     }
   }
 
@@ -279,11 +272,5 @@ final class SimulatedRequester {
     if (stream != null && stream.requester.open) {
       network.closeWith(stream, last.apply(stream.assignment));
     }
-  }
-
-  private void reject(Bid bid) {
-    SimulatedPeer worker = network.peer(bid.worker());
-    WorkerEvent rejected = new WorkerEvent.BidRejected(peer.id(), bid.reservation());
-    network.send(peer, worker, () -> worker.tellWorker(rejected));
   }
 }

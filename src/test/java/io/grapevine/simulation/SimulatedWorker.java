@@ -1,7 +1,7 @@
 package io.grapevine.simulation;
 
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Attributes;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bid;
 import io.grapevine.job.Content;
@@ -15,6 +15,8 @@ import io.grapevine.job.Refusal;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.AttemptEvent;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredResult;
@@ -97,13 +99,13 @@ final class SimulatedWorker {
           answer(requester, refusal);
       case WorkerEffect.ConfirmAward(Assignment assignment) -> {
         if (behaviour != Behaviour.MUTE) {
-          send(assignment, new AuctionEvent.AwardConfirmed(assignment.attempt()));
+          send(assignment, new AttemptEvent.AwardConfirmed(assignment.attempt()));
         }
       }
       case WorkerEffect.DeclineAward decline ->
           close(
               decline.assignment(),
-              new AuctionEvent.AwardDeclined(
+              new AttemptEvent.AwardDeclined(
                   decline.assignment().attempt(), decline.reason(), decline.detail()));
       case WorkerEffect.StartRun start -> run(start);
       case WorkerEffect.StopRun stop -> stopped(stop.assignment());
@@ -111,17 +113,24 @@ final class SimulatedWorker {
         if (behaviour != Behaviour.SILENT) {
           send(
               heartbeat.assignment(),
-              new AuctionEvent.HeartbeatReceived(
+              new AttemptEvent.HeartbeatReceived(
                   heartbeat.assignment().attempt(), heartbeat.progress()));
         }
       }
-      case WorkerEffect.SendResult(Assignment assignment, Content result, Usage _) ->
-          deliver(assignment, result);
+      case WorkerEffect.SendResult(
+              Assignment assignment,
+              Content result,
+              Usage _,
+              Duration slotFor) ->
+          deliver(assignment, result, slotFor);
       case WorkerEffect.SendFailure failure ->
           close(
               failure.assignment(),
-              new AuctionEvent.WorkFailed(
-                  failure.assignment().attempt(), failure.failure(), failure.started()));
+              new AttemptEvent.WorkFailed(
+                  failure.assignment().attempt(),
+                  failure.failure(),
+                  failure.started(),
+                  failure.slotFor()));
       case WorkerEffect.StoreResult(StoredResult about, Content result) -> store(about, result);
       case WorkerEffect.LoadResult(Assignment assignment) -> load(assignment);
       case WorkerEffect.DeleteResult(Assignment assignment) -> {
@@ -170,27 +179,31 @@ final class SimulatedWorker {
   private void answer(PeerId to, Bid bid) {
     SimulatedPeer requester = network.peer(to);
     network.send(
-        peer,
-        requester,
-        () -> requester.tellAuction(bid.offer().job(), new AuctionEvent.BidReceived(bid)));
+        peer, requester, () -> requester.requester().handle(new SchedulerEvent.BidReceived(bid)));
   }
 
   private void answer(PeerId to, Refusal refusal) {
     if (behaviour == Behaviour.BOASTER) {
-      Load idle = new Load(0, 1, 0, 100, 0, 0);
       answer(
           to,
           new Bid(
-              refusal.offer(), peer.id(), JobSamples.reservation(7), idle, Duration.ofSeconds(3)));
+              refusal.offer(),
+              peer.id(),
+              JobSamples.reservation(7),
+              100,
+              null,
+              Duration.ofSeconds(3),
+              1_000,
+              new Load(0, 100, 100, 0, 0),
+              null,
+              Attributes.NONE));
       return;
     }
     SimulatedPeer requester = network.peer(to);
     network.send(
         peer,
         requester,
-        () ->
-            requester.tellAuction(
-                refusal.offer().job(), new AuctionEvent.RefusalReceived(refusal)));
+        () -> requester.requester().handle(new SchedulerEvent.RefusalReceived(refusal)));
   }
 
   private void run(WorkerEffect.StartRun start) {
@@ -269,7 +282,7 @@ final class SimulatedWorker {
         });
   }
 
-  private void deliver(Assignment assignment, Content result) {
+  private void deliver(Assignment assignment, Content result, Duration slotFor) {
     AttemptId attempt = assignment.attempt();
     Receipt receipt = JobSamples.receipt(attempt, assignment.requester(), peer.id(), result);
     Receipt stolen =
@@ -280,20 +293,21 @@ final class SimulatedWorker {
           send(
               assignment,
               world.chance(0.5)
-                  ? new AuctionEvent.InvalidResultReceived(attempt, "forged")
-                  : new AuctionEvent.ResultReceived(attempt, result, stolen));
-      default -> send(assignment, new AuctionEvent.ResultReceived(attempt, result, receipt));
+                  ? new AttemptEvent.InvalidResultReceived(attempt, "forged")
+                  : new AttemptEvent.ResultReceived(attempt, result, stolen, slotFor));
+      default ->
+          send(assignment, new AttemptEvent.ResultReceived(attempt, result, receipt, slotFor));
     }
   }
 
-  private void send(Assignment assignment, AuctionEvent event) {
+  private void send(Assignment assignment, AttemptEvent event) {
     WorkStream stream = streams.get(assignment);
     if (stream != null) {
       network.toRequester(stream, event);
     }
   }
 
-  private void close(Assignment assignment, AuctionEvent event) {
+  private void close(Assignment assignment, AttemptEvent event) {
     WorkStream stream = streams.remove(assignment);
     if (stream != null) {
       network.closeWith(stream, event);

@@ -4,8 +4,6 @@ import static io.grapevine.simulation.Safety.require;
 import static io.grapevine.testing.JobSamples.ECHO;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.grapevine.auction.AuctionConfig;
-import io.grapevine.auction.ReconnectPolicy;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.journal.FinishedShares;
 import io.grapevine.coordination.journal.JournalBatchResults;
@@ -28,11 +26,13 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.JobQueueLimits;
+import io.grapevine.scheduler.ReconnectPolicy;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
+import io.grapevine.worker.RequesterRules;
 import io.grapevine.worker.ResultSpill;
 import io.grapevine.worker.WorkerConfig;
 import io.grapevine.worker.WorkerEvent;
@@ -168,25 +168,20 @@ final class Simulation {
   }
 
   private WorkerConfig reliable() {
-    return Settings.worker(1 + random.nextInt(3), types(2))
-        .queue(random.nextInt(2))
-        .busyDelay(world.upTo(20))
+    return Settings.worker(types(1 + random.nextInt(3)))
         .spill(new ResultSpill(random.nextBoolean() ? 0 : 1_000, 1_000))
         .config();
   }
 
   private WorkerConfig anyWorker() {
-    int slots = 1 + random.nextInt(4);
     Set<PeerId> allowed =
         random.nextInt(8) == 0 ? Set.of(JobSamples.peer(1 + random.nextInt(4))) : Set.of();
-    return Settings.worker(slots, types(slots))
-        .reservation(world.between(100, 4_000))
-        .requesters(allowed, 1 + random.nextInt(slots))
+    return Settings.worker(types(1 + random.nextInt(4)))
+        .reservation(world.between(300, 4_000))
+        .requesters(new RequesterRules(allowed, Set.of()))
         .payloadSizeMax(random.nextInt(8) == 0 ? 1 : 1_000)
         .resultRetention(world.between(500, 10_000))
         .resultsMax(1 + random.nextInt(5))
-        .queue(random.nextInt(3))
-        .busyDelay(world.upTo(20))
         .spill(
             random.nextBoolean()
                 ? ResultSpill.NEVER
@@ -208,26 +203,16 @@ final class Simulation {
     boolean small = random.nextInt(4) == 0;
     return new SchedulerConfig(
         JobSamples.peer(number),
-        anyAuction(),
+        SelectionPolicy.SOONEST,
+        world.between(100, 2_000),
+        world.between(300, 3_000),
+        random.nextBoolean() ? ReconnectPolicy.defaults() : anyReattachment(),
         small
             ? new JobQueueLimits(1 + random.nextInt(3), 1_000, random.nextInt(3), 500, RETRY_AFTER)
             : Settings.queue(),
         random.nextInt(8) == 0 ? new ClientLimits(1, 1, 1, 10) : Settings.clients(),
         true,
         random.nextInt(8) == 0 ? 5 : 10_000);
-  }
-
-  private AuctionConfig anyAuction() {
-    Duration interval = world.between(10, 200);
-    return new AuctionConfig(
-        world.between(20, 1_000),
-        1 + random.nextInt(4),
-        1 + random.nextInt(5),
-        interval,
-        interval.plus(world.upTo(2_000)),
-        world.between(100, 2_000),
-        world.between(300, 3_000),
-        random.nextBoolean() ? ReconnectPolicy.defaults() : anyReattachment());
   }
 
   private ReconnectPolicy anyReattachment() {
@@ -310,7 +295,7 @@ final class Simulation {
           network.peers().forEach(this::dieSoon);
         }
       }
-      if (peer.number() > 1 && world.chance(hasQueue(peer) ? 0.1 : 0.002)) {
+      if (peer.number() > 1 && world.chance(0.004)) {
         peer.tellWorker(new WorkerEvent.DrainRequested());
         world.after(world.upTo(2_000), () -> peer.tellWorker(new WorkerEvent.StopRequested()));
       }
@@ -358,11 +343,16 @@ final class Simulation {
 
   private void die(SimulatedPeer peer, Duration away, boolean keepsDisk) {
     peer.crash(keepsDisk);
+    world.after(world.upTo(1_000), () -> othersNotice(peer));
     world.after(away, peer::restart);
   }
 
-  private static boolean hasQueue(SimulatedPeer peer) {
-    return peer.isAlive() && peer.worker().load(0, 0).queued() > 0;
+  private void othersNotice(SimulatedPeer gone) {
+    for (SimulatedPeer peer : network.peers()) {
+      if (peer != gone && peer.isAlive()) {
+        peer.requester().handle(new SchedulerEvent.Disconnected(gone.id()));
+      }
+    }
   }
 
   private void heal() {
@@ -399,7 +389,7 @@ final class Simulation {
     }
     for (SimulatedPeer peer : network.peers()) {
       Load load = peer.worker().load(0, 0);
-      require(load.running() + load.reserved() + load.queued() == 0, "no slot is lost", peer, load);
+      require(load.running() + load.reserved() == 0, "no slot is lost", peer, load);
     }
   }
 

@@ -51,8 +51,10 @@ class SimulationTest {
     Set<Class<?>> expected = new LinkedHashSet<>();
     expected.addAll(List.of(SchedulerEvent.class.getPermittedSubclasses()));
     expected.addAll(List.of(SchedulerEffect.class.getPermittedSubclasses()));
+    expected.addAll(List.of(SchedulerEffect.AttemptEffect.class.getPermittedSubclasses()));
     expected.removeAll(
         Set.of(
+            SchedulerEffect.AttemptEffect.class,
             SchedulerEvent.EffectFailed.class,
             SchedulerEffect.Faulted.class,
             // With a store that does not outlive the process.

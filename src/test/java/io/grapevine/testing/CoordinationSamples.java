@@ -90,7 +90,6 @@ public final class CoordinationSamples {
         requester,
         null,
         0,
-        1,
         Failure.permanent(FailureCode.NO_WORKERS, "nobody came"),
         null);
   }
@@ -104,7 +103,7 @@ public final class CoordinationSamples {
             result.digest(),
             new Usage(Duration.ofMillis(5), 10, result.size()),
             Bytes.wrap(new byte[] {1}));
-    return new Outcome(job, ECHO, JobStatus.SUCCEEDED, SELF, worker, 1, 1, null, receipt);
+    return new Outcome(job, ECHO, JobStatus.SUCCEEDED, SELF, worker, 1, null, receipt);
   }
 
   public static JobEvent.Concluded concluded(Outcome outcome) {

@@ -23,6 +23,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.InMemoryOutcomeLedger;
 import io.grapevine.ledger.OutcomeLedger;
@@ -51,6 +52,7 @@ import org.jspecify.annotations.Nullable;
  * the test adds to their history.
  */
 public final class FakeCoordinationService implements CoordinationService, WorkCatalog {
+  private final Map<JobId, WaitReason> waitReasons = new HashMap<>();
   private final Map<JobId, Job> jobs = new HashMap<>();
   private final Map<JobId, List<JobEvent>> histories = new HashMap<>();
   private final Map<JobId, Content> results = new HashMap<>();
@@ -77,6 +79,7 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
   /** Forgets everything. */
   public synchronized void reset() {
     jobs.clear();
+    waitReasons.clear();
     histories.clear();
     results.clear();
     watchers.clear();
@@ -247,6 +250,16 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
   public synchronized Optional<Job> find(JobId id) {
     check();
     return Optional.ofNullable(jobs.get(id));
+  }
+
+  /** Sets what a job waits for. */
+  public synchronized void waits(JobId id, WaitReason reason) {
+    waitReasons.put(id, reason);
+  }
+
+  @Override
+  public synchronized Optional<WaitReason> waitReason(JobId id) {
+    return Optional.ofNullable(waitReasons.get(id));
   }
 
   @Override

@@ -61,11 +61,9 @@ public final class JobSamples {
         delivery);
   }
 
-  /**
-   * A worker of four slots of which so many are taken, besides the one that is held for its bid.
-   */
+  /** A worker of four slots of which so many are taken, and one is held. */
   public static Load load(int running) {
-    return new Load(running, 1, 0, 4, 0.5, 0.5);
+    return new Load(running, 1, 4, 0.5, 0.5);
   }
 
   /** A sound receipt. */

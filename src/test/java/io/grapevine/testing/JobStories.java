@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Bid;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -13,17 +12,18 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Load;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ReservationId;
+import io.grapevine.job.ScoredBid;
 import io.grapevine.job.Usage;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 
 /** Lets jobs of the fake service go through typical stories. */
 public final class JobStories {
@@ -31,26 +31,22 @@ public final class JobStories {
 
   private JobStories() {}
 
-  public static Bid bid(Job job, int worker, int running) {
-    return new Bid(
-        new OfferId(job.id(), 1),
-        Peers.numbered(worker),
-        ReservationId.NONE,
-        new Load(running, 1, 0, 4, 0.5, 0.25),
-        Duration.ofSeconds(5));
+  /** Worker 1 was chosen, and worker 2 considered. */
+  public static List<ScoredBid> bids(int chosen) {
+    return List.of(bid(chosen, 0), bid(chosen == 2 ? 1 : 2, 1));
   }
 
-  /** Two bids, one refusal, and the first bidder has the job. */
+  private static ScoredBid bid(int worker, int running) {
+    return new ScoredBid(
+        Peers.numbered(worker),
+        1,
+        Duration.ofMillis(500L * worker),
+        new Load(running, 1, 4, 0.5, 0.25));
+  }
+
+  /** The offer has reached three workers, and the first one has the job. */
   public static void start(FakeCoordinationService service, Job job) {
-    OfferId offer = new OfferId(job.id(), 1);
-    service.happens(new JobEvent.OfferAnnounced(job.id(), NOW, 1, 3));
-    service.happens(new JobEvent.BidPlaced(job.id(), NOW, bid(job, 1, 0)));
-    service.happens(new JobEvent.BidPlaced(job.id(), NOW, bid(job, 2, 1)));
-    service.happens(
-        new JobEvent.BidRefused(
-            job.id(),
-            NOW,
-            new Refusal(offer, Peers.numbered(3), RefusalReason.BUSY, "all slots are taken")));
+    service.happens(new JobEvent.OfferAnnounced(job.id(), NOW, 3));
     award(service, job, 1);
   }
 
@@ -65,9 +61,9 @@ public final class JobStories {
         job.id(),
         NOW,
         new AttemptId(job.id(), worker),
-        new OfferId(job.id(), 1),
         Peers.numbered(worker),
-        ReservationId.NONE);
+        ReservationId.NONE,
+        bids(worker));
   }
 
   public static void failOver(FakeCoordinationService service, Job job) {
@@ -108,18 +104,20 @@ public final class JobStories {
             new Usage(Duration.ofMillis(12), job.spec().payload().size(), content.size()),
             Bytes.wrap(new byte[] {1, 2, 3}));
     return new Outcome(
-        job.id(),
-        job.spec().type(),
-        JobStatus.SUCCEEDED,
-        Peers.SELF,
-        peer,
-        worker,
-        1,
-        null,
-        receipt);
+        job.id(), job.spec().type(), JobStatus.SUCCEEDED, Peers.SELF, peer, worker, null, receipt);
   }
 
-  /** Nobody came. */
+  /** The only worker that knows the type refused. */
+  public static void refuse(FakeCoordinationService service, Job job) {
+    service.happens(
+        new JobEvent.BidRefused(
+            job.id(),
+            NOW,
+            new Refusal(1, Peers.numbered(3), RefusalReason.UNSUITABLE, "gpu is no here")));
+    fail(service, job);
+  }
+
+  /** No worker answered. */
   public static void fail(FakeCoordinationService service, Job job) {
     service.happens(new JobEvent.Concluded(job.id(), NOW, refused(job)));
   }
@@ -135,6 +133,6 @@ public final class JobStories {
   }
 
   private static Outcome unsuccessful(Job job, JobStatus status, Failure why) {
-    return new Outcome(job.id(), job.spec().type(), status, Peers.SELF, null, 0, 1, why, null);
+    return new Outcome(job.id(), job.spec().type(), status, Peers.SELF, null, 0, why, null);
   }
 }

@@ -1,7 +1,5 @@
 package io.grapevine.testing;
 
-import io.grapevine.auction.AuctionConfig;
-import io.grapevine.auction.ranking.Ranking;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.JobJournal;
@@ -27,11 +25,9 @@ import java.util.random.RandomGenerator;
 public final class PeerComponentsBuilder {
   private final JobNetwork network;
   private final WorkCatalog catalog;
-  private final Ranking ranking;
   private final OutcomeVerifier verifier;
   private JobJournal journal;
-  private AuctionConfig auction = Settings.auction();
-  private WorkerConfig worker = Settings.worker(1, Map.of()).config();
+  private WorkerConfig worker = Settings.worker(Map.of()).config();
   private JobRunner runner = PeerComponents.IDLE;
   private CoordinationConfig bounds = Settings.coordination();
   private final List<CoordinationListener> listeners = new ArrayList<>();
@@ -41,25 +37,15 @@ public final class PeerComponentsBuilder {
   private ResultStore results = ResultStore.NONE;
 
   public PeerComponentsBuilder(
-      JobNetwork network,
-      JobJournal journal,
-      WorkCatalog catalog,
-      Ranking ranking,
-      OutcomeVerifier verifier) {
+      JobNetwork network, JobJournal journal, WorkCatalog catalog, OutcomeVerifier verifier) {
     this.network = network;
     this.journal = journal;
     this.catalog = catalog;
-    this.ranking = ranking;
     this.verifier = verifier;
   }
 
   public PeerComponentsBuilder journal(JobJournal value) {
     journal = value;
-    return this;
-  }
-
-  public PeerComponentsBuilder auction(AuctionConfig value) {
-    auction = value;
     return this;
   }
 
@@ -107,8 +93,6 @@ public final class PeerComponentsBuilder {
         journal,
         new InMemoryOutcomeLedger(bounds.outcomesKept(), verifier),
         catalog,
-        auction,
-        ranking,
         worker,
         runner,
         bounds,

@@ -1,11 +1,13 @@
 package io.grapevine.testing;
 
-import io.grapevine.auction.AuctionConfig;
-import io.grapevine.auction.ReconnectPolicy;
 import io.grapevine.coordination.CoordinationConfig;
+import io.grapevine.job.SelectionPolicy;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.JobQueueLimits;
+import io.grapevine.scheduler.ReconnectPolicy;
+import io.grapevine.scheduler.SchedulerConfig;
 import java.time.Duration;
 import java.util.Map;
 
@@ -13,16 +15,18 @@ import java.util.Map;
 public final class Settings {
   private Settings() {}
 
-  public static AuctionConfig auction() {
-    return new AuctionConfig(
-        Duration.ofSeconds(1),
-        3,
-        4,
-        Duration.ofMillis(100),
-        Duration.ofSeconds(2),
+  /** A scheduler with a durable journal. */
+  public static SchedulerConfig scheduler(PeerId self) {
+    return new SchedulerConfig(
+        self,
+        SelectionPolicy.SOONEST,
         Duration.ofSeconds(3),
         Duration.ofSeconds(5),
-        ReconnectPolicy.defaults());
+        ReconnectPolicy.defaults(),
+        queue(),
+        clients(),
+        true,
+        10_000);
   }
 
   public static CoordinationConfig coordination() {
@@ -32,6 +36,9 @@ public final class Settings {
         3,
         10,
         8 << 20,
+        SelectionPolicy.SOONEST,
+        Duration.ofSeconds(3),
+        Duration.ofSeconds(5),
         queue(),
         clients(),
         10_000,
@@ -47,8 +54,8 @@ public final class Settings {
     return new ClientLimits(10_000, 10_000, 20_000, 10_000);
   }
 
-  /** A worker without a queue, a delay, attributes and a disk. */
-  public static WorkerSettings worker(int slots, Map<WorkType, Integer> concurrency) {
-    return new WorkerSettings(slots, concurrency);
+  /** A worker without attributes and a disk. */
+  public static WorkerSettings worker(Map<WorkType, Integer> concurrency) {
+    return new WorkerSettings(concurrency);
   }
 }

@@ -2,7 +2,6 @@ package io.grapevine.testing;
 
 import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.worker.RequesterRules;
 import io.grapevine.worker.ResultSpill;
 import io.grapevine.worker.WorkerConfig;
@@ -13,43 +12,27 @@ import java.util.TreeMap;
 
 /** Settings of a worker, of which a test changes some. */
 public final class WorkerSettings {
-  private static final int OFFERS_PER_SECOND = 10_000;
-
-  private final int slots;
   private final Map<WorkType, Integer> concurrency;
-  private int queueMax;
+  private int processors = 2;
   private Duration reservation = Duration.ofSeconds(3);
-  private Duration busyDelay = Duration.ZERO;
   private long payloadSizeMax = 8L << 20;
   private Duration resultRetention = Duration.ofMinutes(10);
   private int resultsMax = 1_000;
-  private RequesterRules requesters;
+  private RequesterRules requesters = new RequesterRules(Set.of(), Set.of());
   private Attributes attributes = Attributes.NONE;
   private ResultSpill spill = ResultSpill.NEVER;
 
-  WorkerSettings(int slots, Map<WorkType, Integer> concurrency) {
-    this.slots = slots;
+  WorkerSettings(Map<WorkType, Integer> concurrency) {
     this.concurrency = concurrency;
-    this.requesters = rules(Set.of(), slots);
   }
 
-  private static RequesterRules rules(Set<PeerId> allowed, int reservationsMax) {
-    return new RequesterRules(
-        allowed, Set.of(), reservationsMax, Integer.MAX_VALUE, OFFERS_PER_SECOND);
-  }
-
-  public WorkerSettings queue(int places) {
-    queueMax = places;
+  public WorkerSettings processors(int count) {
+    processors = count;
     return this;
   }
 
   public WorkerSettings reservation(Duration time) {
     reservation = time;
-    return this;
-  }
-
-  public WorkerSettings busyDelay(Duration delay) {
-    busyDelay = delay;
     return this;
   }
 
@@ -73,11 +56,6 @@ public final class WorkerSettings {
     return this;
   }
 
-  /** Admits these requesters, all if there are none, with so many reservations each. */
-  public WorkerSettings requesters(Set<PeerId> allowed, int reservationsMax) {
-    return requesters(rules(allowed, reservationsMax));
-  }
-
   public WorkerSettings attributes(Attributes named) {
     attributes = named;
     return this;
@@ -90,11 +68,9 @@ public final class WorkerSettings {
 
   public WorkerConfig config() {
     return new WorkerConfig(
-        slots,
+        processors,
         new TreeMap<>(concurrency),
-        queueMax,
         reservation,
-        busyDelay,
         payloadSizeMax,
         resultRetention,
         resultsMax,

@@ -1,64 +1,96 @@
 package io.grapevine.worker;
 
 import static io.grapevine.testing.JobSamples.ECHO;
+import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.worker.WorkerFixture.SCRAPE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.grapevine.job.WorkType;
-import java.util.List;
+import java.time.Instant;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class CapacityTest {
-  private final Capacity capacity = new Capacity(3, Map.of(ECHO, 3, SCRAPE, 1), 1);
+  private static final int PROCESSORS = 4;
 
   @Test
-  void slotsAreLimitedForAllTypesAndForEach() {
-    capacity.take(ECHO, SlotKind.RUN);
-    capacity.take(SCRAPE, SlotKind.RUN);
-    assertThat(capacity.hasRoomFor(SCRAPE, SlotKind.RUN)).isFalse();
-    assertThatIllegalStateException().isThrownBy(() -> capacity.take(SCRAPE, SlotKind.RUN));
-    capacity.take(ECHO, SlotKind.RUN);
-    assertThat(capacity.hasRoomFor(ECHO, SlotKind.RUN)).isFalse();
-    capacity.verify(List.of(slot(ECHO), slot(ECHO), slot(SCRAPE)));
-    capacity.free(ECHO, SlotKind.RUN);
-    assertThat(capacity.hasRoomFor(ECHO, SlotKind.RUN)).isTrue();
+  void typesWithFixedLimitsDoNotShareSlots() {
+    Capacity capacity = new Capacity(PROCESSORS, Map.of(ECHO, 3, SCRAPE, 1));
+    take(capacity, SCRAPE, 1);
+    assertThat(capacity.room(SCRAPE)).isZero();
+    assertThat(capacity.room(ECHO)).isEqualTo(3);
+    assertThat(capacity.areShared(ECHO, SCRAPE)).isFalse();
+    assertThatIllegalStateException().isThrownBy(() -> capacity.take(SCRAPE));
+    capacity.free(SCRAPE);
+    assertThat(capacity.room(SCRAPE)).isEqualTo(1);
+  }
+
+  @Test
+  void typesWithFoundLimitsShareTheMachine() {
+    Capacity capacity = new Capacity(PROCESSORS, Map.of(ECHO, 0, SCRAPE, 0));
+    assertThat(capacity.room(ECHO)).isEqualTo(PROCESSORS);
+    take(capacity, ECHO, 3);
+    assertThat(capacity.room(SCRAPE)).isEqualTo(1);
+    take(capacity, SCRAPE, 1);
+    assertThat(capacity.room(ECHO)).isZero();
+  }
+
+  @Test
+  void typeWithAFixedLimitLeavesTheMachineToOthers() {
+    Capacity capacity = new Capacity(PROCESSORS, Map.of(ECHO, 0, SCRAPE, 9));
+    take(capacity, SCRAPE, 9);
+    assertThat(capacity.room(ECHO)).isEqualTo(PROCESSORS);
+  }
+
+  @Test
+  void slotOfATypeThatMostlyWaitsIsASmallPartOfTheMachine() {
+    Capacity capacity = new Capacity(PROCESSORS, Map.of(ECHO, 0, SCRAPE, 0));
+    Instant now = START;
+    while (capacity.limit(SCRAPE) < 4 * PROCESSORS) {
+      take(capacity, SCRAPE, capacity.room(SCRAPE));
+      Instant startedAt = now;
+      now = now.plusSeconds(1);
+      for (int left = capacity.used(SCRAPE); left > 0; left--) {
+        Instant end = now;
+        capacity.adapt(
+            SCRAPE,
+            limit -> {
+              limit.waiting(1_000, end);
+              limit.succeeded(startedAt, 1, capacity.used(SCRAPE), true, end);
+            });
+      }
+    }
+    while (capacity.used(SCRAPE) > PROCESSORS) {
+      capacity.free(SCRAPE);
+    }
+    assertThat(capacity.room(ECHO)).as("a quarter is in use").isEqualTo(3);
   }
 
   @Test
   void slotThatIsNotUsedCannotBeFreed() {
-    assertThatIllegalStateException().isThrownBy(() -> capacity.free(ECHO, SlotKind.RUN));
+    Capacity capacity = new Capacity(PROCESSORS, Map.of(ECHO, 3));
+    assertThatIllegalStateException().isThrownBy(() -> capacity.free(ECHO));
   }
 
   @Test
   void verificationFindsWrongCounts() {
-    capacity.take(ECHO, SlotKind.RUN);
-    assertThatIllegalStateException()
-        .isThrownBy(() -> capacity.verify(List.of()))
-        .withMessageContaining("1 of 3 slots");
-    assertThatIllegalStateException().isThrownBy(() -> capacity.verify(List.of(slot(SCRAPE))));
+    Capacity capacity = new Capacity(PROCESSORS, Map.of(ECHO, 3, SCRAPE, 1));
+    take(capacity, ECHO, 1);
+    capacity.verify(Map.of(ECHO, 1));
+    assertThatIllegalStateException().isThrownBy(() -> capacity.verify(Map.of()));
+    assertThatIllegalStateException().isThrownBy(() -> capacity.verify(Map.of(SCRAPE, 1)));
   }
 
   @Test
-  void queuePlacesAreCountedForAllTypesTogether() {
-    capacity.take(SCRAPE, SlotKind.QUEUE);
-    assertThat(capacity.hasRoomFor(ECHO, SlotKind.QUEUE)).isFalse();
-    assertThat(capacity.hasRoomFor(SCRAPE, SlotKind.RUN)).isTrue();
-    assertThat(capacity.room(ECHO, SlotKind.RUN)).isEqualTo(3);
-    assertThatIllegalStateException().isThrownBy(() -> capacity.take(ECHO, SlotKind.QUEUE));
-    assertThatIllegalStateException()
-        .isThrownBy(() -> capacity.verify(List.of(slot(SCRAPE))))
-        .withMessageContaining("1 of 1 places in the queue");
-    capacity.verify(List.of(new SlotUse(SCRAPE, SlotKind.QUEUE)));
+  void unknownTypeHasNoSlots() {
+    Capacity capacity = new Capacity(PROCESSORS, Map.of(ECHO, 0));
+    assertThat(capacity.room(new WorkType("other"))).isZero();
   }
 
-  @Test
-  void unknownTypeHasNoQueuePlace() {
-    assertThat(capacity.hasRoomFor(new WorkType("other"), SlotKind.QUEUE)).isFalse();
-  }
-
-  private static SlotUse slot(WorkType type) {
-    return new SlotUse(type, SlotKind.RUN);
+  private static void take(Capacity capacity, WorkType type, int slots) {
+    for (int slot = 0; slot < slots; slot++) {
+      capacity.take(type);
+    }
   }
 }

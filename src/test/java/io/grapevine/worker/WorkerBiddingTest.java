@@ -1,209 +1,251 @@
 package io.grapevine.worker;
 
 import static io.grapevine.testing.JobSamples.ECHO;
-import static io.grapevine.testing.JobSamples.job;
+import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.peer;
-import static io.grapevine.worker.WorkerFixture.PAYLOAD;
+import static io.grapevine.worker.WorkerFixture.OTHER;
 import static io.grapevine.worker.WorkerFixture.REQUESTER;
 import static io.grapevine.worker.WorkerFixture.SCRAPE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Attributes;
+import io.grapevine.job.Bid;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Load;
 import io.grapevine.job.Offer;
-import io.grapevine.job.OfferId;
-import io.grapevine.job.RefusalReason;
 import io.grapevine.job.Requirement;
-import io.grapevine.job.Requirements;
+import io.grapevine.job.ReservationId;
 import io.grapevine.job.Sampling;
 import io.grapevine.job.WorkType;
-import io.grapevine.testing.Settings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class WorkerBiddingTest {
   @Test
-  void bidHasTheLoadAndReservesASlot() {
-    WorkerFixture fixture = WorkerFixture.withSlots(2).offer(1, 1);
-    WorkerEffect.SendBid sent =
-        (WorkerEffect.SendBid)
-            fixture.effects().stream()
-                .filter(WorkerEffect.SendBid.class::isInstance)
-                .findFirst()
-                .orElseThrow();
-    assertThat(sent.requester()).isEqualTo(peer(REQUESTER));
-    assertThat(sent.bid().worker()).isEqualTo(peer(1));
-    assertThat(sent.bid().validFor()).isEqualTo(fixture.config.reservation());
-    assertThat(sent.bid().load()).isEqualTo(new Load(0, 1, 0, 2, 0.5, 0));
+  void bidHasAsManySlotsAsWantedAndFree() {
+    assertThat(WorkerFixture.withSlots(4).offer(3).lines()).containsExactly("bid 3 for 100");
+    assertThat(WorkerFixture.withSlots(4).offer(9).lines()).containsExactly("bid 4 for 100");
+    WorkerFixture fixture = WorkerFixture.withSlots(4).offer(2);
     assertThat(fixture.reports())
-        .containsExactly(new WorkerReport.Reserved(new OfferId(job(1), 1)));
+        .containsExactly(new WorkerReport.Reserved(fixture.latestOffer(), 2));
+    assertThat(fixture.held()).isEqualTo(2);
   }
 
   @Test
-  void offerOfAnUnknownTypeIsIgnored() {
-    WorkerFixture fixture =
-        WorkerFixture.withSlots(1).offer(REQUESTER, 1, 1, new WorkType("other"));
-    assertThat(fixture.effects()).isEmpty();
+  void bidTellsOfTheWorker() {
+    Bid bid = WorkerFixture.withSlots(4).offer(3).bid();
+    assertThat(bid.worker()).isEqualTo(peer(1));
+    assertThat(bid.validFor()).isEqualTo(WorkerFixture.settings(4).config().reservation());
+    assertThat(bid.load()).isEqualTo(new Load(0, 3, 4, 0.5, 0));
   }
 
   @Test
-  void offerOutsideTheSampleIsIgnored() {
-    WorkerFixture fixture = WorkerFixture.withSlots(1_000);
-    IntStream.range(1, 500)
-        .forEach(
-            job -> {
-              fixture.offer(REQUESTER, job, 1, ECHO, PAYLOAD.size(), 300);
-              OfferId offer = new OfferId(job(job), 1);
-              if (Sampling.includes(offer, 300, peer(1))) {
-                assertThat(fixture.lines()).containsExactly("bid 1 for 100");
-              } else {
-                assertThat(fixture.lines()).isEmpty();
-                assertThat(fixture.reports())
-                    .containsExactly(
-                        new WorkerReport.Skipped(offer, WorkerReport.SkipReason.NOT_SAMPLED));
-              }
-            });
-  }
-
-  @Test
-  void refusalHasAReason() {
-    WorkerConfig narrow =
-        Settings.worker(2, Map.of(ECHO, 2))
-            .payloadSizeMax(PAYLOAD.size())
-            .requesters(Set.of(peer(REQUESTER)), 1)
-            .config();
-    assertThat(refusal(new WorkerFixture(narrow).offer(7, 1, 1, ECHO)))
-        .isEqualTo(RefusalReason.NOT_ALLOWED);
-    assertThat(
-            refusal(
-                new WorkerFixture(narrow)
-                    .offer(REQUESTER, 1, 1, ECHO, PAYLOAD.size() + 1, Offer.SAMPLE_ALL)))
-        .isEqualTo(RefusalReason.PAYLOAD_TOO_LARGE);
-    assertThat(refusal(new WorkerFixture(narrow).drain().offer(1, 1)))
-        .isEqualTo(RefusalReason.SHUTTING_DOWN);
-    assertThat(refusal(new WorkerFixture(narrow).offer(1, 1).offer(2, 1)))
-        .isEqualTo(RefusalReason.TOO_MANY_OFFERS);
-    assertThat(refusal(WorkerFixture.withSlots(1).offer(1, 1).offer(2, 1)))
-        .isEqualTo(RefusalReason.BUSY);
-  }
-
-  @Test
-  void obstacleOfTheHandlerIsARefusal() {
-    WorkerFixture fixture =
-        WorkerFixture.withSlots(1).offer(1, Readiness.unavailable("the endpoint is down"));
-    assertThat(refusal(fixture)).isEqualTo(RefusalReason.UNAVAILABLE);
-    assertThat(fixture.offer(1, Readiness.READY).lines()).containsExactly("bid 1 for 100");
-    assertThat(fixture.offer(1, Readiness.unavailable("it is down again")).lines())
-        .containsExactly("refuse UNAVAILABLE");
-    assertThat(fixture.worker.load(0, 0).reserved()).isZero();
-  }
-
-  @Test
-  void bidSaysHowLongSuchJobsTook() {
-    WorkerFixture fixture = WorkerFixture.withSlots(1);
-    assertThat(fixture.offer(1, 1).bid().runTime()).isNull();
-    fixture.award(1, 1, 1).payload(1, 1).after(Duration.ofSeconds(3)).completed(1, 1);
-    assertThat(fixture.offer(2, 1).bid().runTime()).isEqualTo(Duration.ofSeconds(3));
-    fixture.send(new WorkerEvent.RunTimesFound(ECHO, List.of(Duration.ofSeconds(8))));
-    assertThat(fixture.offer(2, 1).bid().runTime()).isEqualTo(Duration.ofSeconds(4));
-  }
-
-  @Test
-  void handlerReadinessIsInTheBid() {
-    Readiness slow =
-        new Readiness(Duration.ofMinutes(1), Attributes.of(Map.of("model", "tiny, large")));
-    Requirements large =
-        new Requirements(
-            List.of(new Requirement("model", Comparison.CONTAINS, "large")), List.of());
-    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1, large, slow);
-    assertThat(fixture.bid().runTime()).isEqualTo(Duration.ofMinutes(1));
-    assertThat(fixture.bid().attributes().find("model")).contains("tiny, large");
-    assertThat(refusal(fixture.offer(2, large, Readiness.READY)))
-        .isEqualTo(RefusalReason.UNSUITABLE);
-  }
-
-  @Test
-  void payloadOfTheLargestSizeIsAccepted() {
-    WorkerFixture fixture = WorkerFixture.withSlots(1);
-    fixture.offer(REQUESTER, 1, 1, ECHO, fixture.config.payloadSizeMax(), Offer.SAMPLE_ALL);
+  void typeHasItsOwnSlots() {
+    WorkerFixture fixture = WorkerFixture.withSlots(3).offer(REQUESTER, SCRAPE, 5);
     assertThat(fixture.lines()).containsExactly("bid 1 for 100");
+    assertThat(fixture.offer(REQUESTER, ECHO, 5).lines()).containsExactly("bid 3 for 100");
   }
 
   @Test
-  void typeHasItsOwnLimit() {
-    WorkerFixture fixture = WorkerFixture.withSlots(3).offer(REQUESTER, 1, 1, SCRAPE);
-    assertThat(fixture.offer(REQUESTER, 2, 1, SCRAPE).lines()).containsExactly("refuse BUSY");
-    assertThat(fixture.offer(REQUESTER, 3, 1, ECHO).lines()).containsExactly("bid 1 for 100");
+  void repeatedOfferTellsOfTheSlotsAlreadyHeld() {
+    WorkerFixture fixture = WorkerFixture.withSlots(4).offer(3);
+    ReservationId reservation = fixture.bid().reservation();
+    assertThat(fixture.offer(3).lines()).containsExactly("bid 3 for 100");
+    assertThat(fixture.offer(9).lines()).containsExactly("bid 4 for 100");
+    assertThat(fixture.bid().reservation()).isNotEqualTo(reservation);
+    assertThat(fixture.held()).isEqualTo(4);
   }
 
   @Test
-  void repeatedOfferRenewsTheReservation() {
-    WorkerFixture fixture = WorkerFixture.withSlots(2).offer(1, 1);
-    fixture.after(Duration.ofSeconds(2)).offer(1, 1);
-    assertThat(fixture.lines()).containsExactly("bid 1 for 100");
-    assertThat(fixture.reports()).isEmpty();
-    assertThat(fixture.worker.load(0, 0).reserved()).isEqualTo(1);
-    assertThat(fixture.worker.nextDeadline()).contains(fixture.now.plusSeconds(3));
+  void repeatedOfferDoesNotHoldUnusedSlotsForLonger() {
+    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1).after(Duration.ofSeconds(2));
+    assertThat(fixture.offer(1).bid().validFor()).isEqualTo(Duration.ofSeconds(1));
   }
 
   @Test
-  void newRoundReplacesTheReservation() {
-    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1, 1).offer(1, 2);
-    assertThat(fixture.lines()).containsExactly("bid 2 for 100");
-    assertThat(fixture.worker.load(0, 0).reserved()).isEqualTo(1);
-    assertThat(fixture.rejected(1, 1).reports()).as("the older bid").isEmpty();
-    assertThat(fixture.worker.load(0, 0).reserved()).isEqualTo(1);
+  void busyWorkerRefusesAndBidsWhenASlotIsFree() {
+    WorkerFixture fixture = WorkerFixture.running().offer(OTHER, 1);
+    assertThat(fixture.lines()).containsExactly("refuse BUSY");
+    long offer = fixture.latestOffer();
+    assertThat(fixture.failed(1).lines())
+        .containsExactly("failure #1 WORK_FAILED", "bid 1 for another");
+    assertThat(fixture.bid().offer()).isEqualTo(offer);
   }
 
   @Test
-  void offerOfAnOlderRoundIsIgnored() {
-    assertThat(WorkerFixture.withSlots(1).offer(1, 2).offer(1, 1).effects()).isEmpty();
-  }
-
-  @Test
-  void jobIdOfAnotherRequesterIsAnotherJob() {
-    WorkerFixture fixture = WorkerFixture.withSlots(2).offer(1, 1).offer(7, 1, 1, ECHO);
-    assertThat(fixture.lines()).containsExactly("bid 1 for another");
-    assertThat(fixture.worker.load(0, 0).reserved()).isEqualTo(2);
-  }
-
-  @Test
-  void rejectedBidFreesItsSlotAtOnce() {
-    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1, 1).rejected(1, 1);
-    assertThat(fixture.reports())
-        .containsExactly(
-            new WorkerReport.Released(new OfferId(job(1), 1), WorkerReport.ReleaseReason.REJECTED));
-    assertThat(fixture.offer(2, 1).lines()).containsExactly("bid 1 for 100");
-  }
-
-  @Test
-  void reservationExpires() {
-    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1, 1);
-    assertThat(fixture.after(Duration.ofMillis(2_999)).offer(2, 1).lines())
-        .containsExactly("refuse BUSY");
-    assertThat(fixture.after(Duration.ofMillis(1)).reports())
-        .containsExactly(
-            new WorkerReport.Released(new OfferId(job(1), 1), WorkerReport.ReleaseReason.EXPIRED));
+  void slotThatIsNotUsedInTimeIsFreed() {
+    WorkerFixture fixture = WorkerFixture.withSlots(2).offer(2);
+    assertThat(fixture.worker.nextDeadline()).contains(START.plus(fixture.config.reservation()));
+    assertThat(fixture.whenDue().reports()).containsExactly(new WorkerReport.Released(2));
+    assertThat(fixture.held()).isZero();
+    assertThat(fixture.lines()).as("its requester has to ask again").isEmpty();
     assertThat(fixture.worker.nextDeadline()).isEmpty();
   }
 
   @Test
   void timersAreHandledBeforeALaterEvent() {
-    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1, 1);
+    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(OTHER, 1);
     fixture.now = fixture.now.plusSeconds(10);
-    assertThat(fixture.offer(2, 1).lines()).containsExactly("bid 1 for 100");
+    assertThat(fixture.offer(1).lines()).containsExactly("bid 1 for 100");
   }
 
-  private static RefusalReason refusal(WorkerFixture fixture) {
-    return fixture.effects().stream()
-        .filter(WorkerEffect.SendRefusal.class::isInstance)
-        .map(effect -> ((WorkerEffect.SendRefusal) effect).refusal().reason())
-        .findFirst()
-        .orElseThrow();
+  /** The requester asks again in time if it still wants slots. */
+  @Test
+  void offerIsForgottenAfterAWhile() {
+    WorkerFixture fixture = WorkerFixture.running().offer(OTHER, 1).after(Duration.ofSeconds(10));
+    assertThat(fixture.completed(1).lines()).containsExactly("result #1 and keep the slot");
+  }
+
+  // Run times
+
+  @Test
+  void bidSaysHowLongSuchJobsTook() {
+    WorkerFixture fixture = WorkerFixture.withSlots(1);
+    assertThat(fixture.offer(1).bid().runTime()).isNull();
+    fixture.start(1).after(Duration.ofSeconds(3)).completed(1);
+    assertThat(fixture.offer(1).bid().runTime()).isEqualTo(Duration.ofSeconds(3));
+  }
+
+  @Test
+  void runTimesFromBeforeARestartAreInTheBid() {
+    WorkerFixture fixture = WorkerFixture.withSlots(1);
+    fixture.send(new WorkerEvent.RunTimesFound(ECHO, List.of(Duration.ofSeconds(8))));
+    assertThat(fixture.offer(1).bid().runTime()).isEqualTo(Duration.ofSeconds(8));
+  }
+
+  @Test
+  void readinessOfTheHandlerIsInTheBid() {
+    List<Requirement> large = List.of(new Requirement("model", Comparison.CONTAINS, "large"));
+    Readiness slow =
+        new Readiness(Duration.ofMinutes(1), Attributes.of(Map.of("model", "tiny, large")));
+    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(large, slow);
+    assertThat(fixture.bid().runTime()).isEqualTo(Duration.ofMinutes(1));
+    assertThat(fixture.bid().attributes().find("model")).contains("tiny, large");
+    assertThat(fixture.offer(large, Readiness.READY).lines()).containsExactly("refuse UNSUITABLE");
+  }
+
+  // Refusals
+
+  @Test
+  void requesterThatIsNotAllowedIsRefused() {
+    RequesterRules only = new RequesterRules(Set.of(peer(REQUESTER)), Set.of());
+    assertThat(withRules(only).offer(1).lines()).containsExactly("bid 1 for 100");
+    assertThat(withRules(only).offer(OTHER, 1).lines()).containsExactly("refuse NOT_ALLOWED");
+    RequesterRules denied = new RequesterRules(Set.of(), Set.of(peer(REQUESTER)));
+    assertThat(withRules(denied).offer(1).lines()).containsExactly("refuse NOT_ALLOWED");
+    assertThat(withRules(denied).offer(OTHER, 1).lines()).containsExactly("bid 1 for another");
+    RequesterRules both = new RequesterRules(Set.of(peer(REQUESTER)), Set.of(peer(REQUESTER)));
+    assertThat(withRules(both).offer(1).lines()).containsExactly("refuse NOT_ALLOWED");
+  }
+
+  @Test
+  void obstacleOfTheHandlerIsARefusal() {
+    WorkerFixture fixture =
+        WorkerFixture.withSlots(1).offer(List.of(), Readiness.unavailable("the endpoint is down"));
+    assertThat(fixture.lines()).containsExactly("refuse UNAVAILABLE");
+    assertThat(detail(fixture)).isEqualTo("the endpoint is down");
+    assertThat(fixture.offer(1).lines()).containsExactly("bid 1 for 100");
+  }
+
+  @Test
+  void refusalNamesTheMissedRequirement() {
+    Attributes attributes = Attributes.of(Map.of("region", "eu", "cpus", "4"));
+    WorkerFixture fixture =
+        new WorkerFixture(WorkerFixture.settings(9).attributes(attributes).config());
+    assertThat(fixture.offer(hard("region", Comparison.EQUALS, "us"), Readiness.READY).lines())
+        .containsExactly("refuse UNSUITABLE");
+    assertThat(detail(fixture)).isEqualTo("region is eu here");
+    assertThat(fixture.offer(hard("gpu", Comparison.AT_LEAST, "1"), Readiness.READY).lines())
+        .containsExactly("refuse UNSUITABLE");
+    assertThat(detail(fixture)).isEqualTo("this worker does not have gpu 1");
+    assertThat(fixture.offer(hard("cpus", Comparison.AT_LEAST, "4"), Readiness.READY).lines())
+        .containsExactly("bid 1 for 100");
+    assertThat(fixture.bid().attributes()).isEqualTo(attributes);
+  }
+
+  // Silence
+
+  @Test
+  void offerOfAnUnknownTypeIsIgnored() {
+    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(REQUESTER, new WorkType("other"), 1);
+    assertThat(fixture.effects()).isEmpty();
+  }
+
+  @Test
+  void offerOutsideTheSampleIsIgnored() {
+    int rate = Offer.SAMPLE_ALL / 4;
+    int answers = 0;
+    for (int id = 1; id <= 400; id++) {
+      WorkerFixture fixture = WorkerFixture.withSlots(1);
+      Offer offer = new Offer(id, ECHO, peer(REQUESTER), 1, rate, List.of(), Set.of());
+      fixture.offer(offer, Readiness.READY);
+      if (Sampling.includes(id, rate, peer(1))) {
+        answers++;
+        assertThat(fixture.lines()).containsExactly("bid 1 for 100");
+      } else {
+        assertThat(fixture.lines()).isEmpty();
+        assertThat(fixture.reports())
+            .containsExactly(new WorkerReport.Skipped(id, WorkerReport.SkipReason.NOT_SAMPLED));
+      }
+    }
+    assertThat(answers).isBetween(60, 140);
+  }
+
+  @Test
+  void offerForOtherWorkersIsIgnored() {
+    WorkerFixture fixture = WorkerFixture.withSlots(1);
+    assertThat(fixture.offer(offerFor(1, 2), Readiness.READY).lines()).isEmpty();
+    assertThat(fixture.offer(offerFor(2, 1), Readiness.READY).lines())
+        .containsExactly("bid 1 for 100");
+  }
+
+  @Test
+  void offersOfARequesterAreLimitedPerSecond() {
+    WorkerFixture fixture = WorkerFixture.withSlots(1);
+    for (int offer = 1; offer <= OfferRates.PER_SECOND; offer++) {
+      assertThat(fixture.offer(1).lines()).containsExactly("bid 1 for 100");
+    }
+    assertThat(fixture.offer(1).reports())
+        .containsExactly(
+            new WorkerReport.Skipped(fixture.latestOffer(), WorkerReport.SkipReason.TOO_OFTEN));
+    assertThat(fixture.lines()).isEmpty();
+    assertThat(fixture.offer(OTHER, 1).lines())
+        .as("another requester has a rate of its own")
+        .containsExactly("refuse BUSY");
+    assertThat(fixture.after(Duration.ofMillis(1)).offer(1).lines())
+        .containsExactly("bid 1 for 100");
+  }
+
+  @Test
+  void requestersWithAnOfferRateAreLimited() {
+    OfferRates rates = new OfferRates();
+    for (int offer = 0; offer < OfferRates.PER_SECOND; offer++) {
+      assertThat(rates.admits(peer(1), START)).isTrue();
+    }
+    assertThat(rates.admits(peer(1), START)).isFalse();
+    for (int other = 2; other < 2 + OfferRates.REQUESTERS_MAX; other++) {
+      assertThat(rates.admits(peer(other), START)).isTrue();
+    }
+    assertThat(rates.admits(peer(1), START)).as("it was silent for longest").isTrue();
+  }
+
+  private static Offer offerFor(int id, int worker) {
+    return new Offer(
+        id, ECHO, peer(REQUESTER), 1, Offer.SAMPLE_ALL, List.of(), Set.of(peer(worker)));
+  }
+
+  private static List<Requirement> hard(String name, Comparison comparison, String value) {
+    return List.of(new Requirement(name, comparison, value));
+  }
+
+  private static String detail(WorkerFixture fixture) {
+    return fixture.only(WorkerEffect.SendRefusal.class).refusal().detail();
+  }
+
+  private static WorkerFixture withRules(RequesterRules rules) {
+    return new WorkerFixture(WorkerFixture.settings(1).requesters(rules).config());
   }
 }

@@ -13,9 +13,8 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Offer;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Progress;
-import io.grapevine.job.Requirements;
+import io.grapevine.job.Requirement;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -24,210 +23,184 @@ import io.grapevine.testing.Settings;
 import io.grapevine.testing.WorkerSettings;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
- * A worker in virtual time, with a word for everything that can happen to it. Jobs, rounds,
- * attempts and requesters are numbers; requester 100 is the one that is meant where none is named.
- * Each effect is one short line.
+ * A worker in virtual time, with a method for each event. Requesters, jobs and attempts are
+ * numbers; {@link #REQUESTER} is meant if no requester is given. Each effect is one short line.
  */
 final class WorkerFixture {
   static final int REQUESTER = 100;
+
+  /** Another requester. */
+  static final int OTHER = 7;
+
   static final WorkType SCRAPE = new WorkType("web-scrape");
   static final Duration LEASE = Duration.ofSeconds(6);
   static final Duration TIME_LEFT = Duration.ofSeconds(30);
   static final Content PAYLOAD = content("payload");
   static final Content RESULT = content("result");
 
-  static final Duration PAUSE = Duration.ofMillis(10);
+  /** After this time a slot that is not used can be taken back. */
+  static final Duration AWARD_TIME = Duration.ofMillis(250);
 
   final Worker worker;
   final WorkerConfig config;
   Instant now = START;
 
-  /** What the worker last promised for an offer. */
-  private final Map<Bidden, ReservationId> reservations = new LinkedHashMap<>();
+  /** The latest reservation of each requester for each type. */
+  private final Map<Asked, ReservationId> reservations = new LinkedHashMap<>();
 
-  /** The attempts that were awarded. */
+  /** The latest award of each attempt. */
   private final Map<Named, Assignment> awarded = new LinkedHashMap<>();
 
+  /** The types of the offers, by their ids. */
+  private final Map<Long, WorkType> types = new LinkedHashMap<>();
+
   private List<WorkerEffect> last = List.of();
+  private long offers;
+
+  private record Asked(PeerId requester, WorkType type) {}
+
+  private record Named(PeerId requester, AttemptId attempt) {}
 
   WorkerFixture(WorkerConfig config) {
     this(config, 1);
   }
 
-  /** The worker since its latest start. */
+  /**
+   * A worker after a restart.
+   *
+   * @param life differs for each start
+   */
   WorkerFixture(WorkerConfig config, int life) {
     this.config = config;
     worker = new Worker(peer(1), config, Randomised.ofSeed(life));
   }
 
-  private record Bidden(PeerId requester, OfferId offer) {}
-
-  private record Named(PeerId requester, AttemptId attempt) {}
-
-  /** So many slots, of which one may scrape. */
+  /** Settings with a fixed number of slots for echo, and one for scraping. */
   static WorkerSettings settings(int slots) {
-    return Settings.worker(slots, Map.of(ECHO, slots, SCRAPE, 1));
+    return Settings.worker(Map.of(ECHO, slots, SCRAPE, 1));
   }
 
-  /** The worker with these settings. */
   static WorkerFixture withSlots(int slots) {
     return new WorkerFixture(settings(slots).config());
   }
 
-  /** One slot and so many places in the queue, at which attempt 1 of job 1 runs. */
-  static WorkerFixture withQueue(int places) {
-    return new WorkerFixture(settings(1).queue(places).config())
-        .offer(1, 1)
-        .award(1, 1, 1)
-        .payload(1, 1);
-  }
-
-  /** A worker of one slot at which attempt 1 of job 1 runs, and that waits before it answers. */
-  static WorkerFixture busy() {
-    return busy(0);
-  }
-
-  /** The same with so many places in the queue. */
-  static WorkerFixture busy(int places) {
-    return new WorkerFixture(settings(1).busyDelay(PAUSE).queue(places).config())
-        .offer(1, 1)
-        .award(1, 1, 1)
-        .payload(1, 1);
-  }
-
   /** A worker of one slot, at which attempt 1 of job 1 runs. */
   static WorkerFixture running() {
-    return withSlots(1).offer(1, 1).award(1, 1, 1).payload(1, 1);
+    return withSlots(1).offer(1).start(1);
   }
 
   WorkerFixture send(WorkerEvent event) {
     last = worker.handle(event, now);
     for (WorkerEffect effect : last) {
       if (effect instanceof WorkerEffect.SendBid(PeerId requester, Bid bid)) {
-        reservations.put(new Bidden(requester, bid.offer()), bid.reservation());
+        reservations.put(new Asked(requester, typeOf(bid)), bid.reservation());
       }
     }
     return this;
   }
 
-  WorkerFixture offer(int job, int round) {
-    return offer(REQUESTER, job, round, ECHO);
+  // Offers
+
+  private WorkType typeOf(Bid bid) {
+    return types.getOrDefault(bid.offer(), ECHO);
   }
 
-  WorkerFixture offer(int requester, int job, int round, WorkType type) {
-    return offer(requester, job, round, type, PAYLOAD.size(), Offer.SAMPLE_ALL);
+  /** The requester has this many waiting jobs. */
+  WorkerFixture offer(int jobs) {
+    return offer(REQUESTER, jobs);
   }
 
-  WorkerFixture offer(int requester, int job, int round, WorkType type, long size, int rate) {
-    Offer offer =
-        new Offer(
-            new OfferId(job(job), round),
-            type,
-            peer(requester),
-            size,
-            Duration.ofSeconds(1),
-            TIME_LEFT,
-            rate);
-    return send(new WorkerEvent.OfferReceived(offer, 0.5, Double.NaN));
+  WorkerFixture offer(int requester, int jobs) {
+    return offer(requester, ECHO, jobs);
   }
 
-  /** So many peers could do the work. */
-  WorkerFixture offerAmong(int capable, int job) {
-    return send(
-        new WorkerEvent.OfferReceived(
-            plain(job, Requirements.NONE), 0.5, 0, capable, Readiness.READY));
+  WorkerFixture offer(int requester, WorkType type, int jobs) {
+    return offer(offerOf(requester, type, jobs, List.of()), Readiness.READY);
   }
 
-  /** Something is in the way of such work, or is not any more. */
-  WorkerFixture offer(int job, Readiness readiness) {
-    return offer(job, Requirements.NONE, readiness);
+  WorkerFixture offer(List<Requirement> requirements, Readiness readiness) {
+    return offer(offerOf(REQUESTER, ECHO, 1, requirements), readiness);
   }
 
-  WorkerFixture offer(int job, Requirements requirements, Readiness readiness) {
-    return send(new WorkerEvent.OfferReceived(plain(job, requirements), 0.5, 0, 0, readiness));
+  WorkerFixture offer(Offer offer, Readiness readiness) {
+    types.put(offer.id(), offer.type());
+    return send(new WorkerEvent.OfferReceived(offer, 0.5, Double.NaN, readiness));
   }
 
-  WorkerFixture offer(int job, Requirements requirements) {
-    return send(new WorkerEvent.OfferReceived(plain(job, requirements), 0.5, 0));
-  }
-
-  static Offer plain(int job, Requirements requirements) {
+  Offer offerOf(int requester, WorkType type, int jobs, List<Requirement> requirements) {
     return new Offer(
-        new OfferId(job(job), 1),
-        ECHO,
-        peer(REQUESTER),
-        PAYLOAD.size(),
-        Duration.ofSeconds(1),
-        TIME_LEFT,
-        Offer.SAMPLE_ALL,
-        requirements);
+        ++offers, type, peer(requester), jobs, Offer.SAMPLE_ALL, requirements, Set.of());
+  }
+
+  /** The id of the latest offer. */
+  long latestOffer() {
+    return offers;
   }
 
   WorkerFixture closed(int job) {
     return send(new WorkerEvent.JobClosed(peer(REQUESTER), job(job)));
   }
 
-  /** Another job is awarded on the bid for the first offer of a job. */
-  WorkerFixture awardOther(int job, int other) {
-    return send(award(REQUESTER, other, 1, job, 1, ECHO, LEASE, TIME_LEFT));
+  // Awards
+
+  /** Attempt 1 of a job is awarded, and no other job waits. */
+  WorkerFixture award(int job) {
+    return award(job, 1);
   }
 
-  WorkerFixture rejected(int job, int round) {
-    return send(new WorkerEvent.BidRejected(peer(REQUESTER), reservation(REQUESTER, job, round)));
+  WorkerFixture award(int job, int attempt) {
+    return award(REQUESTER, job, attempt, ECHO, 0);
   }
 
-  WorkerFixture award(int job, int round, int attempt) {
-    return award(job, round, attempt, ECHO, LEASE, TIME_LEFT);
+  /**
+   * An award on the latest bid for this requester and type.
+   *
+   * @param waiting further jobs that wait at the requester
+   */
+  WorkerFixture award(int requester, int job, int attempt, WorkType type, int waiting) {
+    Assignment assignment = assign(requester, job, attempt, type);
+    return send(award(assignment, type, waiting, TIME_LEFT, LEASE));
   }
 
-  WorkerFixture award(
-      int job, int round, int attempt, WorkType type, Duration lease, Duration timeLeft) {
-    return send(award(REQUESTER, job, attempt, job, round, type, lease, timeLeft));
+  WorkerFixture award(int job, Duration timeLeft, Duration lease) {
+    return send(award(assign(REQUESTER, job, 1, ECHO), ECHO, 0, timeLeft, lease));
   }
 
-  /** Of any requester. */
-  WorkerFixture awarded(int requester, int job, int attempt) {
-    return send(award(requester, job, attempt, job, 1, ECHO, LEASE, TIME_LEFT));
-  }
-
-  private WorkerEvent.AwardReceived award(
-      int requester,
-      int job,
-      int attempt,
-      int offered,
-      int round,
-      WorkType type,
-      Duration lease,
-      Duration timeLeft) {
+  /** The assignment of an attempt on the latest bid. */
+  Assignment assign(int requester, int job, int attempt, WorkType type) {
     AttemptId id = new AttemptId(job(job), attempt);
-    ReservationId reservation = reservation(requester, offered, round);
-    Assignment assignment = new Assignment(peer(requester), id, reservation);
+    Assignment assignment = new Assignment(peer(requester), id, reservation(requester, type));
     awarded.put(new Named(peer(requester), id), assignment);
-    return award(assignment, type, timeLeft, lease);
+    return assignment;
   }
 
-  /** An award on a bid from before or after a restart. */
   static WorkerEvent.AwardReceived award(
-      Assignment assignment, WorkType type, Duration timeLeft, Duration lease) {
+      Assignment assignment, WorkType type, int waiting, Duration timeLeft, Duration lease) {
     return new WorkerEvent.AwardReceived(
-        assignment, type, PAYLOAD.size(), PAYLOAD.digest(), timeLeft, lease);
+        assignment, type, waiting, PAYLOAD.size(), PAYLOAD.digest(), timeLeft, lease);
   }
 
-  /** The name of what the worker bid for the offer; of nothing if it did not. */
-  ReservationId reservation(int requester, int job, int round) {
-    Bidden bidden = new Bidden(peer(requester), new OfferId(job(job), round));
-    return reservations.getOrDefault(bidden, ReservationId.NONE);
+  /** The latest reservation; none if the worker did not bid. */
+  ReservationId reservation(int requester, WorkType type) {
+    return reservations.getOrDefault(new Asked(peer(requester), type), ReservationId.NONE);
   }
 
-  /** Job so and so of another requester is offered, awarded and paid. */
-  WorkerFixture enqueue(int requester, int job) {
-    offer(requester, job, 1, ECHO).awarded(requester, job, job);
-    return send(new WorkerEvent.PayloadReceived(assignment(requester, job, job), PAYLOAD));
+  /** Attempt 1 of a job is awarded, and its payload comes. */
+  WorkerFixture start(int job) {
+    return award(job).payload(job, 1);
+  }
+
+  /** The same for any requester, with so many further jobs that wait there. */
+  WorkerFixture start(int requester, int job, WorkType type, int waiting) {
+    award(requester, job, 1, type, waiting);
+    return send(new WorkerEvent.PayloadReceived(assignment(requester, job, 1), PAYLOAD));
   }
 
   WorkerFixture payload(int job, int attempt) {
@@ -238,29 +211,36 @@ final class WorkerFixture {
     return send(new WorkerEvent.PayloadReceived(assignment(job, attempt), payload));
   }
 
+  // Runs
+
   WorkerFixture progress(int job, int attempt, int percent) {
     return send(new WorkerEvent.ProgressMade(assignment(job, attempt), new Progress(percent, "")));
   }
 
-  WorkerFixture completed(int job, int attempt) {
-    return send(new WorkerEvent.RunCompleted(assignment(job, attempt), RESULT, usage(RESULT)));
+  WorkerFixture completed(int job) {
+    return completed(REQUESTER, job);
   }
 
-  WorkerFixture failed(int job, int attempt) {
+  WorkerFixture completed(int requester, int job) {
+    Assignment assignment = assignment(requester, job, 1);
+    return send(new WorkerEvent.RunCompleted(assignment, RESULT, usage(RESULT)));
+  }
+
+  WorkerFixture failed(int job) {
     Failure failure = Failure.transientFailure(FailureCode.WORK_FAILED, "it broke");
-    return send(new WorkerEvent.RunFailed(assignment(job, attempt), failure));
+    return send(new WorkerEvent.RunFailed(assignment(job, 1), failure));
   }
 
-  WorkerFixture cancelled(int job, int attempt) {
-    return send(new WorkerEvent.CancelReceived(assignment(job, attempt)));
+  WorkerFixture cancelled(int job) {
+    return send(new WorkerEvent.CancelReceived(assignment(job, 1)));
   }
 
-  WorkerFixture lost(int job, int attempt) {
-    return send(new WorkerEvent.RequesterLost(assignment(job, attempt)));
+  WorkerFixture lost(int job) {
+    return send(new WorkerEvent.RequesterLost(assignment(job, 1)));
   }
 
-  WorkerFixture acknowledged(int job, int attempt) {
-    return send(new WorkerEvent.ResultAcknowledged(assignment(job, attempt)));
+  WorkerFixture acknowledged(int job) {
+    return send(new WorkerEvent.ResultAcknowledged(assignment(job, 1)));
   }
 
   WorkerFixture drain() {
@@ -270,6 +250,8 @@ final class WorkerFixture {
   WorkerFixture stop() {
     return send(new WorkerEvent.StopRequested());
   }
+
+  // Time
 
   /** Time passes, and the timer goes off. */
   WorkerFixture after(Duration wait) {
@@ -283,7 +265,9 @@ final class WorkerFixture {
     return send(new WorkerEvent.DeadlineReached());
   }
 
-  /** As it was awarded last. */
+  // Answers
+
+  /** The latest award of an attempt. */
   Assignment assignment(int job, int attempt) {
     return assignment(REQUESTER, job, attempt);
   }
@@ -295,20 +279,35 @@ final class WorkerFixture {
   }
 
   /** An assignment from before a restart. */
-  static Assignment former(int job, int attempt) {
-    return new Assignment(peer(REQUESTER), new AttemptId(job(job), attempt), ReservationId.NONE);
+  static Assignment former(int job) {
+    return new Assignment(peer(REQUESTER), new AttemptId(job(job), 1), ReservationId.NONE);
   }
 
-  /** The bid that the latest event brought about. */
+  /** Slots that are held for requesters and not in use. */
+  int held() {
+    return worker.load(0, 0).reserved();
+  }
+
+  /** Attempts that use a slot. */
+  int runs() {
+    return worker.load(0, 0).running();
+  }
+
+  /** The only effect of this kind that the latest event had. */
+  <T extends WorkerEffect> T only(Class<T> kind) {
+    List<T> found = new ArrayList<>();
+    last.stream().filter(kind::isInstance).map(kind::cast).forEach(found::add);
+    if (found.size() != 1) {
+      throw new AssertionError("not one " + kind.getSimpleName() + ": " + last);
+    }
+    return found.getFirst();
+  }
+
   Bid bid() {
-    return last.stream()
-        .filter(WorkerEffect.SendBid.class::isInstance)
-        .map(effect -> ((WorkerEffect.SendBid) effect).bid())
-        .findFirst()
-        .orElseThrow();
+    return only(WorkerEffect.SendBid.class).bid();
   }
 
-  /** What the latest event brought about, reports apart. */
+  /** The effects of the latest event without its reports. */
   List<String> lines() {
     return last.stream()
         .filter(effect -> !(effect instanceof WorkerEffect.Report))
@@ -316,7 +315,7 @@ final class WorkerFixture {
         .toList();
   }
 
-  /** What the latest event had reported. */
+  /** The reports of the latest event. */
   List<WorkerReport> reports() {
     return last.stream()
         .filter(WorkerEffect.Report.class::isInstance)
@@ -324,15 +323,15 @@ final class WorkerFixture {
         .toList();
   }
 
-  /** The latest effects themselves. */
+  /** The effects of the latest event. */
   List<WorkerEffect> effects() {
     return last;
   }
 
   private static String line(WorkerEffect effect) {
     return switch (effect) {
-      case WorkerEffect.SendBid bid ->
-          "bid %d for %s".formatted(bid.bid().offer().round(), number(bid.requester()));
+      case WorkerEffect.SendBid(PeerId requester, Bid bid) ->
+          "bid %d for %s".formatted(bid.slots(), name(requester));
       case WorkerEffect.SendRefusal refusal -> "refuse " + refusal.refusal().reason();
       case WorkerEffect.ConfirmAward confirm -> "confirm " + name(confirm.assignment());
       case WorkerEffect.DeclineAward decline ->
@@ -341,18 +340,24 @@ final class WorkerFixture {
       case WorkerEffect.StopRun stop -> "stop " + name(stop.assignment());
       case WorkerEffect.SendHeartbeat heartbeat ->
           "heartbeat " + name(heartbeat.assignment()) + percent(heartbeat);
-      case WorkerEffect.SendResult result -> "result " + name(result.assignment());
+      case WorkerEffect.SendResult result ->
+          "result " + name(result.assignment()) + slot(result.slotFor());
       case WorkerEffect.SendFailure failure ->
           "failure "
               + name(failure.assignment())
               + " "
               + failure.failure().code()
-              + (failure.started() ? "" : ", not begun");
+              + (failure.started() ? "" : ", not started")
+              + slot(failure.slotFor());
       case WorkerEffect.StoreResult store -> "store " + name(store.about().assignment());
       case WorkerEffect.LoadResult load -> "load " + name(load.assignment());
-      case WorkerEffect.DeleteResult forget -> "forget " + name(forget.assignment());
+      case WorkerEffect.DeleteResult delete -> "delete " + name(delete.assignment());
       case WorkerEffect.Report report -> report.report().toString();
     };
+  }
+
+  private static String slot(Duration slotFor) {
+    return slotFor.isPositive() ? " and keep the slot" : "";
   }
 
   private static String percent(WorkerEffect.SendHeartbeat heartbeat) {
@@ -360,11 +365,14 @@ final class WorkerFixture {
     return progress == null ? "" : " at " + progress.percent();
   }
 
+  /** The job's number, and that of the attempt if it is not the first. */
   private static String name(Assignment assignment) {
-    return "#" + assignment.attempt().number();
+    long job = assignment.attempt().job().value().getLeastSignificantBits() & 0xffff_ffffL;
+    int attempt = assignment.attempt().number();
+    return "#" + job + (attempt == 1 ? "" : "." + attempt);
   }
 
-  private static String number(PeerId peer) {
-    return peer.equals(peer(REQUESTER)) ? "100" : "another";
+  private static String name(PeerId requester) {
+    return requester.equals(peer(REQUESTER)) ? "100" : "another";
   }
 }

@@ -5,7 +5,9 @@ import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.peer;
 import static io.grapevine.testing.JobSamples.usage;
 import static io.grapevine.worker.WorkerFixture.LEASE;
+import static io.grapevine.worker.WorkerFixture.OTHER;
 import static io.grapevine.worker.WorkerFixture.RESULT;
+import static io.grapevine.worker.WorkerFixture.TIME_LEFT;
 import static io.grapevine.worker.WorkerFixture.former;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,6 +20,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class WorkerRunTest {
+  // Signs of life
+
   @Test
   void heartbeatsComeThreeTimesPerLease() {
     WorkerFixture fixture = WorkerFixture.running();
@@ -48,88 +52,110 @@ class WorkerRunTest {
 
   @Test
   void progressIsSentToARequesterThatReconnects() {
-    WorkerFixture fixture = WorkerFixture.running().lost(1, 1).progress(1, 1, 10);
-    assertThat(fixture.worker.nextDeadline()).contains(START.plus(WorkerFixture.TIME_LEFT));
-    assertThat(fixture.award(1, 1, 1).lines()).containsExactly("confirm #1");
+    WorkerFixture fixture = WorkerFixture.running().lost(1).progress(1, 1, 10);
+    assertThat(fixture.worker.nextDeadline()).contains(START.plus(TIME_LEFT));
+    assertThat(fixture.award(1).lines()).containsExactly("confirm #1");
     assertThat(fixture.whenDue().lines()).containsExactly("heartbeat #1 at 10");
     assertThat(fixture.now).isEqualTo(START.plusMillis(500));
   }
 
+  // Ends
+
   @Test
-  void resultIsDeliveredAndTheSlotFreed() {
-    WorkerFixture fixture = WorkerFixture.running().completed(1, 1);
-    assertThat(fixture.lines()).containsExactly("result #1");
+  void resultKeepsTheSlotForTheNextJob() {
+    WorkerFixture fixture = WorkerFixture.running().completed(1);
+    assertThat(fixture.lines()).containsExactly("result #1 and keep the slot");
+    assertThat(fixture.only(WorkerEffect.SendResult.class).slotFor())
+        .isEqualTo(fixture.config.reservation());
     assertThat(fixture.reports())
         .containsExactly(new WorkerReport.RunEnded(fixture.assignment(1, 1), true));
-    assertThat(fixture.worker.load(0, 0).running()).isZero();
-    assertThat(fixture.completed(1, 1).effects()).isEmpty();
+    assertThat(fixture.runs()).isZero();
+    assertThat(fixture.award(2).lines()).containsExactly("confirm #2");
+    assertThat(fixture.completed(1).effects()).as("a second result").isEmpty();
   }
 
   @Test
-  void failureIsDeliveredAndTheSlotFreed() {
-    WorkerFixture fixture = WorkerFixture.running().failed(1, 1);
-    assertThat(fixture.lines()).containsExactly("failure #1 WORK_FAILED");
-    assertThat(fixture.worker.load(0, 0).running()).isZero();
-    assertThat(fixture.completed(1, 1).effects()).isEmpty();
+  void failureKeepsTheSlotForTheNextJob() {
+    WorkerFixture fixture = WorkerFixture.running().failed(1);
+    assertThat(fixture.lines()).containsExactly("failure #1 WORK_FAILED and keep the slot");
+    assertThat(fixture.runs()).isZero();
+    assertThat(fixture.award(2).lines()).containsExactly("confirm #2");
+    assertThat(fixture.completed(1).effects()).isEmpty();
+  }
+
+  @Test
+  void slotThatAnotherRequesterNeedsIsNotKept() {
+    WorkerFixture fixture = WorkerFixture.running().offer(OTHER, 1).completed(1);
+    assertThat(fixture.only(WorkerEffect.SendResult.class).slotFor()).isZero();
+    assertThat(fixture.award(2).lines()).containsExactly("decline #2 NO_CAPACITY");
   }
 
   @Test
   void cancellationStopsTheRunAndFreesTheSlot() {
-    WorkerFixture fixture = WorkerFixture.running().cancelled(1, 1);
+    WorkerFixture fixture = WorkerFixture.running().cancelled(1);
     assertThat(fixture.lines()).containsExactly("stop #1");
-    assertThat(fixture.worker.load(0, 0).running()).isZero();
-    assertThat(fixture.failed(1, 1).effects()).as("what it still says is ignored").isEmpty();
-    assertThat(fixture.cancelled(1, 1).effects()).isEmpty();
-  }
-
-  @Test
-  void runContinuesWithoutHeartbeatsForALostRequester() {
-    WorkerFixture fixture = WorkerFixture.running().lost(1, 1);
-    assertThat(fixture.lines()).isEmpty();
-    assertThat(fixture.worker.nextDeadline()).contains(START.plus(WorkerFixture.TIME_LEFT));
-    assertThat(fixture.failed(1, 1).lines()).isEmpty();
-  }
-
-  @Test
-  void slotThatWaitsForThePayloadOfALostRequesterIsFreed() {
-    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1, 1).award(1, 1, 1).lost(1, 1);
-    assertThat(fixture.worker.load(0, 0).running()).isZero();
-    assertThat(fixture.award(1, 1, 1).lines()).containsExactly("confirm #1");
+    assertThat(fixture.runs()).isZero();
+    assertThat(fixture.failed(1).effects()).as("a late failure").isEmpty();
+    assertThat(fixture.cancelled(1).effects()).isEmpty();
   }
 
   @Test
   void runStopsAtTheDeadline() {
-    WorkerFixture fixture = WorkerFixture.running().after(WorkerFixture.TIME_LEFT);
-    assertThat(fixture.lines()).containsExactly("stop #1", "failure #1 DEADLINE_EXCEEDED");
-    assertThat(fixture.worker.load(0, 0).running()).isZero();
+    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1);
+    fixture.award(1, Duration.ofSeconds(1), LEASE).payload(1, 1);
+    assertThat(fixture.worker.nextDeadline()).contains(START.plusSeconds(1));
+    assertThat(fixture.whenDue().lines())
+        .containsExactly("stop #1", "failure #1 DEADLINE_EXCEEDED");
+    assertThat(fixture.runs()).isZero();
+  }
+
+  // Lost requesters
+
+  @Test
+  void runContinuesWithoutHeartbeatsForALostRequester() {
+    WorkerFixture fixture = WorkerFixture.running().lost(1);
+    assertThat(fixture.lines()).isEmpty();
+    assertThat(fixture.worker.nextDeadline()).contains(START.plus(TIME_LEFT));
+    assertThat(fixture.failed(1).lines()).isEmpty();
   }
 
   @Test
-  void deadlineComesBeforeALaterHeartbeat() {
-    Duration timeLeft = Duration.ofSeconds(1);
-    WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1, 1);
-    fixture.award(1, 1, 1, ECHO, LEASE, timeLeft).payload(1, 1);
-    assertThat(fixture.worker.nextDeadline()).contains(START.plus(timeLeft));
-    assertThat(fixture.whenDue().lines())
-        .containsExactly("stop #1", "failure #1 DEADLINE_EXCEEDED");
+  void closedJobStopsTheRunOfALostRequester() {
+    assertThat(WorkerFixture.running().lost(1).closed(1).lines()).containsExactly("stop #1");
+    assertThat(WorkerFixture.running().closed(1).lines())
+        .as("a connected requester cancels")
+        .isEmpty();
+    assertThat(WorkerFixture.running().lost(1).closed(2).lines()).as("another job").isEmpty();
   }
+
+  @Test
+  void closedJobRemovesTheResultOfALostRequester() {
+    WorkerFixture lost = WorkerFixture.running().lost(1).completed(1).closed(1);
+    assertThat(lost.award(1).lines()).containsExactly("decline #1 ALREADY_ENDED");
+    assertThat(WorkerFixture.running().completed(1).closed(1).award(1).lines())
+        .as("a connected requester is about to acknowledge it")
+        .containsExactly("confirm #1", "result #1");
+  }
+
+  // Results
 
   @Test
   void resultIsKeptUntilItExpires() {
-    WorkerFixture fixture = WorkerFixture.running().completed(1, 1);
+    WorkerFixture fixture = WorkerFixture.running().completed(1);
+    fixture.after(fixture.config.resultRetention().minusMillis(1));
     assertThat(fixture.worker.nextDeadline())
         .contains(START.plus(fixture.config.resultRetention()));
     assertThat(fixture.whenDue().reports())
         .containsExactly(new WorkerReport.ResultExpired(fixture.assignment(1, 1)));
-    assertThat(fixture.award(1, 1, 1).lines()).containsExactly("decline #1 ALREADY_ENDED");
+    assertThat(fixture.worker.nextDeadline()).isEmpty();
   }
 
   @Test
   void resultOfACancelledAttemptIsRemoved() {
-    WorkerFixture fixture = WorkerFixture.running().completed(1, 1).cancelled(1, 1);
+    WorkerFixture fixture = WorkerFixture.running().completed(1).cancelled(1);
     assertThat(fixture.reports())
         .containsExactly(new WorkerReport.ResultExpired(fixture.assignment(1, 1)));
-    assertThat(fixture.award(1, 1, 1).lines()).containsExactly("decline #1 ALREADY_ENDED");
+    assertThat(fixture.award(1).lines()).containsExactly("decline #1 ALREADY_ENDED");
   }
 
   @Test
@@ -137,7 +163,7 @@ class WorkerRunTest {
     Results results = new Results(2);
     assertThat(results.expiredAfter(1, RESULT)).isEmpty();
     assertThat(results.expiredAfter(2, RESULT)).isEmpty();
-    assertThat(results.expiredAfter(3, RESULT)).containsExactly(former(1, 1));
+    assertThat(results.expiredAfter(3, RESULT)).containsExactly(former(1));
   }
 
   @Test
@@ -148,33 +174,63 @@ class WorkerRunTest {
     assertThat(results.expiredAfter(1, large)).isEmpty();
     assertThat(results.expiredAfter(2, large)).isEmpty();
     assertThat(results.expiredAfter(3, large)).isEmpty();
-    assertThat(results.expiredAfter(4, RESULT)).containsExactly(former(1, 1));
-    assertThat(results.kept.contains(former(4, 1))).isTrue();
+    assertThat(results.expiredAfter(4, RESULT)).containsExactly(former(1));
+    assertThat(results.kept.contains(former(4))).isTrue();
+  }
+
+  // Drain and stop
+
+  @Test
+  void drainingWorkerAcceptsNoNewWork() {
+    WorkerFixture fixture = WorkerFixture.withSlots(2).offer(2).start(1).drain();
+    assertThat(fixture.held()).isZero();
+    assertThat(fixture.offer(1).lines()).containsExactly("refuse SHUTTING_DOWN");
+    assertThat(fixture.award(2).lines()).containsExactly("decline #2 SHUTTING_DOWN");
+    assertThat(fixture.completed(1).lines()).containsExactly("result #1");
+  }
+
+  @Test
+  void drainingWorkerForgetsWhoWaits() {
+    WorkerFixture fixture = WorkerFixture.running().offer(OTHER, 1).drain();
+    assertThat(fixture.completed(1).lines()).containsExactly("result #1");
   }
 
   @Test
   void workerIsDrainedWithoutAttemptsAndAwaitedResults() {
     WorkerFixture fixture = WorkerFixture.running();
-    assertThat(fixture.worker.isDrained()).isFalse();
     assertThat(fixture.drain().worker.isDrained()).isFalse();
-    assertThat(fixture.completed(1, 1).worker.isDrained()).isFalse();
-    assertThat(fixture.acknowledged(1, 1).worker.isDrained()).isTrue();
-    assertThat(WorkerFixture.running().drain().completed(1, 1).lost(1, 1).worker.isDrained())
-        .isTrue();
-    assertThat(WorkerFixture.withSlots(1).worker.isDrained()).isFalse();
+    assertThat(fixture.completed(1).worker.isDrained()).as("its result is awaited").isFalse();
+    assertThat(fixture.acknowledged(1).worker.isDrained()).isTrue();
+    assertThat(WorkerFixture.running().drain().completed(1).lost(1).worker.isDrained()).isTrue();
+    assertThat(WorkerFixture.withSlots(1).worker.isDrained()).as("without a request").isFalse();
   }
+
+  @Test
+  void stoppingWorkerGivesAttemptsBack() {
+    WorkerFixture fixture = WorkerFixture.withSlots(2).offer(2).start(1).award(2).stop();
+    assertThat(fixture.lines())
+        .containsExactly(
+            "failure #1 WORKER_STOPPING", "stop #1", "failure #2 WORKER_STOPPING, not started");
+    assertThat(fixture.worker.isDrained()).isTrue();
+    assertThat(fixture.failed(1).effects()).isEmpty();
+    assertThat(WorkerFixture.running().lost(1).stop().lines())
+        .as("the requester is not connected")
+        .containsExactly("stop #1");
+  }
+
+  // Robustness
 
   @Test
   void eventsOfUnknownAttemptsAreIgnored() {
     WorkerFixture fixture = WorkerFixture.withSlots(1);
     assertThat(fixture.payload(1, 1).effects()).isEmpty();
     assertThat(fixture.progress(1, 1, 1).effects()).isEmpty();
-    assertThat(fixture.completed(1, 1).effects()).isEmpty();
-    assertThat(fixture.failed(1, 1).effects()).isEmpty();
-    assertThat(fixture.cancelled(1, 1).effects()).isEmpty();
-    assertThat(fixture.lost(1, 1).effects()).isEmpty();
-    assertThat(fixture.acknowledged(1, 1).effects()).isEmpty();
-    assertThat(fixture.rejected(1, 1).effects()).isEmpty();
+    assertThat(fixture.completed(1).effects()).isEmpty();
+    assertThat(fixture.failed(1).effects()).isEmpty();
+    assertThat(fixture.cancelled(1).effects()).isEmpty();
+    assertThat(fixture.lost(1).effects()).isEmpty();
+    assertThat(fixture.acknowledged(1).effects()).isEmpty();
+    assertThat(fixture.closed(1).effects()).isEmpty();
     assertThat(fixture.after(Duration.ofDays(1)).effects()).isEmpty();
     assertThat(fixture.worker.nextDeadline()).isEmpty();
   }
@@ -193,19 +249,15 @@ class WorkerRunTest {
     private final UnacknowledgedResults kept;
 
     Results(int most) {
-      WorkerConfig config =
-          Settings.worker(1, Map.of())
-              .resultRetention(Duration.ofMinutes(1))
-              .resultsMax(most)
-              .config();
+      WorkerConfig config = Settings.worker(Map.of(ECHO, 1)).resultsMax(most).config();
       context = new WorkerContext(peer(1), config);
       kept = new UnacknowledgedResults(context);
     }
 
     /** Adds a result, and returns those that were removed for it. */
-    List<Assignment> expiredAfter(int number, Content result) {
+    List<Assignment> expiredAfter(int job, Content result) {
       context.begin(START);
-      kept.completed(former(number, 1), result, usage(result), true);
+      kept.completed(former(job), result, usage(result), true, Duration.ZERO);
       List<Assignment> expired = new ArrayList<>();
       for (WorkerEffect effect : context.effects()) {
         if (effect instanceof WorkerEffect.Report(WorkerReport.ResultExpired(Assignment removed))) {

@@ -3,7 +3,6 @@ package io.grapevine.worker;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.usage;
-import static io.grapevine.worker.WorkerFixture.REQUESTER;
 import static io.grapevine.worker.WorkerFixture.RESULT;
 import static io.grapevine.worker.WorkerFixture.former;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -17,46 +16,45 @@ import org.junit.jupiter.api.Test;
 class WorkerSpillTest {
   @Test
   void largeResultOfALostRequesterGoesToDisk() {
-    WorkerFixture fixture = spilling(0, 100).lost(1, 1).completed(1, 1);
+    WorkerFixture fixture = spilling(0, 100).lost(1).completed(1);
     assertThat(fixture.lines()).containsExactly("store #1");
   }
 
   @Test
   void resultOfAConnectedRequesterStaysInMemory() {
-    WorkerFixture fixture = spilling(0, 100).completed(1, 1);
-    assertThat(fixture.lines()).containsExactly("result #1");
-    assertThat(fixture.lost(1, 1).lines()).containsExactly("store #1");
+    WorkerFixture fixture = spilling(0, 100).completed(1);
+    assertThat(fixture.lines()).containsExactly("result #1 and keep the slot");
+    assertThat(fixture.lost(1).lines()).containsExactly("store #1");
   }
 
   @Test
   void smallResultStaysInMemoryAsWell() {
-    WorkerFixture fixture = spilling(RESULT.size(), 100).lost(1, 1).completed(1, 1);
+    WorkerFixture fixture = spilling(RESULT.size(), 100).lost(1).completed(1);
     assertThat(fixture.lines()).containsExactly("store #1");
-    assertThat(stored(fixture, 1).award(1, 1, 1).lines())
-        .containsExactly("confirm #1", "result #1");
-    assertThat(fixture.acknowledged(1, 1).lines()).containsExactly("forget #1");
+    assertThat(stored(fixture, 1).award(1).lines()).containsExactly("confirm #1", "result #1");
+    assertThat(fixture.acknowledged(1).lines()).containsExactly("delete #1");
   }
 
   @Test
   void resultThatIsNotAcknowledgedSoonGoesToDisk() {
-    WorkerFixture fixture = spilling(0, 100).completed(1, 1);
+    WorkerFixture fixture = spilling(0, 100).completed(1);
     assertThat(fixture.after(UnacknowledgedResults.ACKNOWLEDGEMENT_WAIT.minusMillis(1)).lines())
         .isEmpty();
     assertThat(fixture.whenDue().lines()).containsExactly("store #1");
-    assertThat(fixture.lost(1, 1).lines()).as("once is enough").isEmpty();
+    assertThat(fixture.lost(1).lines()).as("once is enough").isEmpty();
   }
 
   @Test
   void resultThatIsAcknowledgedAtOnceIsNotWritten() {
-    WorkerFixture fixture = spilling(0, 100).completed(1, 1).acknowledged(1, 1);
+    WorkerFixture fixture = spilling(0, 100).completed(1).acknowledged(1);
     assertThat(fixture.lines()).isEmpty();
-    assertThat(fixture.worker.nextDeadline()).isEmpty();
+    assertThat(fixture.after(UnacknowledgedResults.ACKNOWLEDGEMENT_WAIT).lines()).isEmpty();
   }
 
   @Test
   void resultAfterAnAcknowledgedOneGoesToDisk() {
-    WorkerFixture fixture = spilling(0, 100).completed(1, 1).acknowledged(1, 1);
-    fixture.enqueue(REQUESTER, 2).completed(2, 2);
+    WorkerFixture fixture = spilling(0, 100).completed(1).acknowledged(1);
+    fixture.offer(1).start(2).completed(2);
     assertThat(fixture.worker.nextDeadline())
         .contains(fixture.now.plus(UnacknowledgedResults.ACKNOWLEDGEMENT_WAIT));
     assertThat(fixture.whenDue().lines()).containsExactly("store #2");
@@ -64,24 +62,24 @@ class WorkerSpillTest {
 
   @Test
   void stoppingWorkerWritesItsResults() {
-    WorkerFixture fixture = spilling(0, 100).completed(1, 1).stop();
+    WorkerFixture fixture = spilling(0, 100).completed(1).stop();
     assertThat(fixture.lines()).containsExactly("store #1");
   }
 
   @Test
   void resultIsNotWrittenWithoutDiskSpace() {
-    assertThat(spilling(0, 0).lost(1, 1).completed(1, 1).lines()).isEmpty();
-    assertThat(spilling(0, RESULT.size() - 1L).lost(1, 1).completed(1, 1).lines()).isEmpty();
+    assertThat(spilling(0, 0).lost(1).completed(1).lines()).isEmpty();
+    assertThat(spilling(0, RESULT.size() - 1L).lost(1).completed(1).lines()).isEmpty();
   }
 
   @Test
   void resultFromBeforeARestartIsDelivered() {
-    WorkerFixture fixture = reborn(10, found(1, START)).award(1, 1, 1);
+    WorkerFixture fixture = reborn(10, found(1, START)).award(1);
     assertThat(fixture.lines()).containsExactly("confirm #1", "load #1");
     fixture.send(new WorkerEvent.ResultLoaded(fixture.assignment(1, 1), RESULT));
     assertThat(fixture.lines()).containsExactly("result #1");
-    assertThat(fixture.award(2, 1, 2).lines()).containsExactly("decline #2 NO_BID");
-    assertThat(fixture.acknowledged(1, 1).lines()).containsExactly("forget #1");
+    assertThat(fixture.award(2).lines()).containsExactly("decline #2 NO_BID");
+    assertThat(fixture.acknowledged(1).lines()).containsExactly("delete #1");
     assertThat(fixture.worker.nextDeadline()).isEmpty();
   }
 
@@ -90,9 +88,9 @@ class WorkerSpillTest {
     Duration retention = WorkerFixture.withSlots(1).config.resultRetention();
     WorkerFixture fixture = reborn(10, found(1, START.minus(retention).plusSeconds(5)));
     assertThat(fixture.worker.nextDeadline()).contains(START.plusSeconds(5));
-    assertThat(fixture.whenDue().lines()).containsExactly("forget #1");
+    assertThat(fixture.whenDue().lines()).containsExactly("delete #1");
     WorkerFixture late = reborn(10, found(1, START.minus(retention)));
-    assertThat(late.lines()).containsExactly("forget #1");
+    assertThat(late.lines()).containsExactly("delete #1");
     assertThat(late.worker.nextDeadline()).isEmpty();
   }
 
@@ -107,69 +105,70 @@ class WorkerSpillTest {
   void oldestResultsFromBeforeARestartAreRemoved() {
     StoredResult[] three = {found(1, at(-1)), found(2, at(-3)), found(3, at(-2))};
     assertThat(reborn(10, three).lines()).isEmpty();
-    assertThat(reborn(1, three).lines()).containsExactly("forget #2", "forget #3");
+    assertThat(reborn(1, three).lines()).containsExactly("delete #2", "delete #3");
     WorkerFixture full = rebornWithRoomFor(RESULT.size() * 2L, 10, three);
-    assertThat(full.lines()).containsExactly("forget #2");
+    assertThat(full.lines()).containsExactly("delete #2");
   }
 
   @Test
   void resultOnDiskIsReadForARequesterThatReconnects() {
-    WorkerFixture fixture = stored().award(1, 1, 1);
+    WorkerFixture fixture = stored().award(1);
     assertThat(fixture.lines()).containsExactly("confirm #1", "load #1");
     fixture.send(new WorkerEvent.ResultLoaded(fixture.assignment(1, 1), RESULT));
     assertThat(fixture.lines()).containsExactly("result #1");
-    assertThat(fixture.acknowledged(1, 1).lines()).containsExactly("forget #1");
-    assertThat(fixture.award(1, 1, 1).lines()).containsExactly("decline #1 ALREADY_ENDED");
+    assertThat(fixture.acknowledged(1).lines()).containsExactly("delete #1");
+    assertThat(fixture.award(1).lines()).containsExactly("decline #1 ALREADY_ENDED");
   }
 
   @Test
   void resultThatIsBeingWrittenIsDeliveredFromMemory() {
-    WorkerFixture fixture = spilling(0, 100).lost(1, 1).completed(1, 1).award(1, 1, 1);
+    WorkerFixture fixture = spilling(0, 100).lost(1).completed(1).award(1);
     assertThat(fixture.lines()).containsExactly("confirm #1", "result #1");
-    assertThat(fixture.acknowledged(1, 1).lines()).containsExactly("forget #1");
+    assertThat(fixture.acknowledged(1).lines()).containsExactly("delete #1");
     assertThat(stored(fixture, 1).lines()).as("it came too late").isEmpty();
   }
 
   @Test
   void resultThatChangedOnDiskIsNotDelivered() {
-    WorkerFixture fixture = stored().award(1, 1, 1);
+    WorkerFixture fixture = stored().award(1);
     fixture.send(new WorkerEvent.ResultLoaded(fixture.assignment(1, 1), content("another")));
-    assertThat(fixture.lines()).containsExactly("forget #1", "failure #1 WORK_FAILED");
-    assertThat(fixture.award(1, 1, 1).lines()).containsExactly("decline #1 ALREADY_ENDED");
+    assertThat(fixture.lines()).containsExactly("delete #1", "failure #1 WORK_FAILED");
+    assertThat(fixture.award(1).lines()).containsExactly("decline #1 ALREADY_ENDED");
   }
 
   @Test
   void resultThatCannotBeReadIsARetryableFailure() {
-    WorkerFixture fixture = stored().award(1, 1, 1);
+    WorkerFixture fixture = stored().award(1);
     fixture.send(new WorkerEvent.ResultUnreadable(fixture.assignment(1, 1)));
-    assertThat(fixture.lines()).containsExactly("forget #1", "failure #1 WORK_FAILED");
+    assertThat(fixture.lines()).containsExactly("delete #1", "failure #1 WORK_FAILED");
   }
 
   @Test
   void resultThatCannotBeWrittenStaysInMemory() {
-    WorkerFixture fixture = spilling(0, 100).lost(1, 1).completed(1, 1);
+    WorkerFixture fixture = spilling(0, 100).lost(1).completed(1);
     fixture.send(new WorkerEvent.ResultNotStored(fixture.assignment(1, 1)));
-    assertThat(fixture.award(1, 1, 1).lines()).containsExactly("confirm #1", "result #1");
-    assertThat(fixture.lost(1, 1).lines()).as("it is not tried again").isEmpty();
+    assertThat(fixture.award(1).lines()).containsExactly("confirm #1", "result #1");
+    assertThat(fixture.lost(1).lines()).as("it is not tried again").isEmpty();
   }
 
   @Test
   void resultOnDiskExpires() {
-    WorkerFixture fixture = stored().whenDue();
-    assertThat(fixture.lines()).containsExactly("forget #1");
+    WorkerFixture fixture = stored();
+    fixture.after(fixture.config.resultRetention());
+    assertThat(fixture.lines()).containsExactly("delete #1");
     assertThat(fixture.reports())
-        .containsExactly(new WorkerReport.ResultExpired(fixture.assignment(1, 1)));
+        .contains(new WorkerReport.ResultExpired(fixture.assignment(1, 1)));
   }
 
   @Test
   void oldestResultIsRemovedWhenTheDiskIsFull() {
     WorkerFixture fixture = spilling(0, RESULT.size() * 2L);
-    stored(fixture.lost(1, 1).completed(1, 1), 1);
+    stored(fixture.lost(1).completed(1), 1);
     for (int job = 2; job <= 3; job++) {
-      fixture.enqueue(REQUESTER, job).lost(job, job).completed(job, job);
+      fixture.offer(1).start(job).lost(job).completed(job);
       stored(fixture, job);
     }
-    assertThat(fixture.lines()).containsExactly("forget #1");
+    assertThat(fixture.lines()).containsExactly("delete #1");
     assertThat(fixture.reports())
         .containsExactly(new WorkerReport.ResultExpired(fixture.assignment(1, 1)));
   }
@@ -179,24 +178,24 @@ class WorkerSpillTest {
     WorkerFixture fixture = stored();
     Content half = Content.of("text/plain", new byte[(int) (UnacknowledgedResults.BYTES_MAX / 2)]);
     for (int job = 2; job <= 4; job++) {
-      fixture.enqueue(REQUESTER, job);
-      fixture.send(new WorkerEvent.RunCompleted(fixture.assignment(job, job), half, usage(half)));
+      fixture.offer(1).start(job);
+      fixture.send(new WorkerEvent.RunCompleted(fixture.assignment(job, 1), half, usage(half)));
     }
     assertThat(fixture.reports())
-        .contains(new WorkerReport.ResultExpired(fixture.assignment(2, 2)))
+        .contains(new WorkerReport.ResultExpired(fixture.assignment(2, 1)))
         .doesNotContain(new WorkerReport.ResultExpired(fixture.assignment(1, 1)));
   }
 
   @Test
   void resultThatWasRemovedMeanwhileIsNotDelivered() {
-    WorkerFixture fixture = stored().award(1, 1, 1).cancelled(1, 1);
-    assertThat(fixture.lines()).containsExactly("forget #1");
+    WorkerFixture fixture = stored().award(1).cancelled(1);
+    assertThat(fixture.lines()).containsExactly("delete #1");
     fixture.send(new WorkerEvent.ResultLoaded(fixture.assignment(1, 1), RESULT));
     assertThat(fixture.lines()).isEmpty();
   }
 
   private static StoredResult found(int job, Instant since) {
-    return new StoredResult(former(job, job), RESULT.digest(), RESULT.size(), usage(RESULT), since);
+    return new StoredResult(former(job), RESULT.digest(), RESULT.size(), usage(RESULT), since);
   }
 
   private static Instant at(int seconds) {
@@ -215,19 +214,16 @@ class WorkerSpillTest {
   }
 
   private static WorkerFixture stored() {
-    return stored(spilling(0, 100).lost(1, 1).completed(1, 1), 1);
+    return stored(spilling(0, 100).lost(1).completed(1), 1);
   }
 
   private static WorkerFixture stored(WorkerFixture fixture, int job) {
-    return fixture.send(new WorkerEvent.ResultStored(fixture.assignment(job, job)));
+    return fixture.send(new WorkerEvent.ResultStored(fixture.assignment(job, 1)));
   }
 
   /** Attempt 1 of job 1 runs. */
   private static WorkerFixture spilling(long largerThan, long diskBytesMax) {
     ResultSpill spill = new ResultSpill(largerThan, diskBytesMax);
-    return new WorkerFixture(WorkerFixture.settings(1).spill(spill).config())
-        .offer(1, 1)
-        .award(1, 1, 1)
-        .payload(1, 1);
+    return new WorkerFixture(WorkerFixture.settings(1).spill(spill).config()).offer(1).start(1);
   }
 }

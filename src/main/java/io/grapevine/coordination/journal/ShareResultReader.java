@@ -55,8 +55,9 @@ public final class ShareResultReader {
                 : List.of(),
             outcome.failure(),
             delivered ? outcome.worker() : null,
-            starts(job),
-            endedAt));
+            isStarted(job),
+            endedAt,
+            outcome.receipt() == null ? null : outcome.receipt().usage().runTime()));
   }
 
   /** The answer to {@link SchedulerEffect.ReadShare}. */
@@ -106,12 +107,9 @@ public final class ShareResultReader {
     return journal.payload(share).flatMap(items -> spec.map(bare -> bare.withPayload(items)));
   }
 
-  private static int starts(Job job) {
-    return (int)
-        job.attempts().stream()
-            .filter(attempt -> attempt.startedAt() != null)
-            .filter(attempt -> attempt.end() != AttemptEnd.NOT_BEGUN)
-            .count();
+  private static boolean isStarted(Job job) {
+    return job.attempts().stream()
+        .anyMatch(attempt -> attempt.startedAt() != null && attempt.end() != AttemptEnd.NOT_BEGUN);
   }
 
   /** A worker's result that is malformed counts as if it had no line. */

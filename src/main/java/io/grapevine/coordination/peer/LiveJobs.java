@@ -1,6 +1,5 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.LiveJob;
@@ -13,6 +12,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
+import io.grapevine.scheduler.AttemptEvent;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -100,19 +100,19 @@ final class LiveJobs implements Scheduling {
   /**
    * Passes output on to the client. Waits while the client reads slowly.
    *
-   * @param auction takes events of the job; false if it is overloaded
+   * @param scheduled takes events of the job; false if it is overloaded
    * @return false if the client is gone, or has output of another attempt already
    */
-  boolean received(AttemptId attempt, Step.Output piece, Predicate<AuctionEvent> auction)
+  boolean received(AttemptId attempt, Step.Output piece, Predicate<AttemptEvent> scheduled)
       throws InterruptedException {
     LiveOutput output = outputs.get(attempt.job());
     if (output == null
-        || !output.accepts(attempt, () -> auction.test(new AuctionEvent.OutputBegun(attempt)))) {
+        || !output.accepts(attempt, () -> scheduled.test(new AttemptEvent.OutputBegun(attempt)))) {
       return false;
     }
     while (!output.add(piece, RENEWAL)) {
       // It is not the worker that is slow.
-      boolean _ = auction.test(new AuctionEvent.HeartbeatReceived(attempt, null));
+      boolean _ = scheduled.test(new AttemptEvent.HeartbeatReceived(attempt, null));
     }
     return true;
   }

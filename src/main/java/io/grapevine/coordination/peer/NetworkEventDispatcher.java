@@ -1,6 +1,5 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.NetworkEvents;
@@ -8,13 +7,13 @@ import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.JobId;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.SignedOutcome;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.worker.WorkerEvent;
 import java.time.InstantSource;
@@ -68,24 +67,23 @@ final class NetworkEventDispatcher implements NetworkEvents {
   }
 
   @Override
-  public boolean auctionEvent(JobId job, AuctionEvent event) {
-    return post(
-        priority(event),
-        event.getClass().getSimpleName(),
-        () -> scheduler.handle(new SchedulerEvent.Network(job, event)));
+  public boolean schedulerEvent(SchedulerEvent event) {
+    Object news = event instanceof SchedulerEvent.Attempt(AttemptEvent attempt) ? attempt : event;
+    EventPriority priority =
+        news instanceof AttemptEvent ? EventPriority.ATTEMPTS : EventPriority.GOSSIP;
+    return post(priority, news.getClass().getSimpleName(), () -> scheduler.handle(event));
   }
 
   @Override
   public boolean outputReceived(AttemptId attempt, LiveJob.Step.Output output)
       throws InterruptedException {
-    return live.received(attempt, output, event -> auctionEvent(attempt.job(), event));
+    return live.received(attempt, output, this::schedulerEvent);
   }
 
   @Override
   public boolean workerEvent(WorkerEvent event) {
-    EventPriority priority =
-        event instanceof WorkerEvent.BidRejected ? EventPriority.GOSSIP : EventPriority.ATTEMPTS;
-    return post(priority, event.getClass().getSimpleName(), () -> worker.handle(event));
+    return post(
+        EventPriority.ATTEMPTS, event.getClass().getSimpleName(), () -> worker.handle(event));
   }
 
   @Override
@@ -120,6 +118,7 @@ final class NetworkEventDispatcher implements NetworkEvents {
       directory.connected(peer);
     } else {
       directory.disconnected(peer, clock.instant());
+      schedulerEvent(new SchedulerEvent.Disconnected(peer));
     }
   }
 
@@ -129,26 +128,5 @@ final class NetworkEventDispatcher implements NetworkEvents {
       listener.eventDropped(kind);
     }
     return taken;
-  }
-
-  private static EventPriority priority(AuctionEvent event) {
-    return switch (event) {
-      case AuctionEvent.BidReceived _, AuctionEvent.RefusalReceived _ -> EventPriority.GOSSIP;
-      case AuctionEvent.OfferPublished _ -> EventPriority.COMMANDS;
-      case AuctionEvent.Opened _,
-          AuctionEvent.Resumed _,
-          AuctionEvent.AwardConfirmed _,
-          AuctionEvent.AwardDeclined _,
-          AuctionEvent.DialFailed _,
-          AuctionEvent.HeartbeatReceived _,
-          AuctionEvent.OutputBegun _,
-          AuctionEvent.ResultReceived _,
-          AuctionEvent.InvalidResultReceived _,
-          AuctionEvent.WorkFailed _,
-          AuctionEvent.ConnectionLost _,
-          AuctionEvent.CancelRequested _,
-          AuctionEvent.DeadlineReached _ ->
-          EventPriority.ATTEMPTS;
-    };
   }
 }

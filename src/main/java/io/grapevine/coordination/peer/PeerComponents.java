@@ -1,7 +1,5 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.auction.AuctionConfig;
-import io.grapevine.auction.ranking.Ranking;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.JobJournal;
@@ -31,8 +29,6 @@ import java.util.random.RandomGenerator;
  * @param journal keeps the peer's jobs
  * @param ledger keeps the outcomes of all peers
  * @param catalog the work types that the peer knows
- * @param auction limits of its auctions
- * @param ranking chooses between the bids that it gets
  * @param worker limits of its own work
  * @param runner runs its own work; closed with the peer
  * @param bounds limits and defaults of its jobs
@@ -50,8 +46,6 @@ public record PeerComponents(
     JobJournal journal,
     OutcomeLedger ledger,
     WorkCatalog catalog,
-    AuctionConfig auction,
-    Ranking ranking,
     WorkerConfig worker,
     JobRunner runner,
     CoordinationConfig bounds,

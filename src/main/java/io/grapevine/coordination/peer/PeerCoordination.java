@@ -27,6 +27,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Load;
 import io.grapevine.job.Requirements;
+import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeRecords;
 import io.grapevine.ledger.ReceiptAuditor;
@@ -96,7 +97,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     CoordinationConfig bounds = components.bounds();
     PeerId self = components.network().self();
     this.recentWork = new RecentWork(self, WORK_HALF_LIFE, WorkTotals.PEERS_MAX, clock);
-    components.ranking().useWorkTotals(peer -> recentWork.of(peer).toNanos() / 1e9);
     this.audit =
         new ReceiptAuditor(components.ledger(), recentWork, self, bounds.outcomesKept(), clock);
     this.directory =
@@ -107,12 +107,21 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             "grapevine-" + self.toShortString(), bounds.mailboxCapacity(), clock, listener);
     this.batches = new BatchRegistry(components.journal());
     JobIds ids = new JobIds(self, clock, components.random());
-    this.scheduler = new SchedulerDriver(components, ids::next, watches, batches, listener, loop);
+    this.scheduler =
+        new SchedulerDriver(
+            components,
+            ids::next,
+            peer -> recentWork.of(peer).toNanos() / 1e9,
+            new WorkerCounts(directory),
+            watches,
+            batches,
+            listener,
+            loop);
     this.live = new LiveJobs(scheduler, this);
     this.admission =
         new RequestAdmission(
             bounds, components.journal(), components.catalog(), clock, self, ids, live);
-    this.worker = new WorkerDriver(components, new WorkerCounts(directory), listener, loop);
+    this.worker = new WorkerDriver(components, listener, loop);
     this.shutdown = new GracefulShutdown(components, loop, scheduler, worker);
   }
 
@@ -176,6 +185,11 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   @Override
   public Optional<Job> find(JobId id) {
     return components.journal().find(id);
+  }
+
+  @Override
+  public Optional<WaitReason> waitReason(JobId id) {
+    return scheduler.waitReason(id);
   }
 
   @Override

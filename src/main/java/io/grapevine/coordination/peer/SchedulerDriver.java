@@ -1,6 +1,6 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.auction.AuctionEffect;
+import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobNetwork;
@@ -13,8 +13,10 @@ import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobSpec;
+import io.grapevine.job.WaitReason;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.ClientLimits;
+import io.grapevine.scheduler.ReconnectPolicy;
 import io.grapevine.scheduler.Scheduler;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEffect;
@@ -32,7 +34,9 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +48,9 @@ import org.slf4j.LoggerFactory;
 final class SchedulerDriver
     implements DeadlineListener, RequestAdmission.Scheduling, JobJournal.Ownership {
   private static final Logger LOG = LoggerFactory.getLogger(SchedulerDriver.class);
+
+  /** Longest wait of a question for the loop thread. */
+  private static final long ANSWER_MILLIS = 1_000;
 
   private final Scheduler scheduler;
   private final SchedulerConfig config;
@@ -78,6 +85,8 @@ final class SchedulerDriver
   SchedulerDriver(
       PeerComponents components,
       Supplier<JobId> ids,
+      ToDoubleFunction<PeerId> workDone,
+      WorkerCounts counts,
       JobWatches watches,
       BatchRegistry batches,
       CoordinationListener listener,
@@ -85,15 +94,21 @@ final class SchedulerDriver
     this.journal = components.journal();
     this.network = components.network();
     this.clock = components.clock();
+    CoordinationConfig bounds = components.bounds();
     this.config =
         new SchedulerConfig(
             network.self(),
-            components.auction(),
-            components.bounds().queue(),
-            components.bounds().clients(),
+            bounds.policy(),
+            bounds.dialTimeout(),
+            bounds.lease(),
+            ReconnectPolicy.defaults(),
+            bounds.queue(),
+            bounds.clients(),
             journal.isDurable(),
-            components.bounds().mailboxCapacity());
-    this.scheduler = new Scheduler(config, components.ranking(), ids);
+            bounds.mailboxCapacity());
+    this.scheduler =
+        new Scheduler(
+            config, ids, workDone, type -> counts.capable(type, components.clock().instant()));
     this.writer = new JournalWriter(journal, this::post, this::handle);
     this.shares = new ShareResultReader(journal);
     this.watches = watches;
@@ -137,6 +152,18 @@ final class SchedulerDriver
   /** Posts an event for the scheduler; false if the loop is stopped. For any thread. */
   boolean tell(SchedulerEvent event) {
     return loop.post(EventPriority.COMMANDS, () -> handle(event));
+  }
+
+  /** What a job waits for; empty if it has a worker. Waits for the loop thread. */
+  Optional<WaitReason> waitReason(JobId job) {
+    CompletableFuture<Optional<WaitReason>> answer = new CompletableFuture<>();
+    boolean isPosted =
+        loop.post(
+            EventPriority.COMMANDS,
+            () -> answer.complete(scheduler.waitReason(job, clock.instant())));
+    return isPosted
+        ? answer.completeOnTimeout(Optional.empty(), ANSWER_MILLIS, TimeUnit.MILLISECONDS).join()
+        : Optional.empty();
   }
 
   /** The load after the latest event. For any thread. */
@@ -205,9 +232,9 @@ final class SchedulerDriver
     try {
       perform(effect);
     } catch (RuntimeException defect) {
-      if (effect instanceof SchedulerEffect.Network(JobSpec job, var wanted)) {
-        String name = wanted.getClass().getSimpleName();
-        next.add(new SchedulerEvent.EffectFailed(job.id(), name, defect));
+      if (effect instanceof SchedulerEffect.AttemptEffect failed) {
+        String name = effect.getClass().getSimpleName();
+        next.add(new SchedulerEvent.EffectFailed(failed.attempt().job(), name, defect));
       } else {
         LOG.error("an effect of the scheduler failed: {}", effect, defect);
         listener.invariantBroken("an effect of the scheduler failed: " + defect);
@@ -219,8 +246,13 @@ final class SchedulerDriver
     switch (effect) {
       case SchedulerEffect.Write write -> write(write);
       case SchedulerEffect.Notify(JobEvent event) -> notify(event);
-      case SchedulerEffect.Network(JobSpec job, var wanted) -> send(job, wanted);
-      case SchedulerEffect.RejectBid(var bid) -> network.rejectBid(bid);
+      case SchedulerEffect.PublishOffer(var offer) -> network.publishOffer(offer);
+      case SchedulerEffect.Dial dial -> network.dial(dial);
+      case SchedulerEffect.SendPayload(var attempt, var payload) ->
+          network.sendPayload(attempt, payload);
+      case SchedulerEffect.AbandonAttempt(var attempt, var reason) ->
+          network.abandon(attempt, reason);
+      case SchedulerEffect.AcknowledgeResult(var attempt) -> network.acknowledge(attempt);
       case SchedulerEffect.Detach(JobId job) -> network.detach(job);
       case SchedulerEffect.Publish(var outcome) -> network.publishOutcome(outcome);
       case SchedulerEffect.Rejected(JobId job, var reason, Duration retryAfter) -> {
@@ -233,8 +265,8 @@ final class SchedulerDriver
           listener.eventDropped(event.getClass().getSimpleName());
       case SchedulerEffect.Resumed(var history) -> listener.jobResumed(history);
       case SchedulerEffect.Faulted(JobId job, String on, RuntimeException defect) -> {
-        LOG.error("job {} ends, since its auction failed on {}", job, on, defect);
-        listener.invariantBroken("the auction of job " + job + " failed: " + defect);
+        LOG.error("job {} ends, because a defect was found on {}", job, on, defect);
+        listener.invariantBroken("job " + job + " failed: " + defect);
       }
       case SchedulerEffect.ReadHistories(Set<JobId> jobs) ->
           read(() -> histories(jobs), new SchedulerEvent.HistoriesUnreadable());
@@ -284,18 +316,6 @@ final class SchedulerDriver
     }
     watches.tell(event);
     listener.jobEvent(event);
-  }
-
-  private void send(JobSpec job, AuctionEffect.NetworkEffect effect) {
-    switch (effect) {
-      case AuctionEffect.PublishOffer(var offer) -> network.publishOffer(offer);
-      case AuctionEffect.Dial dial -> network.dial(dial, job);
-      case AuctionEffect.SendPayload(var attempt) -> network.sendPayload(attempt, job.payload());
-      case AuctionEffect.AbandonAttempt(var attempt, var reason) ->
-          network.abandon(attempt, reason);
-      case AuctionEffect.RejectBid(var bid) -> network.rejectBid(bid);
-      case AuctionEffect.AcknowledgeResult(var attempt) -> network.acknowledge(attempt);
-    }
   }
 
   /** Reads from the journal on a separate thread, which may wait. */

@@ -17,6 +17,7 @@ import io.grapevine.job.Load;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
+import io.grapevine.job.Requirements;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeQuery;
@@ -66,7 +67,6 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private final JobRunner runner;
   private final ResultStore results;
   private final LoadProbe probe;
-  private final WorkerCounts counts;
   private final InstantSource clock;
   private final CoordinationListener listener;
   private final EventLoop loop;
@@ -77,18 +77,13 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private boolean draining;
   private volatile Load latestLoad;
 
-  WorkerDriver(
-      PeerComponents components,
-      WorkerCounts counts,
-      CoordinationListener listener,
-      EventLoop loop) {
+  WorkerDriver(PeerComponents components, CoordinationListener listener, EventLoop loop) {
     this.network = components.network();
     this.self = components.network().self();
     this.config = components.worker();
     this.runner = components.runner();
     this.results = components.results();
     this.probe = components.probe();
-    this.counts = counts;
     this.clock = components.clock();
     this.listener = listener;
     this.loop = loop;
@@ -149,21 +144,16 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   /** An offer arrived for a work type of this peer. */
   void hear(Offer offer) {
-    Instant now = clock.instant();
     LoadProbe.Sample sample = probe.sample();
-    int capable = counts.capable(offer.type(), now);
+    Requirements wanted = new Requirements(offer.requirements(), List.of());
     handle(
         new WorkerEvent.OfferReceived(
-            offer,
-            sample.cpu(),
-            sample.memory(),
-            capable,
-            runner.readiness(offer.type(), offer.requirements())));
+            offer, sample.cpu(), sample.memory(), runner.readiness(offer.type(), wanted)));
   }
 
   /** The outcome of a job arrived from its requester. */
   void hear(Outcome outcome) {
-    if (!config.concurrency().isEmpty()) {
+    if (worker.hasLostRequester()) {
       handle(new WorkerEvent.JobClosed(outcome.requester(), outcome.job()));
     }
   }
@@ -259,9 +249,9 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
         case WorkerEffect.SendHeartbeat send ->
             network.sendHeartbeat(send.assignment(), send.progress());
         case WorkerEffect.SendResult send ->
-            network.sendResult(send.assignment(), send.result(), send.usage());
+            network.sendResult(send.assignment(), send.result(), send.usage(), send.slotFor());
         case WorkerEffect.SendFailure send ->
-            network.sendFailure(send.assignment(), send.failure(), send.started());
+            network.sendFailure(send.assignment(), send.failure(), send.started(), send.slotFor());
         case WorkerEffect.StorageEffect task -> carryOut(task);
         case WorkerEffect.Report report -> listener.workerReport(report.report());
       }
@@ -335,7 +325,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     List<Assignment> orphans = List.copyOf(runs);
     for (Assignment orphan : orphans) {
       stop(orphan);
-      network.sendFailure(orphan, internalFailure(), true);
+      network.sendFailure(orphan, internalFailure(), true, Duration.ZERO);
     }
     if (draining) {
       worker.handle(new WorkerEvent.DrainRequested(), clock.instant());

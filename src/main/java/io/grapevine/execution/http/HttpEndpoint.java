@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  * @param payloadSchema JSON Schema (draft 2020-12) of the payload, as text; {@code true} allows any
  *     JSON
  * @param example valid payload
- * @param concurrency jobs at once
+ * @param concurrency jobs at once; 0 to let the worker find the best number
  * @param answerSizeMax largest answer, in bytes
  */
 public record HttpEndpoint(
@@ -55,9 +55,9 @@ public record HttpEndpoint(
                     .formatted(name, type));
           }
         });
-    if (concurrency < 1 || answerSizeMax < 1) {
+    if (concurrency < 0 || answerSizeMax < 1) {
       throw new IllegalArgumentException(
-          "the endpoint of " + type + " needs a positive concurrency and answer size");
+          "the endpoint of " + type + " needs a positive answer size and no negative concurrency");
     }
   }
 

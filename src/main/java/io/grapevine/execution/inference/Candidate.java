@@ -10,7 +10,6 @@ import java.util.Optional;
  * @param model the server's own name of it
  * @param isWarm whether the conversation is in the server's cache
  * @param running requests in progress at the server
- * @param ahead requests that have to end before a new one begins
  * @param runTime until a typical answer is complete; empty if none was measured
  */
 record Candidate(
@@ -19,12 +18,11 @@ record Candidate(
     String model,
     boolean isWarm,
     int running,
-    int ahead,
     Optional<Duration> runTime) {
   /** A free server comes first, and among such the one with the least to do before its answer. */
   static final Comparator<Candidate> BEST_FIRST =
       Comparator.comparing((Candidate candidate) -> !candidate.isReady())
-          .thenComparingInt(Candidate::ahead)
+          .thenComparing(candidate -> !candidate.isFree())
           .thenComparing(candidate -> !candidate.isWarm)
           .thenComparing(candidate -> !candidate.isLoaded())
           .thenComparingInt(Candidate::running);
@@ -32,6 +30,11 @@ record Candidate(
   /** Whether the server answers at the moment, and does not start or load its model. */
   boolean isReady() {
     return state.slots() > 0;
+  }
+
+  /** Whether a request begins at once. Requests for other models may have filled the server. */
+  boolean isFree() {
+    return running < state.slots();
   }
 
   /** Whether the model is in memory. */

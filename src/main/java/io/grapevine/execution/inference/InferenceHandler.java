@@ -15,11 +15,12 @@ import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
 import io.grapevine.worker.Readiness;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -27,31 +28,26 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.filter.FilteringParserDelegate;
 import tools.jackson.core.filter.JsonPointerBasedFilter;
 import tools.jackson.core.filter.TokenFilter;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Asks a language model of this machine. The payload is a line of OpenAI's batch files: the path
  * and the body of a call of OpenAI's or Ollama's API. The result is the model server's answer.
  *
- * <p>Jobs choose a machine by two attributes. {@code model} is the wanted model, if this machine
- * has it. {@code conversation} is the wanted conversation, if the end of it is in a cache here.
+ * <p>Jobs require the attribute {@code model}. For each model the worker has as many slots as its
+ * servers answer requests at once, so further requests wait at their requester.
  */
 public final class InferenceHandler implements WorkHandler {
   /** Name of the work type. */
   public static final WorkType TYPE = new WorkType("inference");
 
-  /**
-   * Some servers answer dozens of requests at once. The others are sooner busy, and say so. A batch
-   * has at most half of the slots, since it has 32 shares.
-   */
+  /** Marks a request for the description of a model. It needs none of the model's slots. */
+  public static final Requirement SHOW = new Requirement("call", Comparison.EQUALS, "show");
+
+  /** Most requests at once for all models together. */
   private static final int CONCURRENCY = 64;
 
-  /** How often a waiting item of a batch looks for a server, in milliseconds. */
-  private static final long LOOK_INTERVAL_MILLIS = 1_000;
-
   private static final String MODEL = "model";
-  private static final String CONVERSATION = "conversation";
   private static final Readiness NO_SERVER =
       Readiness.unequipped("no model server with a model runs here");
   private static final Readiness STARTING =
@@ -84,20 +80,23 @@ public final class InferenceHandler implements WorkHandler {
   private final List<ModelServer> servers;
   private final int answerSizeMax;
 
-  /** Items of batches that wait for a server without a request in its queue. */
-  private volatile int waiting;
-
   /**
    * @param servers addresses at which model servers may run
    * @param key that they need, without spaces; absent if they need none
+   * @param defaultSlots requests at once for a server that does not report their number
    * @param answerSizeMax most bytes of an answer that is not streamed
    */
   public InferenceHandler(
-      BoundedHttpClient client, List<HttpUrl> servers, @Nullable String key, int answerSizeMax) {
+      BoundedHttpClient client,
+      List<HttpUrl> servers,
+      @Nullable String key,
+      int defaultSlots,
+      int answerSizeMax) {
     this(
         client,
         servers,
         key,
+        defaultSlots,
         answerSizeMax,
         look -> Thread.ofVirtual().name("grapevine-models").start(look));
   }
@@ -106,13 +105,21 @@ public final class InferenceHandler implements WorkHandler {
       BoundedHttpClient client,
       List<HttpUrl> servers,
       @Nullable String key,
+      int defaultSlots,
       int answerSizeMax,
       Executor background) {
     this.servers =
         servers.stream()
-            .map(url -> new ModelServer(new ServerClient(client, url, key), background))
+            .map(
+                url ->
+                    new ModelServer(new ServerClient(client, url, key), defaultSlots, background))
             .toList();
     this.answerSizeMax = answerSizeMax;
+  }
+
+  /** The requirement of a model. It is the same for all spellings, so that they share slots. */
+  public static Requirement requirementFor(String model) {
+    return new Requirement(MODEL, Comparison.EQUALS, Model.canonicalName(model));
   }
 
   @Override
@@ -163,7 +170,7 @@ public final class InferenceHandler implements WorkHandler {
             false)) {
       String model = parser.nextToken() == JsonToken.VALUE_STRING ? parser.getString() : "";
       return Model.isName(model)
-          ? new Requirements(List.of(new Requirement(MODEL, Comparison.EQUALS, model)), List.of())
+          ? new Requirements(List.of(requirementFor(model)), List.of())
           : Requirements.NONE;
     } catch (JacksonException notJson) {
       return Requirements.NONE;
@@ -175,80 +182,59 @@ public final class InferenceHandler implements WorkHandler {
     if (models().isEmpty()) {
       return NO_SERVER;
     }
-    String conversation = value(wanted.soft(), CONVERSATION).orElse("");
-    return value(wanted.hard(), MODEL)
-        .flatMap(
-            model ->
-                // Only items of batches wait for others of these. They have no conversation.
-                best(model, conversation, conversation.isEmpty() ? waiting : 0)
-                    .map(best -> readiness(model, conversation, best)))
+    return wanted.hard().stream()
+        .filter(one -> one.attribute().equals(MODEL) && one.comparison() == Comparison.EQUALS)
+        .findFirst()
+        .map(model -> readiness(model.value(), wanted.hard().contains(SHOW)))
         .orElse(Readiness.READY);
   }
 
-  private static Readiness readiness(String model, String conversation, Candidate server) {
-    if (!server.isReady()) {
+  private Readiness readiness(String model, boolean isShow) {
+    List<Candidate> candidates = candidates(model, "").toList();
+    if (candidates.isEmpty()) {
+      return Readiness.READY; // The worker refuses, and names the missing attribute.
+    }
+    int slots = candidates.stream().mapToInt(server -> server.state().slots()).sum();
+    if (slots == 0) {
       return STARTING;
     }
-    Map<String, String> attributes =
-        server.isWarm() && server.ahead() == 0
-            ? Map.of(MODEL, model, CONVERSATION, conversation)
-            : Map.of(MODEL, model);
-    return new Readiness(server.runTime().orElse(null), Attributes.of(attributes));
+    if (isShow) {
+      return new Readiness(
+          null, Attributes.of(Map.of(MODEL, model, SHOW.attribute(), SHOW.value())));
+    }
+    Candidate best = Collections.min(candidates, Candidate.BEST_FIRST);
+    return new Readiness(best.runTime().orElse(null), Attributes.of(Map.of(MODEL, model)))
+        .withSlots(slots);
   }
 
-  private static Optional<String> value(List<Requirement> requirements, String attribute) {
-    return requirements.stream()
-        .filter(wanted -> wanted.attribute().equals(attribute))
-        .filter(wanted -> wanted.comparison() == Comparison.EQUALS)
-        .map(Requirement::value)
-        .findFirst();
-  }
-
-  private Optional<Candidate> best(String model, String conversation, int alsoAhead) {
-    return servers.stream()
-        .flatMap(server -> server.candidate(model, conversation, alsoAhead).stream())
-        .min(Candidate.BEST_FIRST);
+  private Stream<Candidate> candidates(String model, String conversation) {
+    return servers.stream().flatMap(server -> server.candidate(model, conversation).stream());
   }
 
   @Override
   public WorkResult run(JobContext job) throws WorkException, InterruptedException {
-    JsonNode payload = job.payloadTree();
-    ModelRequest request = ModelRequest.of(payload);
-    Candidate server = begin(request, payload.has("custom_id"));
+    ModelRequest request = ModelRequest.of(job.payloadTree());
+    if (request.isShow()) {
+      return new ServerCall(find(request), request, job, answerSizeMax).answer();
+    }
+    Candidate server = begin(request);
     try {
       return new ServerCall(server, request, job, answerSizeMax).answer();
     } finally {
-      end(server);
+      server.server().ended();
     }
   }
 
-  /**
-   * Chooses a server for one request after the other, so that each sees those before it. Items of
-   * batches wait here and not in the queue of a server, so that other requests overtake them.
-   */
-  private synchronized Candidate begin(ModelRequest request, boolean isOfBatch)
-      throws WorkException, InterruptedException {
+  /** Chooses a server for one request after the other, so that each sees those before it. */
+  private synchronized Candidate begin(ModelRequest request) throws WorkException {
     Candidate server = find(request);
-    waiting++;
-    try {
-      while (isOfBatch && server.ahead() > 0) {
-        wait(LOOK_INTERVAL_MILLIS);
-        server = find(request);
-      }
-    } finally {
-      waiting--;
-    }
     server.server().began();
     return server;
   }
 
-  private synchronized void end(Candidate server) {
-    server.server().ended();
-    notifyAll();
-  }
-
   private Candidate find(ModelRequest request) throws WorkException {
-    return best(request.model(), request.conversation(), 0)
+    return candidates(request.model(), request.conversation())
+        .min(Candidate.BEST_FIRST)
         .orElseThrow(
             () ->
                 WorkException.retryable("this worker does not have the model " + request.model()));

@@ -45,11 +45,11 @@ final class ModelPace {
   }
 
   /** The time of a typical answer; empty before the first one. */
-  Optional<Duration> expected(boolean isLoaded, boolean isWarm) {
+  Optional<Duration> expected(boolean isLoaded) {
     if (Double.isNaN(nanosPerToken)) {
       return Optional.empty();
     }
-    double start = isLoaded ? isWarm ? 0 : nanosToFirstToken : nanosFromUnloaded;
+    double start = isLoaded ? nanosToFirstToken : nanosFromUnloaded;
     if (Double.isNaN(start)) {
       start = isLoaded ? 0 : UNKNOWN_LOADING.toNanos();
     }

@@ -69,9 +69,14 @@ record ModelRequest(String url, ObjectNode body, String model, String conversati
     return url.startsWith("/api/");
   }
 
+  /** Whether it asks for the description of the model, which does not run for that. */
+  boolean isShow() {
+    return url.equals("/api/show");
+  }
+
   /** Whether the answer is generated token by token. */
   boolean isGeneration() {
-    return !url.contains("/embed") && !url.endsWith("/show");
+    return !url.contains("/embed") && !isShow();
   }
 
   /** Whether the client wants the answer piece by piece, which is the default of Ollama's API. */

@@ -20,12 +20,14 @@ final class ModelServer {
   private int running;
 
   /**
+   * @param defaultSlots requests at once, if the server does not report their number
    * @param background runs the looks at the server
    */
-  ModelServer(ServerClient client, Executor background) {
+  ModelServer(ServerClient client, int defaultSlots, Executor background) {
     this.client = client;
     this.watch =
-        new ServerWatch(client.toString(), new ServerProbe(client), background, System::nanoTime);
+        new ServerWatch(
+            client.toString(), new ServerProbe(client, defaultSlots), background, System::nanoTime);
   }
 
   ServerClient client() {
@@ -41,35 +43,19 @@ final class ModelServer {
    * How it would answer a request now; empty if it does not have the model.
    *
    * @param conversation key of the conversation, or empty
-   * @param alsoAhead requests that are answered before it, besides those in progress
    */
-  Optional<Candidate> candidate(String model, String conversation, int alsoAhead) {
+  Optional<Candidate> candidate(String model, String conversation) {
     return watch
         .state()
-        .flatMap(
-            state ->
-                state.nameOf(model).map(name -> candidate(state, name, conversation, alsoAhead)));
+        .flatMap(state -> state.nameOf(model).map(name -> candidate(state, name, conversation)));
   }
 
-  private synchronized Candidate candidate(
-      ServerState state, String model, String conversation, int alsoAhead) {
+  private synchronized Candidate candidate(ServerState state, String model, String conversation) {
     boolean isLoaded = state.loaded().contains(model);
     boolean isWarm = isLoaded && model.equals(conversations.get(conversation));
-    int ahead = Math.max(0, running + alsoAhead + 1 - state.slots());
-    Optional<ModelPace> pace = Optional.ofNullable(paces.get(model));
-    Duration wait =
-        pace.flatMap(known -> known.expected(true, false))
-            .orElse(Duration.ZERO)
-            .multipliedBy(ahead)
-            .dividedBy(Math.max(1, state.slots()));
-    return new Candidate(
-        this,
-        state,
-        model,
-        isWarm,
-        running,
-        ahead,
-        pace.flatMap(known -> known.expected(isLoaded, isWarm)).map(wait::plus));
+    Optional<Duration> runTime =
+        Optional.ofNullable(paces.get(model)).flatMap(pace -> pace.expected(isLoaded));
+    return new Candidate(this, state, model, isWarm, running, runTime);
   }
 
   /** A request begins. */
@@ -91,7 +77,7 @@ final class ModelServer {
     if (!before.isLoaded()) {
       watch.loaded(before.model());
     }
-    if (before.ahead() == 0) {
+    if (before.isFree()) {
       paces
           .computeIfAbsent(before.model(), model -> new ModelPace())
           .learn(time, before.isLoaded(), before.isWarm());

@@ -36,10 +36,12 @@ final class ServerProbe implements ServerWatch.Probe {
   private static final Logger LOG = LoggerFactory.getLogger(ServerProbe.class);
 
   private final ServerClient client;
+  private final int defaultSlots;
   private boolean isKeyMissing;
 
-  ServerProbe(ServerClient client) {
+  ServerProbe(ServerClient client, int defaultSlots) {
     this.client = client;
+    this.defaultSlots = defaultSlots;
   }
 
   @Override
@@ -67,7 +69,7 @@ final class ServerProbe implements ServerWatch.Probe {
     }
     if (isOllama) {
       return new ServerState(
-          true, 1, models, loaded(get("/api/ps").path("models"), "name", models));
+          true, defaultSlots, models, loaded(get("/api/ps").path("models"), "name", models));
     }
     String owner = list.path(0).path("owned_by").stringValue("");
     JsonNode states = isLmStudio(owner) ? get("/api/v0/models").path("data") : list;
@@ -104,9 +106,9 @@ final class ServerProbe implements ServerWatch.Probe {
       case "vllm", "sglang" -> BATCH_SLOTS;
       case "llamacpp" ->
           before == null || before.slots() == 0
-              ? Math.clamp(get("/props").path("total_slots").asInt(1), 1, BATCH_SLOTS)
+              ? Math.clamp(get("/props").path("total_slots").asInt(defaultSlots), 1, BATCH_SLOTS)
               : before.slots();
-      default -> 1;
+      default -> defaultSlots;
     };
   }
 

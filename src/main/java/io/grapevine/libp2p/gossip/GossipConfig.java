@@ -29,6 +29,11 @@ public record GossipConfig(
           ScoreConfig.DEFAULT,
           topic -> true);
 
+  /** The same settings with another size of the meshes. */
+  public GossipConfig withMesh(MeshSizes sizes) {
+    return new GossipConfig(sizes, times, limits, rpc, queues, score, topicFilter);
+  }
+
   /** The same settings with another filter of topics. */
   public GossipConfig withTopicFilter(Predicate<String> filter) {
     return new GossipConfig(mesh, times, limits, rpc, queues, score, filter);

@@ -19,8 +19,6 @@ public final class BidCodec {
     switch (message) {
       case BidMessage.Placed(Bid bid) -> frame.setBid(encode(bid));
       case BidMessage.Refused(Refusal refusal) -> frame.setRefusal(encode(refusal));
-      case BidMessage.Rejected(ReservationId reservation) ->
-          frame.setRejection(Rejection.newBuilder().setReservation(reservation.value()));
     }
     return frame.build().toByteArray();
   }
@@ -35,8 +33,6 @@ public final class BidCodec {
     return switch (frame.getKindCase()) {
       case BID -> new BidMessage.Placed(decode(frame.getBid(), sender));
       case REFUSAL -> new BidMessage.Refused(decode(frame.getRefusal(), sender));
-      case REJECTION ->
-          new BidMessage.Rejected(new ReservationId(frame.getRejection().getReservation()));
       case KIND_NOT_SET -> throw new MalformedException("bid frame of no known kind");
     };
   }
@@ -46,13 +42,16 @@ public final class BidCodec {
     if (bid.runTime() != null) {
       encoded.setRunTimeMs(WireFields.millis(bid.runTime(), 0));
     }
+    if (bid.inUse() != null) {
+      encoded.setInUse(bid.inUse());
+    }
     return encoded
-        .setJobId(WireFields.jobId(bid.offer().job()))
-        .setRound(bid.offer().round())
+        .setOfferId(bid.offer())
         .setReservation(bid.reservation().value())
-        .setLoad(WireFields.load(bid.load()))
+        .setSlots(bid.slots())
         .setValidForMs(WireFields.millis(bid.validFor()))
-        .setStartsInMs(WireFields.millis(bid.startsIn(), 0))
+        .setPayloadSizeMax(bid.payloadSizeMax())
+        .setLoad(WireFields.load(bid.load()))
         .addAllAttributes(WireFields.attributes(bid.attributes()))
         .build();
   }
@@ -62,20 +61,23 @@ public final class BidCodec {
     return WireFields.sound(
         () ->
             new Bid(
-                WireFields.offerId(bid.getJobId(), bid.getRound()),
+                bid.getOfferId(),
                 worker,
                 new ReservationId(bid.getReservation()),
-                WireFields.load(bid.getLoad()),
+                WireFields.between(bid.getSlots(), 1, Bid.SLOTS_MAX, "slots"),
+                bid.hasInUse()
+                    ? WireFields.between(bid.getInUse(), 0, Bid.SLOTS_MAX, "in_use")
+                    : null,
                 WireFields.duration(bid.getValidForMs()),
-                WireFields.duration(bid.getStartsInMs(), 0),
+                WireFields.size(bid.getPayloadSizeMax()),
+                WireFields.load(bid.getLoad()),
                 bid.hasRunTimeMs() ? WireFields.duration(bid.getRunTimeMs(), 0) : null,
                 WireFields.attributes(bid.getAttributesList())));
   }
 
   private static io.grapevine.network.wire.Refusal encode(Refusal refusal) {
     return io.grapevine.network.wire.Refusal.newBuilder()
-        .setJobId(WireFields.jobId(refusal.offer().job()))
-        .setRound(refusal.offer().round())
+        .setOfferId(refusal.offer())
         .setReason(WireFields.wireConstant(RefusalReason.class, refusal.reason()))
         .setDetail(WireFields.shortened(refusal.detail()))
         .build();
@@ -84,7 +86,7 @@ public final class BidCodec {
   private static Refusal decode(io.grapevine.network.wire.Refusal refusal, PeerId worker)
       throws MalformedException {
     return new Refusal(
-        WireFields.offerId(refusal.getJobId(), refusal.getRound()),
+        refusal.getOfferId(),
         worker,
         WireFields.reason(refusal.getReason(), io.grapevine.job.RefusalReason.UNAVAILABLE),
         WireFields.detail(refusal.getDetail()));

@@ -2,16 +2,12 @@ package io.grapevine.network.wire;
 
 import io.grapevine.job.Bid;
 import io.grapevine.job.Refusal;
-import io.grapevine.job.ReservationId;
 
 /** A message on a bid stream. */
 public sealed interface BidMessage {
-  /** From a worker: it bids and holds a slot. */
+  /** From a worker: it holds slots. */
   record Placed(Bid bid) implements BidMessage {}
 
-  /** From a worker: it does not bid. */
+  /** From a worker: it does not bid now. */
   record Refused(Refusal refusal) implements BidMessage {}
-
-  /** From a requester: it does not need the slot. */
-  record Rejected(ReservationId reservation) implements BidMessage {}
 }

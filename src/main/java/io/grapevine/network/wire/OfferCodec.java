@@ -5,21 +5,18 @@ import static io.grapevine.network.wire.WireFields.require;
 import com.google.protobuf.ByteString;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Offer;
+import io.grapevine.job.Preferences;
 import io.grapevine.job.Requirements;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;
-import java.util.ArrayList;
-import java.util.List;
+import io.grapevine.libp2p.peer.PeerId;
+import java.util.LinkedHashSet;
+import java.util.Set;
 
-/** Offers in gossip. A message holds one or more offers of one requester and work type. */
+/** Offers in gossip. */
 public final class OfferCodec {
   /** Longest message, in bytes. */
   static final int BYTES_MAX = 16 << 10;
-
-  static final int OFFERS_MAX = 32;
-
-  /** Bytes of a message beside its offers and the peer record, at most. */
-  private static final int OVERHEAD_BYTES = 16;
 
   private OfferCodec() {}
 
@@ -29,83 +26,52 @@ public final class OfferCodec {
    * @param requesterRecord signed peer record of the requester in its envelope, not opened yet; may
    *     be empty
    */
-  public record Decoded(List<Offer> offers, Bytes requesterRecord) {}
+  public record Decoded(Offer offer, Bytes requesterRecord) {}
 
-  /** Encodes offers of one requester and type, in as few messages as they fit in. */
-  public static List<byte[]> encode(List<Offer> offers, byte[] requesterRecord) {
-    List<io.grapevine.network.wire.Offer> encoded =
-        offers.stream().map(OfferCodec::encode).toList();
-    int bytesMax = BYTES_MAX - OVERHEAD_BYTES - requesterRecord.length;
-    return MessagePacker.split(encoded, bytesMax, OFFERS_MAX).stream()
-        .map(
-            part ->
-                part.getFirst().toBuilder()
-                    .setRequesterRecord(ByteString.copyFrom(requesterRecord))
-                    .addAllAlso(part.subList(1, part.size()))
-                    .build()
-                    .toByteArray())
-        .toList();
-  }
-
-  private static io.grapevine.network.wire.Offer encode(Offer offer) {
+  /** Encodes an offer with the signed peer record of its requester. */
+  public static byte[] encode(Offer offer, byte[] requesterRecord) {
     return io.grapevine.network.wire.Offer.newBuilder()
-        .setJobId(WireFields.jobId(offer.id().job()))
-        .setRound(offer.id().round())
+        .setId(offer.id())
         .setWorkType(offer.type().name())
         .setRequester(WireFields.peerId(offer.requester()))
-        .setPayloadSize(offer.payloadSize())
-        .setBidWindowMs(WireFields.millis(offer.bidWindow()))
-        .setTimeLeftMs(WireFields.millis(offer.timeLeft()))
+        .setJobs(offer.jobs())
         .setSamplingMillionths(offer.samplingRate())
-        .addAllHardRequirements(WireFields.requirements(offer.requirements().hard()))
-        .addAllSoftRequirements(WireFields.requirements(offer.requirements().soft()))
-        .build();
+        .addAllRequirements(WireFields.requirements(offer.requirements()))
+        .addAllWorkers(offer.workers().stream().map(WireFields::peerId).toList())
+        .setRequesterRecord(ByteString.copyFrom(requesterRecord))
+        .build()
+        .toByteArray();
   }
 
   /**
    * Decodes a message.
    *
-   * @throws MalformedException if an offer is not sound, or not of the requester and type of the
-   *     first
+   * @throws MalformedException if the offer is not sound
    */
   public static Decoded decode(byte[] encoded) throws MalformedException {
     require(encoded.length <= BYTES_MAX, "offer is longer than " + BYTES_MAX + " bytes");
-    var first = WireFields.parse(io.grapevine.network.wire.Offer.parser(), encoded);
-    ByteString requesterRecord = first.getRequesterRecord();
+    var offer = WireFields.parse(io.grapevine.network.wire.Offer.parser(), encoded);
+    ByteString requesterRecord = offer.getRequesterRecord();
     require(requesterRecord.size() <= SignedEnvelope.MAX_BYTES, "peer record is too long");
-    require(first.getAlsoCount() < OFFERS_MAX, "too many offers in one message");
-    List<Offer> offers = new ArrayList<>(1 + first.getAlsoCount());
-    offers.add(decode(first));
-    for (var further : first.getAlsoList()) {
-      require(
-          further.getAlsoCount() == 0 && further.getRequesterRecord().isEmpty(),
-          "a further offer has no record and no offers of its own");
-      Offer offer = decode(further);
-      require(
-          offer.requester().equals(offers.getFirst().requester())
-              && offer.type().equals(offers.getFirst().type()),
-          "the offers of one message are of one requester and type");
-      offers.add(offer);
-    }
-    return new Decoded(offers, Bytes.wrap(requesterRecord.toByteArray()));
-  }
-
-  private static Offer decode(io.grapevine.network.wire.Offer offer) throws MalformedException {
-    var hard = offer.getHardRequirementsList();
-    var soft = offer.getSoftRequirementsList();
     require(
-        hard.size() + soft.size() <= Requirements.COUNT_MAX, "an offer has too many requirements");
-    return WireFields.sound(
-        () ->
-            new Offer(
-                WireFields.offerId(offer.getJobId(), offer.getRound()),
-                WireFields.workType(offer.getWorkType()),
-                WireFields.peerId(offer.getRequester()),
-                WireFields.size(offer.getPayloadSize()),
-                WireFields.duration(offer.getBidWindowMs()),
-                WireFields.duration(offer.getTimeLeftMs()),
-                offer.getSamplingMillionths(),
-                new Requirements(
-                    WireFields.decodeRequirements(hard), WireFields.decodeRequirements(soft))));
+        offer.getRequirementsCount() <= Requirements.COUNT_MAX
+            && offer.getWorkersCount() <= Preferences.WORKERS_MAX,
+        "an offer has too many requirements or workers");
+    Set<PeerId> workers = new LinkedHashSet<>();
+    for (ByteString worker : offer.getWorkersList()) {
+      workers.add(WireFields.peerId(worker));
+    }
+    Offer decoded =
+        WireFields.sound(
+            () ->
+                new Offer(
+                    offer.getId(),
+                    WireFields.workType(offer.getWorkType()),
+                    WireFields.peerId(offer.getRequester()),
+                    offer.getJobs(),
+                    offer.getSamplingMillionths(),
+                    WireFields.decodeRequirements(offer.getRequirementsList()),
+                    workers));
+    return new Decoded(decoded, Bytes.wrap(requesterRecord.toByteArray()));
   }
 }

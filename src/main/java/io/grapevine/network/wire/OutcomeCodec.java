@@ -98,7 +98,6 @@ public final class OutcomeCodec {
             outcome.requester(),
             outcome.worker(),
             outcome.attempts(),
-            outcome.rounds(),
             new Failure(failure.code(), "", failure.retryable(), failure.retryAfter()),
             null);
   }
@@ -142,8 +141,7 @@ public final class OutcomeCodec {
             .setWorkType(outcome.type().name())
             .setStatus(WireFields.wireConstant(OutcomeStatus.class, outcome.status()))
             .setRequester(WireFields.peerId(outcome.requester()))
-            .setAttempts(outcome.attempts())
-            .setRounds(outcome.rounds());
+            .setAttempts(outcome.attempts());
     PeerId worker = outcome.worker();
     if (worker != null) {
       message.setWorker(WireFields.peerId(worker));
@@ -182,7 +180,6 @@ public final class OutcomeCodec {
                 requester,
                 worker,
                 WireFields.between(message.getAttempts(), 0, WireFields.ATTEMPT_MAX, "attempts"),
-                WireFields.between(message.getRounds(), 0, WireFields.ROUND_MAX, "rounds"),
                 failure,
                 receipt));
   }

@@ -9,7 +9,6 @@ import io.grapevine.job.Digest;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Load;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.WellFormedText;
 import io.grapevine.job.WorkType;
@@ -26,7 +25,6 @@ import java.util.UUID;
 /** Fields that several messages share, with their limits. */
 public final class WireFields {
   static final int PEER_ID_BYTES_MAX = 64;
-  static final int ROUND_MAX = OfferId.ROUND_MAX;
   static final int ATTEMPT_MAX = 100_000;
   static final int DETAIL_LENGTH_MAX = 200;
   static final Duration DURATION_MAX = Duration.ofDays(7);
@@ -78,10 +76,6 @@ public final class WireFields {
     require(bytes.size() == JOB_ID_BYTES, "a job id has 16 bytes, not " + bytes.size());
     ByteBuffer id = bytes.asReadOnlyByteBuffer();
     return new JobId(new UUID(id.getLong(), id.getLong()));
-  }
-
-  static OfferId offerId(ByteString job, int round) throws MalformedException {
-    return new OfferId(jobId(job), between(round, 1, ROUND_MAX, "round"));
   }
 
   static AttemptId attemptId(ByteString job, int number) throws MalformedException {
@@ -196,7 +190,6 @@ public final class WireFields {
     return io.grapevine.network.wire.Load.newBuilder()
         .setRunning(load.running())
         .setReserved(load.reserved())
-        .setQueued(load.queued())
         .setSlots(load.slots())
         .setCpu(load.cpu())
         .setMemory(load.memory())
@@ -209,7 +202,6 @@ public final class WireFields {
             new Load(
                 between(load.getRunning(), 0, LOAD_COUNT_MAX, "running"),
                 between(load.getReserved(), 0, LOAD_COUNT_MAX, "reserved"),
-                between(load.getQueued(), 0, LOAD_COUNT_MAX, "queued"),
                 between(load.getSlots(), 1, LOAD_COUNT_MAX, "slots"),
                 load.getCpu(),
                 load.getMemory()));

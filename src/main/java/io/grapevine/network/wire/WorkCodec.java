@@ -61,12 +61,14 @@ public final class WorkCodec {
               .getResultBuilder()
               .setMediaType(result.mediaType())
               .setSize(result.size())
-              .setReceipt(ByteString.copyFrom(result.receipt().array()));
+              .setReceipt(ByteString.copyFrom(result.receipt().array()))
+              .setNextAwardMs(WireFields.millis(result.slotFor(), 0));
       case WorkMessage.WorkFailure failed ->
           frame
               .getFailureBuilder()
               .setFailure(WireFields.failure(failed.failure()))
-              .setNotBegun(!failed.begun());
+              .setNotBegun(!failed.begun())
+              .setNextAwardMs(WireFields.millis(failed.slotFor(), 0));
       case WorkMessage.Acknowledgement _ ->
           frame.setAcknowledgement(Acknowledgement.getDefaultInstance());
       case WorkMessage.Cancel cancel ->
@@ -87,7 +89,8 @@ public final class WorkCodec {
             .setDigestKey(ByteString.copyFrom(award.digestKey().array()))
             .setTimeLeftMs(WireFields.millis(award.timeLeft()))
             .setLeaseMs(WireFields.millis(award.lease()))
-            .setLive(award.live());
+            .setLive(award.live())
+            .setWaiting(award.waiting());
     return encoded.build();
   }
 
@@ -116,7 +119,8 @@ public final class WorkCodec {
       case FAILURE ->
           new WorkMessage.WorkFailure(
               WireFields.failure(frame.getFailure().getFailure()),
-              !frame.getFailure().getNotBegun());
+              !frame.getFailure().getNotBegun(),
+              WireFields.duration(frame.getFailure().getNextAwardMs(), 0));
       case ACKNOWLEDGEMENT -> new WorkMessage.Acknowledgement();
       case CANCEL -> new WorkMessage.Cancel(WireFields.detail(frame.getCancel().getReason()));
       case KIND_NOT_SET -> throw new MalformedException("work frame of no known kind");
@@ -136,7 +140,8 @@ public final class WorkCodec {
         Bytes.wrap(award.getDigestKey().toByteArray()),
         WireFields.duration(award.getTimeLeftMs()),
         WireFields.duration(award.getLeaseMs()),
-        award.getLive());
+        award.getLive(),
+        WireFields.between(award.getWaiting(), 0, io.grapevine.job.Offer.JOBS_MAX, "waiting"));
   }
 
   /** The work does not depend on the trace, so a malformed one is ignored. */
@@ -162,7 +167,8 @@ public final class WorkCodec {
     return new WorkMessage.Result(
         mediaType(result.getMediaType()),
         WireFields.size(result.getSize()),
-        Bytes.wrap(result.getReceipt().toByteArray()));
+        Bytes.wrap(result.getReceipt().toByteArray()),
+        WireFields.duration(result.getNextAwardMs(), 0));
   }
 
   private static String mediaType(String mediaType) throws MalformedException {

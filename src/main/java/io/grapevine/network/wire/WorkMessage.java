@@ -14,7 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /** A message on a work stream. {@code work.proto} describes their order. */
 public sealed interface WorkMessage {
-  /** From the requester: it chose the bid of this worker. */
+  /**
+   * From the requester: it uses a slot of this worker.
+   *
+   * @param waiting number of jobs that wait for further slots of this kind
+   */
   record Award(
       AttemptId attempt,
       ReservationId reservation,
@@ -24,7 +28,8 @@ public sealed interface WorkMessage {
       Bytes digestKey,
       Duration timeLeft,
       Duration lease,
-      boolean live)
+      boolean live,
+      int waiting)
       implements WorkMessage {}
 
   /** From the worker: it accepts the award. */
@@ -51,15 +56,21 @@ public sealed interface WorkMessage {
   /** From the worker: the next piece of the result of a live job. */
   record Output(String mediaType, Bytes piece) implements WorkMessage {}
 
-  /** From the worker, before the bytes of the result, with its signed receipt. */
-  record Result(String mediaType, long size, Bytes receipt) implements WorkMessage {}
+  /**
+   * From the worker, before the bytes of the result, with its signed receipt.
+   *
+   * @param slotFor how long the slot is held for the next award; zero if it is not
+   */
+  record Result(String mediaType, long size, Bytes receipt, Duration slotFor)
+      implements WorkMessage {}
 
   /**
    * From the worker: the attempt failed.
    *
    * @param begun whether the handler was started
+   * @param slotFor as for {@link Result}
    */
-  record WorkFailure(Failure failure, boolean begun) implements WorkMessage {}
+  record WorkFailure(Failure failure, boolean begun, Duration slotFor) implements WorkMessage {}
 
   /** From the requester: it has stored the result. */
   record Acknowledgement() implements WorkMessage {}

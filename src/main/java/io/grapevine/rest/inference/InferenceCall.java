@@ -2,17 +2,22 @@ package io.grapevine.rest.inference;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.execution.inference.InferenceHandler;
 import io.grapevine.job.Bytes;
+import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JsonText;
 import io.grapevine.job.KeyedDigest;
 import io.grapevine.job.Model;
+import io.grapevine.job.Requirement;
+import io.grapevine.job.Requirements;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -28,7 +33,7 @@ import tools.jackson.core.json.JsonFactory;
  *     no message of a user
  * @param payload of the job: a line of OpenAI's batch files, with the body as the client sent it
  */
-record InferenceCall(String model, @Nullable Digest conversation, Content payload) {
+record InferenceCall(String url, String model, @Nullable Digest conversation, Content payload) {
   private static final JsonFactory JSON =
       JsonFactory.builder()
           .streamReadConstraints(
@@ -73,12 +78,26 @@ record InferenceCall(String model, @Nullable Digest conversation, Content payloa
       }
       Digest conversation = opening == null ? null : conversation(key, model, opening);
       return new InferenceCall(
+          url,
           model,
           conversation,
           payload(url, conversation, ByteBuffer.wrap(body, start, end - start)));
     } catch (JacksonException notJson) {
       throw JsonBody.malformed(notJson);
     }
+  }
+
+  /**
+   * What the job requires. No worker has the attribute of the conversation: the scheduler prefers
+   * the one that had the latest job with the same soft requirements.
+   */
+  Requirements requirements() {
+    Requirement ofModel = InferenceHandler.requirementFor(model);
+    return new Requirements(
+        url.equals("/api/show") ? List.of(ofModel, InferenceHandler.SHOW) : List.of(ofModel),
+        conversation == null
+            ? List.of()
+            : List.of(new Requirement("conversation", Comparison.EQUALS, conversation.hex())));
   }
 
   private static String textOr(String other, JsonToken value, JsonParser parser) {

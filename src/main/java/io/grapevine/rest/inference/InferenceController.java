@@ -6,14 +6,11 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.execution.inference.InferenceHandler;
 import io.grapevine.job.Bytes;
-import io.grapevine.job.Comparison;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Preferences;
 import io.grapevine.job.Priority;
-import io.grapevine.job.Requirement;
-import io.grapevine.job.Requirements;
 import io.grapevine.rest.LiveResponses;
 import io.grapevine.rest.ModelDirectory;
 import io.grapevine.rest.Submissions;
@@ -25,7 +22,6 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -116,13 +112,6 @@ final class InferenceController {
   }
 
   private JobRequest toJob(InferenceCall call, String client) {
-    Digest key = call.conversation();
-    // Workers see that this is not of a batch, and may overtake those.
-    String conversation = key == null ? "none" : key.hex();
-    Requirements requirements =
-        new Requirements(
-            List.of(new Requirement("model", Comparison.EQUALS, call.model())),
-            List.of(new Requirement("conversation", Comparison.EQUALS, conversation)));
     return new JobRequest(
         InferenceHandler.TYPE,
         call.payload(),
@@ -130,7 +119,7 @@ final class InferenceController {
         new TreeMap<>(Map.of("model", call.model())),
         null,
         Delivery.LIVE,
-        new Preferences(requirements, null, Priority.NORMAL, null, false, Set.of()),
+        new Preferences(call.requirements(), null, Priority.NORMAL, null, false, Set.of()),
         client,
         null);
   }

@@ -50,7 +50,7 @@ public record BatchView(
   /**
    * The view of a batch.
    *
-   * @param refusals of the share that waits, the oldest first
+   * @param refusals of workers that cannot do the items that wait, the oldest first
    */
   public static BatchView of(
       Job batch, BatchProgress progress, List<Refusal> refusals, PeerNames names) {

@@ -3,7 +3,6 @@ package io.grapevine.rest.model;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.AttemptEnd;
-import io.grapevine.job.Bid;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
@@ -26,13 +25,11 @@ public record EventView(
     @Schema(description = "Counts from 1; the id in the live stream.") int sequence,
     Kind kind,
     Instant at,
-    @Schema(description = "Offer, counted from 1.") @Nullable Integer round,
     @Schema(description = "Peers that got the offer; 0 if none could be reached yet.")
         @Nullable Integer recipients,
-    @Schema(description = "The worker that bid, refused, was chosen or delivered.")
+    @Schema(description = "The worker that refused, was chosen or delivered.")
         @Nullable String worker,
     @Schema(description = "Name of that worker.") @Nullable String workerName,
-    @Schema(description = "Of a bid; lower is better.") @Nullable Double score,
     @Schema(description = "Of a refusal.") @Nullable RefusalReason reason,
     @Schema(description = "Attempt, counted from 1.") @Nullable Integer attempt,
     @Schema(description = "Of the attempt.") @Nullable ProgressView progress,
@@ -52,11 +49,9 @@ public record EventView(
         sequence,
         kind,
         event.at(),
-        of.round,
         of.recipients,
         Views.text(of.worker),
         Views.name(names, of.worker),
-        of.score,
         of.reason,
         of.attempt,
         of.progress,
@@ -73,7 +68,6 @@ public record EventView(
     SUBMITTED,
     RESUMED,
     OFFER_ANNOUNCED,
-    BID_PLACED,
     BID_REFUSED,
     AWARDED,
     ATTEMPT_STARTED,
@@ -84,10 +78,8 @@ public record EventView(
 
   /** The members that depend on the kind of the entry. */
   private static final class Members {
-    private @Nullable Integer round;
     private @Nullable Integer recipients;
     private @Nullable PeerId worker;
-    private @Nullable Double score;
     private @Nullable RefusalReason reason;
     private @Nullable Integer attempt;
     private @Nullable ProgressView progress;
@@ -105,25 +97,16 @@ public record EventView(
           yield Kind.RESUMED;
         }
         case JobEvent.OfferAnnounced offer -> {
-          round = offer.round();
           recipients = offer.recipients();
           yield Kind.OFFER_ANNOUNCED;
         }
-        case JobEvent.BidPlaced(_, _, Bid bid) -> {
-          round = bid.offer().round();
-          worker = bid.worker();
-          score = bid.load().occupancy();
-          yield Kind.BID_PLACED;
-        }
         case JobEvent.BidRefused(_, _, Refusal refusal) -> {
-          round = refusal.offer().round();
           worker = refusal.worker();
           reason = refusal.reason();
           detail = refusal.detail();
           yield Kind.BID_REFUSED;
         }
         case JobEvent.Awarded award -> {
-          round = award.offer().round();
           attempt = award.attempt().number();
           worker = award.worker();
           yield Kind.AWARDED;

@@ -2,7 +2,6 @@ package io.grapevine.rest.model;
 
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.AttemptEnd;
-import io.grapevine.job.Bid;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -16,6 +15,7 @@ import io.grapevine.job.Priority;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
+import io.grapevine.job.ScoredBid;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.libp2p.peer.PeerId;
@@ -26,11 +26,11 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The state of a job, as JSON. */
@@ -40,7 +40,7 @@ public record JobView(
     @Schema(example = "echo") String type,
     @Schema(
             description =
-                "QUEUED: it waits in the queue, or no peer could be reached yet. SOLICITING: the"
+                "QUEUED: it waits for a worker. SOLICITING: it is the next of its kind, and an"
                     + " offer is out. DIALING: a worker was chosen. RUNNING: a worker has the job."
                     + " The others are outcomes and final.")
         JobStatus status,
@@ -68,17 +68,22 @@ public record JobView(
         @Nullable String attemptTimeout,
     @Schema(description = "The only workers that may run it; empty for any.") List<String> workers,
     @Schema(
-            description = "Time from submission to the first offer; null before.",
+            description = "Time from submission to the first award; null before.",
             pattern = Views.DURATION,
             example = "PT0.002S")
         @Nullable String queuedFor,
-    @Schema(description = "Number of the latest offer. A restart of the requester skips some.")
-        int rounds,
+    @Schema(
+            description = "What a job without a worker waits for, in a sentence; null in lists.",
+            example = "All machines that can do it are busy: gpu-box. 3 such jobs wait.")
+        @Nullable String waitsFor,
     @Schema(description = "Progress of the latest attempt; null if none runs.")
         @Nullable ProgressView progress,
     @Schema(description = "Attempts in the order of their start.") List<AttemptView> attempts,
-    @Schema(description = "Bids in the order of their arrival.") List<BidView> bids,
-    @Schema(description = "Answers of workers that know the type and did not bid.")
+    @Schema(
+            description =
+                "The workers that were considered for each attempt, the chosen one first.")
+        List<BidView> bids,
+    @Schema(description = "Workers that know the type and would not do a job that none did.")
         List<RefusalView> refusals,
     @Schema(description = "Why there is no result; only with an outcome other than SUCCEEDED.")
         @Nullable FailureView failure,
@@ -127,10 +132,10 @@ public record JobView(
         Views.text(asked.attemptTimeout()),
         asked.workers().stream().map(PeerId::toString).toList(),
         Views.text(waited(job)),
-        job.rounds(),
+        null,
         ProgressView.of(job.progress(), job.progressAt()),
         job.attempts().stream().map(attempt -> AttemptView.of(attempt, names)).toList(),
-        job.bids().stream().map(bid -> BidView.of(job, bid, names)).toList(),
+        job.attempts().stream().flatMap(attempt -> BidView.of(attempt, names)).toList(),
         job.refusals().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
         outcome == null ? null : FailureView.of(outcome.failure()),
         result,
@@ -161,7 +166,7 @@ public record JobView(
         null,
         List.of(),
         null,
-        outcome.rounds(),
+        null,
         null,
         List.of(),
         List.of(),
@@ -171,13 +176,45 @@ public record JobView(
         true);
   }
 
-  /** Never negative, though the offer and the submission may have times of different clocks. */
+  /** The same view of a job that waits. */
+  public JobView waitingFor(String reason) {
+    return new JobView(
+        id,
+        type,
+        status,
+        labels,
+        submittedAt,
+        finishedAt,
+        requester,
+        requesterName,
+        worker,
+        workerName,
+        timeout,
+        maxAttempts,
+        delivery,
+        requirements,
+        policy,
+        priority,
+        hedged,
+        attemptTimeout,
+        workers,
+        queuedFor,
+        reason,
+        progress,
+        attempts,
+        bids,
+        refusals,
+        failure,
+        result,
+        outcomeOnly);
+  }
+
+  /** Never negative, though the award and the submission may have times of different clocks. */
   private static @Nullable Duration waited(Job job) {
-    Instant openedAt = job.openedAt();
-    if (openedAt == null) {
+    if (job.attempts().isEmpty()) {
       return null;
     }
-    Duration waited = Duration.between(job.submittedAt(), openedAt);
+    Duration waited = Duration.between(job.submittedAt(), job.attempts().getFirst().awardedAt());
     return waited.isNegative() ? Duration.ZERO : waited;
   }
 
@@ -210,79 +247,52 @@ public record JobView(
     }
   }
 
-  @Schema(name = "Bid", description = "A worker's offer to run a job.")
+  @Schema(name = "Bid", description = "A worker that was considered for an attempt.")
   public record BidView(
+      @Schema(description = "The attempt for which it was considered.") int attempt,
       String worker,
       @Schema(description = "Name of the worker; null if unknown.") @Nullable String workerName,
       @Schema(
               description =
-                  "Number of the offer that it answers; 0 if it still stood from an earlier job.")
-          int round,
-      @Schema(
-              description =
-                  "How busy the worker was: running, waiting and reserved attempts per slot. Lower"
-                      + " is better.",
+                  "Seconds in which the result was expected from there; lower is better. 0 if no"
+                      + " such run was known.",
               example = "0.25")
           double score,
       @Schema(
               description =
-                  "PENDING: not decided. CHOSEN: has the job, or delivered the result. FAILED: was"
-                      + " chosen and failed. FALLBACK: gets the job if the chosen worker fails."
-                      + " REJECTED: not needed.")
+                  "CHOSEN: has the job, or delivered the result. FAILED: was chosen and failed."
+                      + " BUSY: held no slot for it. REJECTED: another one was better.")
           BidVerdict verdict,
-      @Schema(
-              description = "When the job would start there, counted from the bid.",
-              pattern = Views.DURATION,
-              example = "PT0S")
-          String startsIn,
-      @Schema(
-              description =
-                  "When the worker expects the result, counted from the award; null if it has not"
-                      + " done such work.",
-              pattern = Views.DURATION,
-              example = "PT2.5S")
-          @Nullable String expectedIn,
-      @Schema(
-              description = "Attributes of the worker that the requirements name.",
-              example = "{\"region\":\"eu\"}")
-          SortedMap<String, String> attributes,
+      @Schema(description = "Slots that the worker held for such jobs.") int freeSlots,
       LoadView load) {
 
-    static BidView of(Job job, Bid bid, PeerNames names) {
-      return new BidView(
-          bid.worker().toString(),
-          Views.name(names, bid.worker()),
-          bid.offer().round(),
-          bid.load().occupancy(),
-          BidVerdict.of(job, bid),
-          bid.startsIn().toString(),
-          bid.runTime() == null ? null : bid.expectedIn().toString(),
-          bid.attributes().values(),
-          LoadView.of(bid.load()));
+    static Stream<BidView> of(Job.Attempt attempt, PeerNames names) {
+      return attempt.bids().stream()
+          .map(
+              bid ->
+                  new BidView(
+                      attempt.id().number(),
+                      bid.worker().toString(),
+                      Views.name(names, bid.worker()),
+                      bid.expectedIn() == null ? 0 : bid.expectedIn().toMillis() / 1e3,
+                      BidVerdict.of(attempt, bid),
+                      bid.free(),
+                      LoadView.of(bid.load())));
     }
   }
 
   public enum BidVerdict {
-    PENDING,
     CHOSEN,
     FAILED,
-    FALLBACK,
+    BUSY,
     REJECTED;
 
-    static BidVerdict of(Job job, Bid bid) {
-      Optional<Job.Attempt> attempt =
-          job.attempts().reversed().stream()
-              .filter(one -> one.worker().equals(bid.worker()) && one.offer().equals(bid.offer()))
-              .findFirst();
-      if (attempt.isPresent()) {
-        AttemptEnd end = attempt.get().end();
+    static BidVerdict of(Job.Attempt attempt, ScoredBid bid) {
+      if (bid.worker().equals(attempt.worker())) {
+        AttemptEnd end = attempt.end();
         return end == null || end == AttemptEnd.SUCCEEDED ? CHOSEN : FAILED;
       }
-      return switch (job.status()) {
-        case QUEUED, SOLICITING -> PENDING;
-        case DIALING, RUNNING -> FALLBACK;
-        case SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED -> REJECTED;
-      };
+      return bid.free() == 0 ? BUSY : REJECTED;
     }
   }
 
@@ -290,14 +300,12 @@ public record JobView(
   public record RefusalView(
       String worker,
       @Schema(description = "Name of the worker; null if unknown.") @Nullable String workerName,
-      @Schema(description = "Number of the offer that it answers.") int round,
       RefusalReason reason,
       @Schema(description = "For people; may be empty.") String detail) {
     static RefusalView of(Refusal refusal, PeerNames names) {
       return new RefusalView(
           refusal.worker().toString(),
           Views.name(names, refusal.worker()),
-          refusal.offer().round(),
           refusal.reason(),
           refusal.detail());
     }
@@ -335,14 +343,12 @@ public record JobView(
   @Schema(name = "Load", description = "Load of a worker, as it reports it.")
   public record LoadView(
       @Schema(description = "Running attempts.") int running,
-      @Schema(description = "Slots reserved for bids.") int reserved,
-      @Schema(description = "Attempts that wait for a slot.") int queued,
+      @Schema(description = "Slots that are held for requesters.") int reserved,
       @Schema(description = "Most attempts that run at once.") int slots,
       @Schema(description = "Share of the processors in use, 0 to 1.") double cpu,
       @Schema(description = "Share of the memory in use, 0 to 1.") double memory) {
     static LoadView of(Load load) {
-      return new LoadView(
-          load.running(), load.reserved(), load.queued(), load.slots(), load.cpu(), load.memory());
+      return new LoadView(load.running(), load.reserved(), load.slots(), load.cpu(), load.memory());
     }
 
     static @Nullable LoadView ofNullable(@Nullable Load load) {

@@ -46,8 +46,6 @@ public record OutcomeView(
         @Nullable String worker,
     @Schema(description = "Name of the worker; null if unknown.") @Nullable String workerName,
     @Schema(description = "Number of attempts.") int attempts,
-    @Schema(description = "Number of the latest offer. A restart of the requester skips some.")
-        int rounds,
     @Nullable FailureView failure,
     @Schema(
             description =
@@ -81,7 +79,6 @@ public record OutcomeView(
         Views.text(outcome.worker()),
         Views.name(names, outcome.worker()),
         outcome.attempts(),
-        outcome.rounds(),
         FailureView.of(outcome.failure()),
         receipt == null ? null : receipt.result().hex(),
         receipt == null ? null : UsageView.of(receipt.usage()),

@@ -2,14 +2,12 @@ package io.grapevine.scheduler.batch;
 
 import static io.grapevine.limits.Comparables.max;
 
-import io.grapevine.auction.RetryBackoff;
 import io.grapevine.crawl.CrawlLimits;
 import io.grapevine.crawl.FoundLinks;
 import io.grapevine.crawl.Frontier;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Bytes;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;
@@ -17,6 +15,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.RetryPause;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -25,6 +24,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -32,17 +32,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An unfinished batch. It forms shares when there are workers for them, submits each share as a
- * job, and collects the results of the items.
+ * An unfinished batch. It waits for slots like a job. For each slot it cuts a share, which is a job
+ * with as many items as take a moment, and collects their results.
  */
 final class ActiveBatch {
-  /** Shares that may be open at once. */
-  private static final int SHARES_MAX = 32;
-
-  /** Shares that may wait for a worker at once. If more did, they would only get in its queue. */
-  private static final int WAITING_MAX = 4;
-
-  /** Pause after a share found no room, and between attempts to read the journal. */
+  /** Pause after a share was not stored, and between attempts to read the journal. */
   private static final Duration RETRY = Duration.ofSeconds(1);
 
   /** Pause between checks of a share that may end at another requester. */
@@ -57,10 +51,7 @@ final class ActiveBatch {
   private final ItemQueue queue;
 
   /** Shares that are not settled. */
-  private final Map<JobId, List<BatchItem>> open = new LinkedHashMap<>();
-
-  /** Open shares that have not requested a slot yet. */
-  private final Set<JobId> waiting = new LinkedHashSet<>();
+  private final Map<JobId, OpenShare> open = new LinkedHashMap<>();
 
   /** Shares that were not over when their result was asked for. */
   private final Set<JobId> unfinished = new LinkedHashSet<>();
@@ -80,6 +71,8 @@ final class ActiveBatch {
   private @Nullable Failure ending;
   private JobStatus endStatus = JobStatus.FAILED;
   private @Nullable BatchProgress reported;
+
+  private record OpenShare(List<BatchItem> items, Instant since) {}
 
   ActiveBatch(JobSpec spec, Instant deadline, BatchContext context) {
     this.spec = spec;
@@ -104,7 +97,50 @@ final class ActiveBatch {
     return open.keySet();
   }
 
-  /** Allows the batch to form shares. */
+  /** The number of items that can run now. */
+  int ready() {
+    boolean mayRun =
+        started
+            && !restoring
+            && !concluded
+            && ending == null
+            && !context.now().isBefore(pausedUntil)
+            && context.now().isBefore(deadline);
+    return mayRun ? queue.size() : 0;
+  }
+
+  /** Whether each item that can run now failed at this worker. */
+  boolean hasFailedAt(PeerId worker) {
+    return queue.size() <= failedAt.size()
+        && queue.allMatch(item -> Objects.equals(failedAt.get(item), worker));
+  }
+
+  /**
+   * Cuts a share for a slot, with the time that the batch has left. A worker gets items that failed
+   * there only if there are no others.
+   *
+   * @param slots known for such jobs
+   */
+  JobSpec cut(PeerId worker, int slots) {
+    Instant now = context.now();
+    List<BatchItem> items = queue.cut(slots, item -> Objects.equals(failedAt.get(item), worker));
+    items.forEach(item -> failedAt.remove(item.number()));
+    JobSpec share =
+        new JobSpec(
+            context.nextId(),
+            spec.type(),
+            ShareFormat.encode(items),
+            Duration.between(now, deadline),
+            spec.labels(),
+            1,
+            spec.delivery(),
+            spec.preferences(),
+            id());
+    open.put(share.id(), new OpenShare(items, now));
+    return share;
+  }
+
+  /** Allows the batch to run. */
   void start() {
     started = true;
     advance();
@@ -135,7 +171,7 @@ final class ActiveBatch {
     for (JobSpec share : running) {
       List<BatchItem> cut = ShareFormat.decode(share.payload());
       queue.remove(cut);
-      open.put(share.id(), cut);
+      open.put(share.id(), new OpenShare(cut, context.now()));
       // The share may have ended since, or belong to another requester.
       context.readShare(share.id(), limits);
       if (ending != null) {
@@ -150,13 +186,6 @@ final class ActiveBatch {
     pausedUntil = context.now().plus(RETRY);
   }
 
-  /** A share is about to start at a worker. */
-  void shareAwarded(JobId share) {
-    if (waiting.remove(share)) {
-      advance();
-    }
-  }
-
   /** A share is in the journal. */
   void shareAdmitted(JobId share) {
     if (ending != null) {
@@ -166,10 +195,9 @@ final class ActiveBatch {
 
   /** A share was not stored: its items wait again. */
   void shareRejected(JobId share) {
-    waiting.remove(share);
-    List<BatchItem> cut = open.remove(share);
+    OpenShare cut = open.remove(share);
     if (cut != null && ending == null) {
-      queue.giveBack(cut);
+      queue.giveBack(cut.items());
     }
     pausedUntil = context.now().plus(RETRY);
     advance();
@@ -265,7 +293,7 @@ final class ActiveBatch {
   }
 
   private BatchProgress progress() {
-    int running = open.values().stream().mapToInt(List::size).sum();
+    int running = open.values().stream().mapToInt(share -> share.items().size()).sum();
     return new BatchProgress(
         tally.items(),
         running,
@@ -275,18 +303,12 @@ final class ActiveBatch {
         workers.size());
   }
 
-  /**
-   * Forms the shares that can start, requests slots, and ends the batch when all items are settled.
-   */
+  /** Lets items run whose pause is over, and ends the batch when all items are settled. */
   private void advance() {
     if (concluded || restoring) {
       return;
     }
-    Instant now = context.now();
-    queue.endPauses(now);
-    while (mayStartAnother(now)) {
-      startShare(now);
-    }
+    queue.endPauses(context.now());
     if (started && open.isEmpty()) {
       if (ending != null) {
         tally.abandon(ending);
@@ -297,72 +319,17 @@ final class ActiveBatch {
     }
   }
 
-  private boolean mayStartAnother(Instant now) {
-    return started
-        && ending == null
-        && now.isBefore(deadline)
-        && !now.isBefore(pausedUntil)
-        && queue.size() > 0
-        && open.size() < SHARES_MAX
-        && waiting.size() < WAITING_MAX;
-  }
-
-  private int slots() {
-    return Math.max(WAITING_MAX, open.size());
-  }
-
-  /** Submits the next share, with the time that the batch has left. */
-  private void startShare(Instant now) {
-    List<BatchItem> cut = queue.cut(slots());
-    JobSpec share =
-        new JobSpec(
-            context.nextId(),
-            spec.type(),
-            ShareFormat.encode(cut),
-            Duration.between(now, deadline),
-            spec.labels(),
-            attemptsLeft(cut),
-            spec.delivery(),
-            spec.preferences(),
-            id());
-    open.put(share.id(), cut);
-    waiting.add(share.id());
-    if (!context.submit(share, failedBefore(cut))) {
-      waiting.remove(share.id());
-      open.remove(share.id());
-      queue.giveBack(cut);
-      pausedUntil = now.plus(RETRY);
-    }
-  }
-
-  /** Workers that other workers should replace for these items; none if there are no others. */
-  private Set<PeerId> failedBefore(List<BatchItem> share) {
-    Set<PeerId> failed = new LinkedHashSet<>();
-    for (BatchItem item : share) {
-      PeerId worker = failedAt.remove(item.number());
-      if (worker != null) {
-        failed.add(worker);
-      }
-    }
-    return failed.containsAll(workers) ? Set.of() : failed;
-  }
-
-  /** With at-most-once delivery, only failed dials use attempts. */
-  private int attemptsLeft(List<BatchItem> share) {
-    return spec.delivery() == Delivery.AT_MOST_ONCE
-        ? spec.maxAttempts()
-        : tally.attemptsLeft(share.getFirst().number());
-  }
-
   /** Counts the results of a share; false if they were counted before. */
   private boolean settle(ShareResult result, boolean fromHistory) {
-    waiting.remove(result.share());
-    if (open.remove(result.share()) == null && !fromHistory) {
+    OpenShare share = open.remove(result.share());
+    if (share == null && !fromHistory) {
       return false;
     }
     result.settle(tally);
-    if (result.failure() == null) {
-      queue.learn(result.done(), result.items().size());
+    if (result.failure() == null && share != null) {
+      // Not the time on the way, which does not depend on the number of items.
+      Duration took = Duration.between(share.since(), result.endedAt());
+      queue.learn(result.done(), Objects.requireNonNullElse(result.runTime(), took));
     }
     if (result.worker() != null) {
       workers.add(result.worker());
@@ -371,10 +338,6 @@ final class ActiveBatch {
     context.shareFinished(id(), result.share(), fromHistory);
     if (ending == null) {
       giveBack(result, fromHistory);
-    }
-    // After a restart, the shares that follow may have had workers.
-    if (!fromHistory && result.isRefused() && open.isEmpty() && workers.isEmpty()) {
-      end(JobStatus.REFUSED, result.failure());
     }
     return true;
   }
@@ -390,7 +353,10 @@ final class ActiveBatch {
       if (tally.isSettled(item.number())) {
         queue.over(item);
       } else if (tally.nextAttempt(item.number()) > item.attempt()) {
-        Duration pause = max(asked, RetryBackoff.delay(item.attempt(), timeLeft));
+        // A lost worker says nothing about the items, so another one gets them at once.
+        Duration usual =
+            result.failure() == null ? RetryPause.after(item.attempt(), timeLeft) : Duration.ZERO;
+        Duration pause = max(asked, usual);
         queue.giveBack(item, result.endedAt().plus(pause));
         if (result.worker() != null) {
           failedAt.put(item.number(), result.worker());

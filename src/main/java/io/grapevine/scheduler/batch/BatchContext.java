@@ -6,10 +6,8 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
-import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The functions of the scheduler that batches use. */
@@ -19,15 +17,6 @@ public interface BatchContext {
 
   /** Creates an id for a new share. */
   JobId nextId();
-
-  /**
-   * Submits a share as a job. Answered by {@link BatchScheduler#shareAdmitted} or {@link
-   * BatchScheduler#shareRejected}.
-   *
-   * @param failedBefore workers at which its items have failed; others come first
-   * @return false if there is no room for it now
-   */
-  boolean submit(JobSpec share, Set<PeerId> failedBefore);
 
   /** Cancels a share after the current step. */
   void cancelShare(JobId share, String reason);
@@ -51,6 +40,9 @@ public interface BatchContext {
    * @param again whether they could before a restart
    */
   void shareFinished(JobId batch, JobId share, boolean again);
+
+  /** The batch may have got items that can run, or has none any more. */
+  void itemsChanged(JobId batch, int ready);
 
   /** The progress of a batch has changed. */
   void progressed(JobId batch, BatchProgress progress);

@@ -4,10 +4,12 @@ import io.grapevine.crawl.FoundLinks;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +63,12 @@ public final class BatchScheduler {
     return batches.values().stream().map(ActiveBatch::spec).toList();
   }
 
-  /** Allows a batch to form shares. */
+  /** The specification of a batch that is not over. */
+  public JobSpec spec(JobId batch) {
+    return Objects.requireNonNull(batches.get(batch)).spec();
+  }
+
+  /** Allows a batch to run. */
   public void start(JobId batch) {
     change(batches.get(batch), ActiveBatch::start);
   }
@@ -71,9 +78,24 @@ public final class BatchScheduler {
     change(batches.get(batch), active -> active.cancel(reason));
   }
 
-  /** A job is about to start at a worker. */
-  public void jobAwarded(JobId job) {
-    change(byShare.get(job), batch -> batch.shareAwarded(job));
+  /** The number of items of a batch that can run now. */
+  public int ready(JobId batch) {
+    ActiveBatch active = batches.get(batch);
+    return active == null ? 0 : active.ready();
+  }
+
+  /** Whether each item of a batch that can run now failed at this worker. */
+  public boolean hasFailedAt(JobId batch, PeerId worker) {
+    ActiveBatch active = batches.get(batch);
+    return active != null && active.hasFailedAt(worker);
+  }
+
+  /** Cuts a share of a batch with ready items, see {@link ActiveBatch#cut}. */
+  public JobSpec cut(JobId batch, PeerId worker, int slots) {
+    ActiveBatch active = Objects.requireNonNull(batches.get(batch));
+    JobSpec share = active.cut(worker, slots);
+    change(active, _ -> {});
+    return share;
   }
 
   /** A share is in the journal. */
@@ -131,6 +153,7 @@ public final class BatchScheduler {
       batch.shares().forEach(share -> byShare.put(share, batch));
       batch.report();
       context.setDeadline(batch.id(), batch.nextDeadline());
+      context.itemsChanged(batch.id(), batch.ready());
     }
   }
 }

@@ -4,8 +4,10 @@ import io.grapevine.crawl.Page;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.ShareFormat;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -18,12 +20,14 @@ import java.util.Queue;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntPredicate;
 
 /**
- * The waiting items of a batch, and the size of the next share. Shares get smaller towards the end,
- * so that all workers finish at about the same time (guided self-scheduling, Polychronopoulos and
- * Kuck, 1987): a share has half of what is left, divided by the number of slots. If a worker runs
- * out of time, the next shares have no more items than it finished.
+ * The waiting items of a batch, and the size of the next share. A share has as many items as take
+ * {@link #SHARE_TIME}, so that short items cost little and a long one is alone: a worker that is
+ * lost takes few with it. Shares get smaller towards the end, so that all workers finish at about
+ * the same time (guided self-scheduling, Polychronopoulos and Kuck, 1987): a share has at most half
+ * of what is left, divided by the number of slots.
  *
  * <p>Pages of different sites take turns, because a site is visited slowly: a list that is sorted
  * by site would otherwise leave all workers waiting for one site. If a worker says that it is too
@@ -34,8 +38,11 @@ final class ItemQueue {
   /** Most items of a share. */
   static final int ITEMS_MAX = 256;
 
-  /** Most items of a share before it is known how long they take. */
-  static final int ITEMS_FIRST = 64;
+  /** How long the items of a share take together. */
+  static final Duration SHARE_TIME = Duration.ofMillis(250);
+
+  /** About the time that a share costs by itself. Smaller shares would end no sooner. */
+  private static final Duration SHARE_COST = Duration.ofMillis(10);
 
   /** Most bytes of a share; one item alone may have more. */
   static final int BYTES_MAX = 1 << 20;
@@ -60,7 +67,8 @@ final class ItemQueue {
 
   private int size;
   private int added;
-  private int sizeMax = ITEMS_FIRST;
+  private int sizeMin = 1;
+  private int sizeMax = 1;
 
   private record Pause(int item, Instant end) {
     Pause later(Pause other) {
@@ -117,37 +125,58 @@ final class ItemQueue {
     return size;
   }
 
+  /** Whether this is true for each item that can run now. */
+  boolean allMatch(IntPredicate condition) {
+    return ready.values().stream()
+        .flatMap(Collection::stream)
+        .allMatch(item -> condition.test(item));
+  }
+
   /** The number of items of the next share, with this number of slots. */
   int nextShare(int slots) {
     int part = Math.ceilDiv(size(), 2 * Math.max(1, slots));
-    return Math.min(part, sizeMax);
+    return Math.min(Math.max(part, sizeMin), Math.min(sizeMax, size()));
   }
 
   /**
-   * Removes the items of the next share; the first items of each site come first. All items of a
-   * share have the same number of attempts, so that one limit holds for all. Sites whose next item
-   * has another number keep their turn.
+   * Removes the items of the next share; the first items of each site come first. Sites with
+   * unwanted items only keep their turn.
+   *
+   * @param isUnwanted whether an item with this number is better left to another worker; such items
+   *     are taken only if there are no others
    */
-  List<BatchItem> cut(int slots) {
+  List<BatchItem> cut(int slots, IntPredicate isUnwanted) {
+    List<BatchItem> wanted = cutWanted(slots, isUnwanted);
+    return wanted.isEmpty() ? cutWanted(slots, _ -> false) : wanted;
+  }
+
+  private List<BatchItem> cutWanted(int slots, IntPredicate isUnwanted) {
     List<BatchItem> share = new ArrayList<>();
     SequencedMap<String, NavigableSet<Integer>> others = new LinkedHashMap<>();
     int count = nextShare(slots);
     long bytes = 0;
     while (share.size() < count && !ready.isEmpty()) {
-      int item = ready.firstEntry().getValue().first();
-      int attempt = tally.nextAttempt(item);
-      if (!share.isEmpty() && attempt != share.getFirst().attempt()) {
+      Optional<Integer> next =
+          ready.firstEntry().getValue().stream().filter(one -> !isUnwanted.test(one)).findFirst();
+      if (next.isEmpty()) {
         Map.Entry<String, NavigableSet<Integer>> site = ready.pollFirstEntry();
         others.put(site.getKey(), site.getValue());
         continue;
       }
+      int item = next.get();
+      int attempt = tally.nextAttempt(item);
       Bytes payload = payloads.get(item - 1);
       bytes += payload.size() + (long) ShareFormat.OVERHEAD_MAX;
-      if (!share.isEmpty() && bytes > BYTES_MAX) {
+      // A lost share counts as an attempt of each item, though only one of them was under way.
+      boolean isAlone = tally.isLastAttempt(item);
+      if (!share.isEmpty() && (isAlone || bytes > BYTES_MAX)) {
         break;
       }
       remove(item);
       share.add(new BatchItem(item, attempt, payload));
+      if (isAlone) {
+        break;
+      }
     }
     others.reversed().forEach(ready::putFirst);
     return share;
@@ -234,9 +263,18 @@ final class ItemQueue {
     }
   }
 
-  /** Adjusts the size of shares to the number of items that a worker finished in time. */
-  void learn(int done, int given) {
-    sizeMax = done < given ? Math.max(1, done) : Math.min(ITEMS_MAX, Math.max(sizeMax, 2 * done));
+  /**
+   * Adjusts the size of shares: to what fits into {@link #SHARE_TIME}, and at most to twice the
+   * size of a share that a worker has done.
+   *
+   * @param took time for the items of a share that the worker has done
+   */
+  void learn(int done, Duration took) {
+    long each = Math.max(1, took.toNanos() / Math.max(1, done));
+    long fitting = Math.min(SHARE_TIME.toNanos() / each, Math.max(sizeMax, 2L * done));
+    sizeMin = Math.clamp(SHARE_COST.toNanos() / each, 1, ITEMS_MAX);
+
+    sizeMax = Math.clamp(fitting, 1, ITEMS_MAX);
   }
 
   /** Removes all items. */

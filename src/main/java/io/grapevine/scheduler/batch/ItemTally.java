@@ -63,14 +63,11 @@ public final class ItemTally {
 
   /**
    * Counts the results of a share. A share without any result counts as an attempt, so that items
-   * cannot circulate for ever, unless an item has to wait. Workers that had the share before and
-   * were lost may have run any of its items.
+   * cannot circulate for ever, unless an item has to wait.
    *
-   * @param starts how often a worker started the share, the last one included
    * @return the final results
    */
-  public List<ItemResult> delivered(
-      Collection<BatchItem> share, Collection<ItemResult> lines, int starts) {
+  public List<ItemResult> delivered(Collection<BatchItem> share, Collection<ItemResult> lines) {
     Map<Integer, ItemResult> byItem = new LinkedHashMap<>();
     lines.forEach(line -> byItem.putIfAbsent(line.item(), line));
     boolean idle =
@@ -79,7 +76,6 @@ public final class ItemTally {
                 line -> line.kind() == ItemResult.Kind.DEFERRED && line.retryAfter().isZero());
     List<ItemResult> last = new ArrayList<>();
     for (BatchItem item : share) {
-      attempts[item.number()] += Math.max(0, starts - 1);
       ItemResult line = byItem.get(item.number());
       if (line == null || (idle && line.kind() == ItemResult.Kind.DEFERRED)) {
         settle(ItemResult.failed(item.number(), LEFT_OUT), last);
@@ -90,11 +86,17 @@ public final class ItemTally {
     return last;
   }
 
-  /** A share failed as a whole, and all its items with it. */
-  public List<ItemResult> failed(Collection<BatchItem> share, Failure failure) {
+  /**
+   * A share failed as a whole. Its items are tried again, unless the failure is final for them.
+   *
+   * @param isStarted whether a worker may have begun; otherwise it was no attempt
+   */
+  public List<ItemResult> failed(Collection<BatchItem> share, Failure failure, boolean isStarted) {
     List<ItemResult> last = new ArrayList<>();
     for (BatchItem item : share) {
-      conclude(ItemResult.failed(item.number(), failure), last);
+      if (isStarted || !failure.retryable()) {
+        settle(ItemResult.failed(item.number(), failure), last);
+      }
     }
     return last;
   }
@@ -120,9 +122,9 @@ public final class ItemTally {
     return attempts[item] + 1;
   }
 
-  /** The number of attempts that are left, at least 1. */
-  public int attemptsLeft(int item) {
-    return Math.max(1, attemptsMax - attempts[item]);
+  /** Whether the item fails for good if its next attempt does. */
+  boolean isLastAttempt(int item) {
+    return nextAttempt(item) >= attemptsMax;
   }
 
   public int succeeded() {

@@ -2,11 +2,11 @@ package io.grapevine.scheduler.batch;
 
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Failure;
-import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param results of the worker; empty if it delivered nothing, or nothing that can be read
  * @param failure why the share failed as a whole; absent if a worker delivered
  * @param worker who delivered, absent if none did
- * @param starts how often a worker started the share, as far as the requester knows
+ * @param isStarted whether a worker may have begun the share
+ * @param runTime how long the handler ran; absent if it is not known
  */
 public record ShareResult(
     JobId share,
@@ -27,28 +28,39 @@ public record ShareResult(
     List<ItemResult> results,
     @Nullable Failure failure,
     @Nullable PeerId worker,
-    int starts,
-    Instant endedAt) {
+    boolean isStarted,
+    Instant endedAt,
+    @Nullable Duration runTime) {
+
+  /** A share whose run time is not known. */
+  public ShareResult(
+      JobId share,
+      JobStatus status,
+      List<BatchItem> items,
+      List<ItemResult> results,
+      @Nullable Failure failure,
+      @Nullable PeerId worker,
+      boolean isStarted,
+      Instant endedAt) {
+    this(share, status, items, results, failure, worker, isStarted, endedAt, null);
+  }
 
   /** Counts this share's results, and returns those that are final. */
   public List<ItemResult> settle(ItemTally tally) {
-    return failure == null ? tally.delivered(items, results, starts) : tally.failed(items, failure);
+    return failure == null
+        ? tally.delivered(items, results)
+        : tally.failed(items, failure, isStarted);
   }
 
   /** The same without the contents of the results, which may be large. */
   public ShareResult withoutContents() {
     List<ItemResult> bare = results.stream().map(ItemResult::withoutContent).toList();
-    return new ShareResult(share, status, items, bare, failure, worker, starts, endedAt);
+    return new ShareResult(
+        share, status, items, bare, failure, worker, isStarted, endedAt, runTime);
   }
 
   /** How many items the worker had time for. */
   int done() {
     return (int) results.stream().filter(one -> one.kind() != ItemResult.Kind.DEFERRED).count();
-  }
-
-  /** Whether no worker would run the share. */
-  boolean isRefused() {
-    return status == JobStatus.REFUSED
-        || (failure != null && failure.code() == FailureCode.NO_WORKERS);
   }
 }

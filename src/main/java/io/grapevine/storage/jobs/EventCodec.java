@@ -9,7 +9,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -42,11 +41,11 @@ import tools.jackson.databind.module.SimpleModule;
  * The stored form of events: JSON, so that an operator can read them with the tools of the
  * database. Records are objects, identifiers are texts, and the field {@code event} has the kind.
  * Payloads and results are stored in a table of their own. After a change of the format, add a
- * version and keep the decoder of the earlier ones.
+ * version and keep the earlier ones readable, by a migration if need be.
  */
 final class EventCodec {
   /** The version that is written. */
-  static final int VERSION = 1;
+  static final int VERSION = 2;
 
   private static final JsonMapper JSON = mapper();
 
@@ -77,7 +76,7 @@ final class EventCodec {
     if (version < 1) {
       throw new DamagedJobException("The store holds an event of version " + version);
     }
-    if (version != VERSION) {
+    if (version > VERSION) {
       throw new StoreException(
           ("The store holds events of version %d, and this version of Grapevine reads version %d."
                   + " Start the version that wrote them, or a newer one.")
@@ -105,8 +104,7 @@ final class EventCodec {
         Bytes.class,
         bytes -> Base64.getEncoder().encodeToString(bytes.array()),
         text -> Bytes.wrap(Base64.getDecoder().decode(text)));
-    text(texts, OfferId.class, OfferId::toString, text -> numbered(text, '/', OfferId::new));
-    text(texts, AttemptId.class, AttemptId::toString, text -> numbered(text, '#', AttemptId::new));
+    text(texts, AttemptId.class, AttemptId::toString, EventCodec::attempt);
     text(
         texts,
         Content.class,
@@ -121,7 +119,6 @@ final class EventCodec {
             new NamedType(JobEvent.Submitted.class, "submitted"),
             new NamedType(JobEvent.Resumed.class, "resumed"),
             new NamedType(JobEvent.OfferAnnounced.class, "offerAnnounced"),
-            new NamedType(JobEvent.BidPlaced.class, "bidPlaced"),
             new NamedType(JobEvent.BidRefused.class, "bidRefused"),
             new NamedType(JobEvent.Awarded.class, "awarded"),
             new NamedType(JobEvent.AttemptStarted.class, "attemptStarted"),
@@ -151,15 +148,9 @@ final class EventCodec {
     return JobId.parse(text).orElseThrow(() -> new IllegalArgumentException("not a job: " + text));
   }
 
-  /** Makes an identifier from a job and a number. */
-  @FunctionalInterface
-  private interface Numbering<T> {
-    T of(JobId job, int number);
-  }
-
-  private static <T> T numbered(String text, char separator, Numbering<T> type) {
-    int end = text.indexOf(separator);
-    return type.of(job(text.substring(0, end)), Integer.parseInt(text.substring(end + 1)));
+  private static AttemptId attempt(String text) {
+    int end = text.indexOf('#');
+    return new AttemptId(job(text.substring(0, end)), Integer.parseInt(text.substring(end + 1)));
   }
 
   private static Content withoutBytes(String text) {

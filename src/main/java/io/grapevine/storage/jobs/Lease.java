@@ -126,7 +126,7 @@ final class Lease implements AutoCloseable {
         }
         if (lost.get() && !notified) {
           LOG.warn(
-              "Peer {} did not renew its lease in time. Its auctions stop until it has a new one.",
+              "Peer {} did not renew its lease in time. Its jobs stop until it has a new one.",
               self.toShortString());
           onLoss.run();
           ownership.lost();

@@ -51,7 +51,7 @@ class RequestAdmissionTest {
         new RequestAdmission(
             Settings.coordination(),
             new InMemoryJobJournal(1, 1),
-            new HandlerCatalog(List.of(new InferenceHandler(client, List.of(), null, 1))),
+            new HandlerCatalog(List.of(new InferenceHandler(client, List.of(), null, 1, 1))),
             () -> T0,
             SELF,
             new JobIds(SELF, () -> T0, Randomised.ofSeed(1)),

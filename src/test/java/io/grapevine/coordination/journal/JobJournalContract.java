@@ -25,7 +25,6 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.OfferId;
 import io.grapevine.testing.CoordinationSamples;
 import java.util.ArrayList;
 import java.util.List;
@@ -195,12 +194,7 @@ public abstract class JobJournalContract {
     AttemptId attempt = new AttemptId(job(1), 1);
     return List.of(
         new JobEvent.Awarded(
-            job(1),
-            CoordinationSamples.T0,
-            attempt,
-            new OfferId(job(1), 1),
-            peer(1),
-            reservation(1)),
+            job(1), CoordinationSamples.T0, attempt, peer(1), reservation(1), List.of()),
         new JobEvent.AttemptStarted(job(1), CoordinationSamples.T0, attempt),
         concluded(succeeded(job(1), peer(1), result)));
   }

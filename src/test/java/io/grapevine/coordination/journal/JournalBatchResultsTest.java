@@ -147,7 +147,6 @@ class JournalBatchResultsTest {
         CoordinationSamples.SELF,
         null,
         1,
-        0,
         Failure.transientFailure(FailureCode.DEADLINE_EXCEEDED, "out of time"),
         null);
   }

@@ -11,7 +11,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.JobEvent;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.ReservationId;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
@@ -30,12 +29,7 @@ class JournalWriterTest {
     writer.write(new SchedulerEffect.Write(2, concluded(refused(job(1), SELF)), null));
     JobEvent.Awarded late =
         new JobEvent.Awarded(
-            job(1),
-            T0,
-            new AttemptId(job(1), 1),
-            new OfferId(job(1), 1),
-            peer(1),
-            ReservationId.NONE);
+            job(1), T0, new AttemptId(job(1), 1), peer(1), ReservationId.NONE, List.of());
     writer.write(new SchedulerEffect.Write(3, late, null));
     assertThat(answers)
         .containsExactly(

@@ -1,13 +1,15 @@
 package io.grapevine.coordination.peer;
 
+import static io.grapevine.testing.CoordinationSamples.peer;
 import static io.grapevine.testing.CoordinationSamples.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.peer.HeldJournal.Admissions;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
-import io.grapevine.job.Offer;
 import io.grapevine.scheduler.ClientLimits;
+import io.grapevine.scheduler.SchedulerEffect;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -49,11 +51,12 @@ class AdmissionFailureTest {
     Submission taken = bench.peer.submit(request("x", "key"));
     assertThat(taken).isInstanceOf(Submission.Accepted.class);
     assertThat(bench.peer.submit(request("x", "key"))).isInstanceOf(Submission.Repeated.class);
-    JobId job = ((Submission.Accepted) taken).job().id();
-    bench.network.sent(Offer.class, offer -> offer.id().job().equals(job));
+    Job job = ((Submission.Accepted) taken).job();
+    SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     assertThat(bench.network.all())
-        .filteredOn(sent -> sent instanceof Offer offer && offer.id().job().equals(job))
-        .hasSize(1);
+        .filteredOn(SchedulerEffect.Dial.class::isInstance)
+        .containsExactly(dial);
+    assertThat(journal.unfinished(_ -> true)).hasSize(1);
   }
 
   @Test
@@ -62,8 +65,8 @@ class AdmissionFailureTest {
     assertThat(bench.peer.submit(request("x", "key")))
         .isInstanceOf(Submission.StorageUnavailable.class);
     journal.admitting(Admissions.KEEP);
-    // The offer of before the journal answered was the first round's.
-    JobId job = bench.network.sent(Offer.class, offer -> offer.id().round() > 1).id().job();
+    bench.bidFrom(peer(1));
+    JobId job = bench.network.sent(FakeNetwork.SentPayload.class).attempt().job();
     assertThat(bench.peer.submit(request("x", "key")))
         .isInstanceOfSatisfying(
             Submission.Repeated.class, again -> assertThat(again.job().id()).isEqualTo(job));

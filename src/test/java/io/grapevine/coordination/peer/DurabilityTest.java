@@ -6,19 +6,22 @@ import static io.grapevine.testing.CoordinationSamples.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.auction.AuctionConfig;
-import io.grapevine.auction.AuctionEffect;
-import io.grapevine.auction.AuctionEvent;
-import io.grapevine.auction.ReconnectPolicy;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.WorkType;
+import io.grapevine.scheduler.AttemptEvent;
+import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.scheduler.SchedulerEvent;
 import java.time.Duration;
 import java.util.Queue;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
@@ -35,18 +38,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 class DurabilityTest {
   private static final Duration LIMIT = Duration.ofSeconds(5);
   private static final Content RESULT = content("result");
-
-  /** Gives a dial up soon. */
-  private static final AuctionConfig HASTY =
-      new AuctionConfig(
-          Duration.ofSeconds(1),
-          3,
-          4,
-          Duration.ofMillis(100),
-          Duration.ofSeconds(2),
-          Duration.ofMillis(50),
-          Duration.ofSeconds(5),
-          ReconnectPolicy.defaults());
+  private static final Duration SHORT_DIAL_TIMEOUT = Duration.ofMillis(50);
 
   private final HeldJournal journal = new HeldJournal();
   private final PeerFixture bench =
@@ -62,31 +54,26 @@ class DurabilityTest {
   void awardIsSentBeforeTheSubmissionIsDurableAndThePayloadAfterwards() throws Exception {
     journal.admitting(HeldJournal.Admissions.WAIT);
     Future<Submission> answer = submitBeside();
-    Offer offer = bench.network.sent(Offer.class);
-    bench.bidFor(peer(1), offer);
-    AuctionEffect.Dial dial = bench.network.sent(AuctionEffect.Dial.class);
+    bench.bidFrom(peer(1));
+    SchedulerEffect.Dial dial = bench.network.sent(SchedulerEffect.Dial.class);
     assertThat(answer).isNotDone();
-    assertThat(bench.peer.find(offer.id().job())).isEmpty();
+    assertThat(bench.peer.find(dial.attempt().job())).isEmpty();
     assertThat(bench.network.all()).noneMatch(FakeNetwork.SentPayload.class::isInstance);
     journal.admitting(HeldJournal.Admissions.KEEP);
     assertThat(answer.get(5, TimeUnit.SECONDS)).isInstanceOf(Submission.Accepted.class);
     assertThat(bench.network.sent(FakeNetwork.SentPayload.class).attempt())
         .isEqualTo(dial.attempt());
-    assertThat(bench.peer.history(offer.id().job()))
+    assertThat(bench.peer.history(dial.attempt().job()))
         .hasExactlyElementsOfTypes(
-            JobEvent.Submitted.class,
-            JobEvent.OfferAnnounced.class,
-            JobEvent.BidPlaced.class,
-            JobEvent.Awarded.class);
+            JobEvent.Submitted.class, JobEvent.OfferAnnounced.class, JobEvent.Awarded.class);
   }
 
   @Test
   void workerOfAJobThatCannotBeStoredIsFreed() throws Exception {
     journal.admitting(HeldJournal.Admissions.WAIT);
     Future<Submission> answer = submitBeside();
-    Offer offer = bench.network.sent(Offer.class);
-    bench.bidFor(peer(1), offer);
-    bench.network.sent(AuctionEffect.Dial.class);
+    bench.bidFrom(peer(1));
+    bench.network.sent(SchedulerEffect.Dial.class);
     journal.admitting(HeldJournal.Admissions.FAIL);
     assertThat(answer.get(5, TimeUnit.SECONDS)).isInstanceOf(Submission.StorageUnavailable.class);
     bench.network.sent(FakeNetwork.Abandoned.class);
@@ -104,8 +91,8 @@ class DurabilityTest {
   void payloadIsSentOnlyWhenTheAwardIsDurable() {
     journal.holding(JobEvent.Awarded.class);
     Job job = bench.submit("hello");
-    AuctionEffect.Dial dial = bench.awardTo(peer(1), job);
-    confirmInVain(job, dial);
+    SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
+    confirmInVain(dial);
     assertThat(journal.heldKinds()).doesNotContain(JobEvent.AttemptStarted.class);
     journal.release();
     bench.network.sent(FakeNetwork.SentPayload.class);
@@ -116,15 +103,15 @@ class DurabilityTest {
   void payloadIsSentBeforeTheWorkerConfirms() {
     journal.holding(JobEvent.Awarded.class);
     Job job = bench.submit("hello");
-    AuctionEffect.Dial dial = bench.awardTo(peer(1), job);
+    SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     anotherGetsItsOffer();
     assertThat(bench.network.all()).noneMatch(FakeNetwork.SentPayload.class::isInstance);
     journal.release();
     assertThat(bench.network.sent(FakeNetwork.SentPayload.class).attempt())
         .isEqualTo(dial.attempt());
     assertThat(bench.peer.find(job.id()).orElseThrow().status()).isEqualTo(JobStatus.DIALING);
-    bench.tell(job, new AuctionEvent.AwardConfirmed(dial.attempt()));
-    bench.deliver(job, dial, RESULT);
+    bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
+    bench.deliver(dial, RESULT);
     bench.network.sent(FakeNetwork.Acknowledged.class);
     assertThat(bench.network.all())
         .filteredOn(FakeNetwork.SentPayload.class::isInstance)
@@ -148,7 +135,7 @@ class DurabilityTest {
   void payloadIsNotSentForAnAwardThatCannotBeStored() {
     journal.holding(JobEvent.Awarded.class);
     Job job = bench.submit("hello");
-    confirmInVain(job, bench.awardTo(peer(1), job));
+    confirmInVain(bench.awardTo(peer(1), job));
     journal.fail();
     // The end of the stream frees the worker's slot.
     bench.network.sent(FakeNetwork.Detached.class);
@@ -160,18 +147,17 @@ class DurabilityTest {
     HeldJournal still = new HeldJournal().holding(JobEvent.Awarded.class);
     try (PeerFixture hasty =
         new PeerFixture(
-            PeerFixture.bounds(1_000, Duration.ZERO),
-            setup -> setup.journal(still).auction(HASTY))) {
+            PeerFixture.withDialTimeout(SHORT_DIAL_TIMEOUT), setup -> setup.journal(still))) {
       Job job = hasty.submit("hello");
-      AuctionEffect.Dial dial = hasty.awardTo(peer(1), job);
-      hasty.tell(job, new AuctionEvent.AwardConfirmed(dial.attempt()));
+      SchedulerEffect.Dial dial = hasty.awardTo(peer(1), job);
+      hasty.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
       await()
-          .during(HASTY.dialTimeout().multipliedBy(10))
+          .during(SHORT_DIAL_TIMEOUT.multipliedBy(10))
           .atMost(LIMIT)
           .until(() -> !still.heldKinds().contains(JobEvent.AttemptEnded.class));
       still.release();
       hasty.network.sent(FakeNetwork.SentPayload.class);
-      hasty.deliver(job, dial, RESULT);
+      hasty.deliver(dial, RESULT);
       Job over = hasty.peer.await(job.id(), LIMIT).orElseThrow();
       assertThat(over.status()).isEqualTo(JobStatus.SUCCEEDED);
       assertThat(over.attempts()).hasSize(1);
@@ -183,13 +169,13 @@ class DurabilityTest {
     Job job = bench.submit("hello");
     Queue<JobEvent> heard = new ConcurrentLinkedQueue<>();
     bench.peer.watch(job.id(), heard::add);
-    AuctionEffect.Dial dial = bench.awardTo(peer(1), job);
+    SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     journal.holding(JobEvent.Concluded.class);
-    bench.tell(job, new AuctionEvent.AwardConfirmed(dial.attempt()));
-    bench.deliver(job, dial, RESULT);
+    bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
+    bench.deliver(dial, RESULT);
     journal.awaitHeld(JobEvent.Concluded.class);
     Job other = bench.submit("other");
-    bench.network.sent(AuctionEffect.Dial.class, award -> award.attempt().job().equals(other.id()));
+    bench.dialled(peer(1), other);
     assertThat(bench.network.all())
         .noneMatch(sent -> sent instanceof FakeNetwork.Acknowledged || sent instanceof Outcome);
     assertThat(heard).noneMatch(JobEvent.Concluded.class::isInstance);
@@ -206,7 +192,7 @@ class DurabilityTest {
       throws InterruptedException {
     journal.holding(JobEvent.Awarded.class);
     Job job = bench.submit("hello");
-    confirmInVain(job, bench.awardTo(peer(1), job));
+    confirmInVain(bench.awardTo(peer(1), job));
     bench.peer.cancel(job.id(), "");
     journal.awaitHeld(JobEvent.Concluded.class);
     journal.release();
@@ -223,9 +209,7 @@ class DurabilityTest {
     try (PeerFixture small =
         new PeerFixture(PeerFixture.bounds(1_000, 4, Duration.ZERO), s -> s.journal(slow))) {
       for (int i = 0; i < 4; i++) {
-        Job job = small.submit("hello");
-        Offer offer = small.network.sent(Offer.class, any -> any.id().job().equals(job.id()));
-        small.tell(job, new AuctionEvent.OfferPublished(offer.id(), 1, 1));
+        offerJobOf(small, new WorkType("type-" + i));
       }
       await().atMost(LIMIT).until(() -> isRefused(small));
       slow.release();
@@ -234,17 +218,24 @@ class DurabilityTest {
   }
 
   /** The worker confirms, and the loop goes on: another job gets as far as its offer. */
-  private void confirmInVain(Job job, AuctionEffect.Dial dial) {
-    bench.tell(job, new AuctionEvent.AwardConfirmed(dial.attempt()));
+  private void confirmInVain(SchedulerEffect.Dial dial) {
+    bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
     anotherGetsItsOffer();
     assertThat(bench.network.all()).noneMatch(FakeNetwork.SentPayload.class::isInstance);
   }
 
   private void anotherGetsItsOffer() {
-    Job other = bench.submit("other");
-    Offer offer = bench.network.sent(Offer.class, any -> any.id().job().equals(other.id()));
-    bench.tell(other, new AuctionEvent.OfferPublished(offer.id(), 1, 1));
+    offerJobOf(bench, new WorkType("other"));
     journal.awaitHeld(JobEvent.OfferAnnounced.class);
+  }
+
+  /** Submits the first job of a type, whose offer becomes an entry of its history. */
+  private static void offerJobOf(PeerFixture bench, WorkType type) {
+    bench.submit(
+        new JobRequest(
+            type, content("x"), null, new TreeMap<>(), null, Delivery.AT_LEAST_ONCE, null));
+    Offer offer = bench.network.sent(Offer.class, any -> any.type().equals(type));
+    bench.tell(new SchedulerEvent.OfferPublished(offer.id(), 1, 1));
   }
 
   private static boolean isRefused(PeerFixture bench) {

@@ -1,6 +1,5 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.auction.AuctionEffect;
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.NetworkSnapshot;
@@ -13,7 +12,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobSpec;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
@@ -21,6 +19,7 @@ import io.grapevine.job.Refusal;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.worker.Assignment;
 import java.time.Duration;
@@ -49,8 +48,6 @@ final class FakeNetwork implements JobNetwork {
   record Detached(JobId job) {}
 
   record Acknowledged(AttemptId attempt) {}
-
-  record RejectedBid(Bid bid) {}
 
   record Confirmed(Assignment assignment) {}
 
@@ -126,12 +123,7 @@ final class FakeNetwork implements JobNetwork {
   }
 
   @Override
-  public void rejectBid(Bid bid) {
-    send(new RejectedBid(bid));
-  }
-
-  @Override
-  public void dial(AuctionEffect.Dial award, JobSpec job) {
+  public void dial(SchedulerEffect.Dial award) {
     send(award);
   }
 
@@ -179,12 +171,12 @@ final class FakeNetwork implements JobNetwork {
   }
 
   @Override
-  public void sendResult(Assignment assignment, Content result, Usage usage) {
+  public void sendResult(Assignment assignment, Content result, Usage usage, Duration slotFor) {
     send(new SentResult(assignment, result));
   }
 
   @Override
-  public void sendFailure(Assignment assignment, Failure failure, boolean begun) {
+  public void sendFailure(Assignment assignment, Failure failure, boolean begun, Duration slotFor) {
     send(new SentFailure(assignment, failure));
   }
 

@@ -7,8 +7,6 @@ import static io.grapevine.testing.JobSamples.reservation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.auction.AuctionEffect;
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptEnd;
@@ -21,8 +19,9 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Offer;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Outcome;
+import io.grapevine.scheduler.AttemptEvent;
+import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.PeerComponentsBuilder;
 import java.time.Duration;
@@ -62,14 +61,13 @@ class JobRecoveryTest {
   void restartedRequesterDialsTheAwardedWorkerFirst() throws InterruptedException {
     journal.finding(history(awarded()));
     PeerFixture bench = start();
-    AuctionEffect.Dial dial = bench.network.sent(AuctionEffect.Dial.class);
+    SchedulerEffect.Dial dial = bench.network.sent(SchedulerEffect.Dial.class);
     assertThat(dial.attempt()).isEqualTo(ATTEMPT);
     assertThat(dial.worker()).isEqualTo(peer(1));
     assertThat(bench.network.all()).noneMatch(Offer.class::isInstance);
     assertThat(bench.peer.snapshot().activeJobs()).isEqualTo(1);
-    Job job = bench.peer.find(JOB).orElseThrow();
-    bench.tell(job, new AuctionEvent.AwardConfirmed(ATTEMPT));
-    bench.deliver(job, dial, RESULT);
+    bench.tell(new AttemptEvent.AwardConfirmed(ATTEMPT));
+    bench.deliver(dial, RESULT);
     assertThat(bench.peer.await(JOB, LIMIT).orElseThrow().status()).isEqualTo(JobStatus.SUCCEEDED);
     bench.network.sent(FakeNetwork.Acknowledged.class);
     assertThat(bench.peer.history(JOB)).hasAtLeastOneElementOfType(JobEvent.Resumed.class);
@@ -83,13 +81,13 @@ class JobRecoveryTest {
             awarded(),
             new JobEvent.AttemptStarted(JOB, now, ATTEMPT),
             new JobEvent.AttemptEnded(JOB, now, ATTEMPT, AttemptEnd.SUCCEEDED, "")));
-    assertThat(start().network.sent(AuctionEffect.Dial.class).attempt()).isEqualTo(ATTEMPT);
+    assertThat(start().network.sent(SchedulerEffect.Dial.class).attempt()).isEqualTo(ATTEMPT);
   }
 
   @Test
   void restartedRequesterOffersAJobWithoutAWorkerAgain() {
     journal.finding(history());
-    assertThat(start().network.sent(Offer.class).id().job()).isEqualTo(JOB);
+    assertThat(nextAwarded(start(Duration.ZERO, s -> s.journal(journal)))).isEqualTo(JOB);
   }
 
   @Test
@@ -103,10 +101,10 @@ class JobRecoveryTest {
 
   @Test
   void jobOfADeadRequesterIsTakenOver() {
-    PeerFixture bench = start();
+    PeerFixture bench = start(Duration.ZERO, s -> s.journal(journal));
     journal.finding(history());
     journal.ownership().takenOver(history());
-    assertThat(bench.network.sent(Offer.class).id().job()).isEqualTo(JOB);
+    assertThat(nextAwarded(bench)).isEqualTo(JOB);
     await()
         .atMost(LIMIT)
         .until(
@@ -119,7 +117,7 @@ class JobRecoveryTest {
     journal.feel(new JobJournal.Health(false, "the disk is full"));
     journal.holding(JobEvent.Awarded.class);
     Job job = bench.submit("hello");
-    bench.bidFrom(peer(1), job);
+    bench.bidFrom(peer(1));
     journal.awaitHeld(JobEvent.Awarded.class);
     journal.fail();
     bench.network.sent(FakeNetwork.Detached.class);
@@ -136,7 +134,7 @@ class JobRecoveryTest {
   void requesterWithoutALeaseChangesNoJob() throws InterruptedException {
     PeerFixture bench = start();
     Job job = bench.submit("hello");
-    AuctionEffect.Dial dial = bench.awardTo(peer(1), job);
+    SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     journal.ownership().lost();
     bench.network.sent(FakeNetwork.Detached.class);
     assertThat(bench.peer.submit(request("more")))
@@ -145,8 +143,8 @@ class JobRecoveryTest {
         .noneMatch(sent -> sent instanceof Outcome || sent instanceof FakeNetwork.Abandoned);
     journal.ownership().regained();
     await().atMost(LIMIT).until(() -> dials(bench) == 2);
-    bench.tell(job, new AuctionEvent.AwardConfirmed(dial.attempt()));
-    bench.deliver(job, dial, RESULT);
+    bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
+    bench.deliver(dial, RESULT);
     assertThat(bench.peer.await(job.id(), LIMIT).orElseThrow().status())
         .isEqualTo(JobStatus.SUCCEEDED);
   }
@@ -159,21 +157,21 @@ class JobRecoveryTest {
     bench.close();
     assertThat(bench.peer.find(job.id()).orElseThrow().status().isFinal()).isFalse();
     assertThat(bench.network.all()).noneMatch(Outcome.class::isInstance);
-    PeerFixture successor = start();
-    assertThat(successor.network.sent(Offer.class).id().job()).isEqualTo(job.id());
+    PeerFixture successor = start(Duration.ZERO, s -> s.journal(journal));
+    assertThat(nextAwarded(successor)).isEqualTo(job.id());
   }
 
   @Test
   void runningJobIsNotCancelledByAStopAndContinuesAfterTheNextStart() {
     PeerFixture bench = start(Duration.ofMillis(50), s -> s.journal(journal));
     Job job = bench.submit("hello");
-    AuctionEffect.Dial dial = bench.awardTo(peer(1), job);
-    bench.tell(job, new AuctionEvent.AwardConfirmed(dial.attempt()));
+    SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
+    bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
     bench.network.sent(FakeNetwork.SentPayload.class);
     bench.close();
     assertThat(bench.network.all())
         .noneMatch(sent -> sent instanceof Outcome || sent instanceof FakeNetwork.Abandoned);
-    AuctionEffect.Dial again = start().network.sent(AuctionEffect.Dial.class);
+    SchedulerEffect.Dial again = start().network.sent(SchedulerEffect.Dial.class);
     assertThat(again.attempt()).isEqualTo(dial.attempt());
   }
 
@@ -181,7 +179,7 @@ class JobRecoveryTest {
   void jobDoesNotChangeWhileAStoppingPeerWaitsForItsHandlers() {
     PeerFixture bench = start(Duration.ofMillis(50), s -> s.journal(journal));
     Job job = bench.submit("hello");
-    AuctionEffect.Dial dial = bench.awardTo(peer(1), job);
+    SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     AtomicBoolean isHeard = new AtomicBoolean(true);
     bench.runner.onClose =
         () ->
@@ -189,7 +187,7 @@ class JobRecoveryTest {
                 bench
                     .network
                     .events()
-                    .auctionEvent(job.id(), new AuctionEvent.DialFailed(dial.attempt(), "closed")));
+                    .schedulerEvent(new AttemptEvent.DialFailed(dial.attempt(), "closed")));
     bench.close();
     assertThat(isHeard).isFalse();
   }
@@ -234,13 +232,18 @@ class JobRecoveryTest {
     }
   }
 
+  /** Answers the offer, and returns the job that gets the slot. */
+  private static JobId nextAwarded(PeerFixture bench) {
+    bench.bidFrom(peer(1));
+    return bench.network.sent(SchedulerEffect.Dial.class).attempt().job();
+  }
+
   private static long dials(PeerFixture bench) {
-    return bench.network.all().stream().filter(AuctionEffect.Dial.class::isInstance).count();
+    return bench.network.all().stream().filter(SchedulerEffect.Dial.class::isInstance).count();
   }
 
   private static JobEvent awarded() {
-    return new JobEvent.Awarded(
-        JOB, Instant.now(), ATTEMPT, new OfferId(JOB, 1), peer(1), reservation(1));
+    return new JobEvent.Awarded(JOB, Instant.now(), ATTEMPT, peer(1), reservation(1), List.of());
   }
 
   private static List<JobEvent> history(JobEvent... later) {

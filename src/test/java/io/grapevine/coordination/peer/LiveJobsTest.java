@@ -4,8 +4,6 @@ import static io.grapevine.testing.CoordinationSamples.content;
 import static io.grapevine.testing.CoordinationSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.auction.AuctionEffect;
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.LiveJob.Step;
@@ -13,6 +11,8 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobStatus;
+import io.grapevine.scheduler.AttemptEvent;
+import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.testing.CoordinationSamples;
 import java.time.Duration;
 import java.util.TreeMap;
@@ -56,11 +56,11 @@ class LiveJobsTest {
   @Test
   void liveJobNeedsNoDatabase() throws InterruptedException {
     Job job = submit();
-    AuctionEffect.Dial dial = bench.awardTo(peer(1), job);
-    bench.tell(job, new AuctionEvent.AwardConfirmed(dial.attempt()));
+    SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
+    bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
     journal.ownership().lost();
     submit();
-    bench.deliver(job, dial, content("result"));
+    bench.deliver(dial, content("result"));
     Step.Over over = end(job);
     assertThat(over.job().status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(over.result()).isEqualTo(content("result"));
@@ -69,8 +69,8 @@ class LiveJobsTest {
   @Test
   void clientsDoNotWaitForAPeerThatStops() throws InterruptedException {
     Job running = submit();
-    AuctionEffect.Dial dial = bench.awardTo(peer(1), running);
-    bench.tell(running, new AuctionEvent.AwardConfirmed(dial.attempt()));
+    SchedulerEffect.Dial dial = bench.awardTo(peer(1), running);
+    bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
     bench.network.sent(FakeNetwork.SentPayload.class);
     Job withoutAWorker = submit();
     bench.peer.drain();
@@ -85,11 +85,11 @@ class LiveJobsTest {
     Job job = submit();
     bench.network.onSend(
         sending -> {
-          if (sending instanceof AuctionEffect.Dial) {
+          if (sending instanceof SchedulerEffect.Dial) {
             throw new IllegalStateException("broken on purpose");
           }
         });
-    bench.bidFrom(peer(1), job);
+    bench.bidFrom(peer(1));
     assertThat(end(job).job().status()).isEqualTo(JobStatus.FAILED);
   }
 }

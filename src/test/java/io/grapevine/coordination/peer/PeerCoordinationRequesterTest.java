@@ -7,14 +7,11 @@ import static io.grapevine.testing.CoordinationSamples.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.auction.AuctionEffect;
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptEnd;
-import io.grapevine.job.Bid;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -23,7 +20,10 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.OutcomeQuery;
+import io.grapevine.scheduler.AttemptEvent;
+import io.grapevine.scheduler.SchedulerEffect;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -53,11 +53,11 @@ class PeerCoordinationRequesterTest {
   @Test
   void jobEndsWithItsOutcome() throws InterruptedException {
     Job job = bench.submit("hello");
-    AuctionEffect.Dial dial = bench.awardTo(peer(1), job);
-    tell(job, new AuctionEvent.AwardConfirmed(dial.attempt()));
+    SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
+    bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
     assertThat(bench.network.sent(FakeNetwork.SentPayload.class).payload())
         .isEqualTo(content("hello"));
-    deliver(job, dial);
+    deliver(dial);
     Job over = bench.peer.await(job.id(), LIMIT).orElseThrow();
     assertThat(over.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(over.worker()).isEqualTo(peer(1));
@@ -80,9 +80,9 @@ class PeerCoordinationRequesterTest {
             early.set(true);
           }
         });
-    AuctionEffect.Dial dial = bench.awardTo(peer(1), job);
-    tell(job, new AuctionEvent.AwardConfirmed(dial.attempt()));
-    deliver(job, dial);
+    SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
+    bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
+    deliver(dial);
     bench.network.sent(FakeNetwork.Acknowledged.class);
     assertThat(early).isFalse();
   }
@@ -101,15 +101,25 @@ class PeerCoordinationRequesterTest {
   }
 
   @Test
-  void bidForAnEndedJobIsRejected() throws InterruptedException {
+  void slotThatComesTooLateForOneJobGoesToTheNext() throws InterruptedException {
     Job job = bench.submit("hello");
-    Offer offer = bench.network.sent(Offer.class);
+    bench.network.sent(Offer.class);
     bench.peer.cancel(job.id(), "");
     bench.peer.await(job.id(), LIMIT);
-    Bid late = PeerFixture.bid(peer(7), offer);
-    tell(job, new AuctionEvent.BidReceived(late));
-    assertThat(bench.network.sent(FakeNetwork.RejectedBid.class))
-        .isEqualTo(new FakeNetwork.RejectedBid(late));
+    bench.bidFrom(peer(7));
+    Job next = bench.submit("next");
+    assertThat(bench.network.sent(SchedulerEffect.Dial.class).attempt().job()).isEqualTo(next.id());
+  }
+
+  @Test
+  void waitReasonIsKnownUntilTheJobHasAWorker() {
+    Job job = bench.submit("hello");
+    bench.network.sent(Offer.class);
+    assertThat(bench.peer.waitReason(job.id()))
+        .map(WaitReason::cause)
+        .contains(WaitReason.Cause.NO_WORKER);
+    bench.awardTo(peer(1), job);
+    assertThat(bench.peer.waitReason(job.id())).isEmpty();
   }
 
   @Test
@@ -147,13 +157,11 @@ class PeerCoordinationRequesterTest {
     Job job = bench.submit("hello");
     bench.network.onSend(
         sending -> {
-          if (sending instanceof AuctionEffect.Dial) {
+          if (sending instanceof SchedulerEffect.Dial) {
             throw new IllegalStateException("broken on purpose");
           }
         });
-    Offer offer = bench.network.sent(Offer.class);
-    tell(job, new AuctionEvent.OfferPublished(offer.id(), 1, 1));
-    tell(job, new AuctionEvent.BidReceived(PeerFixture.bid(peer(1), offer)));
+    bench.bidFrom(peer(1));
     Job over = bench.peer.await(job.id(), LIMIT).orElseThrow();
     assertThat(over.status()).isEqualTo(JobStatus.FAILED);
     assertThat(bench.network.sent(Outcome.class).failure())
@@ -177,6 +185,7 @@ class PeerCoordinationRequesterTest {
           .isInstanceOf(Submission.Repeated.class);
       assertThat(small.peer.submit(request("other", "key")))
           .isInstanceOf(Submission.KeyConflict.class);
+      small.bidFrom(peer(1));
       await().atMost(LIMIT).until(() -> small.peer.snapshot().activeJobs() == 1);
     }
   }
@@ -192,8 +201,8 @@ class PeerCoordinationRequesterTest {
   @Test
   void stopWaitsForRunningJobs() throws InterruptedException {
     Job job = bench.submit("hello");
-    AuctionEffect.Dial dial = bench.awardTo(peer(1), job);
-    tell(job, new AuctionEvent.AwardConfirmed(dial.attempt()));
+    SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
+    bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
     CountDownLatch closed = new CountDownLatch(1);
     Thread.startVirtualThread(
         () -> {
@@ -205,7 +214,7 @@ class PeerCoordinationRequesterTest {
         .atMost(LIMIT)
         .until(() -> bench.peer.submit(request("late")) instanceof Submission.NotAccepting);
     assertThat(closed.getCount()).isEqualTo(1);
-    deliver(job, dial);
+    deliver(dial);
     assertThat(closed.await(5, TimeUnit.SECONDS)).isTrue();
     assertThat(bench.peer.find(job.id()).orElseThrow().status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(bench.network.all()).last().isInstanceOf(FakeNetwork.Closed.class);
@@ -238,11 +247,7 @@ class PeerCoordinationRequesterTest {
     await().atMost(LIMIT).until(() -> bench.peer.snapshot().activeJobs() == 0);
   }
 
-  private void tell(Job job, AuctionEvent event) {
-    bench.tell(job, event);
-  }
-
-  private void deliver(Job job, AuctionEffect.Dial dial) {
-    bench.deliver(job, dial, RESULT);
+  private void deliver(SchedulerEffect.Dial dial) {
+    bench.deliver(dial, RESULT);
   }
 }

@@ -19,7 +19,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Offer;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.CoordinationSamples;
@@ -30,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -221,20 +221,14 @@ class PeerCoordinationWorkerTest {
   }
 
   private static Offer offer() {
-    return new Offer(
-        new OfferId(job(1), 1),
-        ECHO,
-        REQUESTER,
-        PAYLOAD.size(),
-        Duration.ofSeconds(1),
-        Duration.ofSeconds(30),
-        Offer.SAMPLE_ALL);
+    return new Offer(1, ECHO, REQUESTER, 1, Offer.SAMPLE_ALL, List.of(), Set.of());
   }
 
   private static WorkerEvent.AwardReceived award(Assignment assignment) {
     return new WorkerEvent.AwardReceived(
         assignment,
         ECHO,
+        0,
         PAYLOAD.size(),
         PAYLOAD.digest(),
         Duration.ofSeconds(30),

@@ -3,10 +3,8 @@ package io.grapevine.coordination.peer;
 import static io.grapevine.testing.JobSamples.reservation;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.auction.AuctionEffect;
-import io.grapevine.auction.AuctionEvent;
-import io.grapevine.auction.ranking.LeastLoadedRanking;
 import io.grapevine.coordination.CoordinationConfig;
+import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.LoadProbe;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
@@ -14,11 +12,11 @@ import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Attributes;
 import io.grapevine.job.Bid;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
-import io.grapevine.job.JobId;
 import io.grapevine.job.Load;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Receipt;
@@ -26,8 +24,11 @@ import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.SampleSignatures;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.JobQueueLimits;
+import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.PeerComponentsBuilder;
 import io.grapevine.testing.Randomised;
@@ -40,9 +41,13 @@ import java.util.function.UnaryOperator;
 
 /** A real peer between a fake network and a fake runner. */
 final class PeerFixture implements AutoCloseable {
+  private static final Duration SLOT_FOR = Duration.ofSeconds(3);
+  private static final Duration DIAL_TIMEOUT = Settings.coordination().dialTimeout();
+
   final FakeNetwork network = new FakeNetwork();
   final FakeRunner runner = new FakeRunner();
   final PeerCoordination peer;
+  private int bids;
 
   PeerFixture() {
     this(bounds(1_000, Duration.ofSeconds(3)), setup -> setup);
@@ -54,10 +59,9 @@ final class PeerFixture implements AutoCloseable {
                 network,
                 new InMemoryJobJournal(100, 1 << 20),
                 new NoCatalog(),
-                new LeastLoadedRanking(),
                 new SampleSignatures())
             .worker(
-                Settings.worker(2, Map.of(CoordinationSamples.ECHO, 2))
+                Settings.worker(Map.of(CoordinationSamples.ECHO, 2))
                     .spill(new ResultSpill(1_000, 1_000))
                     .config(),
                 runner)
@@ -72,13 +76,13 @@ final class PeerFixture implements AutoCloseable {
   }
 
   static CoordinationConfig bounds(int activeJobsMax, int mailboxCapacity, Duration drainLimit) {
-    return bounds(activeJobsMax, 0, Settings.clients(), mailboxCapacity, drainLimit);
+    return bounds(activeJobsMax, 0, Settings.clients(), mailboxCapacity, DIAL_TIMEOUT, drainLimit);
   }
 
   static CoordinationConfig bounds(
       int activeJobsMax, int queueMax, ClientLimits clients, Duration drainLimit) {
     int capacity = Settings.coordination().mailboxCapacity();
-    return bounds(activeJobsMax, queueMax, clients, capacity, drainLimit);
+    return bounds(activeJobsMax, queueMax, clients, capacity, DIAL_TIMEOUT, drainLimit);
   }
 
   private static CoordinationConfig bounds(
@@ -86,6 +90,7 @@ final class PeerFixture implements AutoCloseable {
       int queueMax,
       ClientLimits clients,
       int mailboxCapacity,
+      Duration dialTimeout,
       Duration drainLimit) {
     CoordinationConfig d = Settings.coordination();
     JobQueueLimits q = d.queue();
@@ -95,6 +100,9 @@ final class PeerFixture implements AutoCloseable {
         d.defaultAttempts(),
         d.maxAttempts(),
         d.payloadSizeMax(),
+        d.policy(),
+        dialTimeout,
+        d.lease(),
         new JobQueueLimits(
             activeJobsMax, q.activeBytesMax(), queueMax, q.queueBytesMax(), q.retryAfter()),
         clients,
@@ -103,44 +111,64 @@ final class PeerFixture implements AutoCloseable {
         drainLimit);
   }
 
+  static CoordinationConfig withDialTimeout(Duration timeout) {
+    return bounds(1_000, 0, Settings.clients(), 1_000, timeout, Duration.ZERO);
+  }
+
   Job submit(String text) {
-    Submission answer = peer.submit(CoordinationSamples.request(text));
+    return submit(CoordinationSamples.request(text));
+  }
+
+  Job submit(JobRequest request) {
+    Submission answer = peer.submit(request);
     if (answer instanceof Submission.Accepted accepted) {
       return accepted.job();
     }
     throw new AssertionError("not accepted: " + answer);
   }
 
-  /** Lets one worker bid for the job. */
-  void bidFrom(PeerId worker, Job job) {
-    bidFor(worker, network.sent(Offer.class, any -> any.id().job().equals(job.id())));
+  /** Waits for an offer, and lets one worker grant one slot. */
+  void bidFrom(PeerId worker) {
+    long offer = network.sent(Offer.class).id();
+    Bid bid =
+        new Bid(
+            offer,
+            worker,
+            reservation(++bids),
+            1,
+            null,
+            SLOT_FOR,
+            1 << 20,
+            new Load(0, 1, 4, 0, 0),
+            null,
+            Attributes.NONE);
+    tell(new SchedulerEvent.OfferPublished(offer, 1, 1));
+    tell(new SchedulerEvent.BidReceived(bid));
   }
 
-  /** Lets one worker bid for an offer. */
-  void bidFor(PeerId worker, Offer offer) {
-    JobId job = offer.id().job();
-    tell(job, new AuctionEvent.OfferPublished(offer.id(), 1, 1));
-    tell(job, new AuctionEvent.BidReceived(bid(worker, offer)));
+  /** Lets one worker bid, and waits until it is dialled for the job. */
+  SchedulerEffect.Dial awardTo(PeerId worker, Job job) {
+    bidFrom(worker);
+    return dialled(worker, job);
   }
 
-  /** Lets one worker bid for the job, and waits until it is dialled. */
-  AuctionEffect.Dial awardTo(PeerId worker, Job job) {
-    bidFrom(worker, job);
+  /** Waits until the worker is dialled for the job. */
+  SchedulerEffect.Dial dialled(PeerId worker, Job job) {
     return network.sent(
-        AuctionEffect.Dial.class,
+        SchedulerEffect.Dial.class,
         dial -> dial.attempt().job().equals(job.id()) && dial.worker().equals(worker));
   }
 
-  void tell(Job job, AuctionEvent event) {
-    tell(job.id(), event);
+  void tell(AttemptEvent event) {
+    tell(new SchedulerEvent.Attempt(event));
   }
 
-  private void tell(JobId job, AuctionEvent event) {
-    assertThat(network.events().auctionEvent(job, event)).isTrue();
+  void tell(SchedulerEvent event) {
+    assertThat(network.events().schedulerEvent(event)).isTrue();
   }
 
-  /** Lets the worker of an attempt deliver. */
-  void deliver(Job job, AuctionEffect.Dial dial, Content result) {
+  /** Lets the worker of an attempt deliver, and hold the slot for the next award. */
+  void deliver(SchedulerEffect.Dial dial, Content result) {
     AttemptId attempt = dial.attempt();
     Receipt receipt =
         new Receipt(
@@ -150,12 +178,7 @@ final class PeerFixture implements AutoCloseable {
             result.digest(),
             new Usage(Duration.ofMillis(1), 5, result.size()),
             Bytes.wrap(new byte[] {3}));
-    tell(job, new AuctionEvent.ResultReceived(attempt, result, receipt));
-  }
-
-  static Bid bid(PeerId worker, Offer offer) {
-    return new Bid(
-        offer.id(), worker, reservation(1), new Load(0, 1, 0, 4, 0, 0), Duration.ofSeconds(3));
+    tell(new AttemptEvent.ResultReceived(attempt, result, receipt, SLOT_FOR));
   }
 
   @Override

@@ -5,9 +5,9 @@ import static io.grapevine.testing.CoordinationSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.auction.AuctionEffect;
 import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.job.Job;
+import io.grapevine.scheduler.SchedulerEffect;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -33,9 +33,9 @@ class SleepingMachineTest {
   void timeOfAJobStandsStillDuringSleep() {
     Job job = bench.submit("hello");
     slept.set(NIGHT);
-    AuctionEffect.Dial dial = bench.awardTo(peer(1), job);
+    SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     assertThat(lag()).isGreaterThan(NIGHT.minusMinutes(1));
-    bench.deliver(job, dial, content("result"));
+    bench.deliver(dial, content("result"));
     awaitWallClock();
   }
 

@@ -6,7 +6,6 @@ import static io.grapevine.testing.CoordinationSamples.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.auction.AuctionEvent;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Delivery;
@@ -14,13 +13,14 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.Offer;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Preferences;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Requirements;
+import io.grapevine.job.WaitReason;
+import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.ClientLimits;
+import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.testing.CoordinationSamples;
 import java.time.Duration;
 import java.util.Set;
@@ -44,45 +44,44 @@ class WaitingJobsTest {
 
   @Test
   void waitingJobStartsWhenThereIsRoom() {
-    Job first = accepted("a", Priority.NORMAL, null);
-    bench.network.sent(Offer.class, offer -> offer.id().job().equals(first.id()));
+    Job first = active();
     Job second = accepted("a", Priority.NORMAL, null);
     await().atMost(LIMIT).until(() -> waiting(Priority.NORMAL) == 1);
     assertThat(bench.peer.find(second.id()).orElseThrow().status()).isEqualTo(JobStatus.QUEUED);
-    assertThat(offers(second.id())).isZero();
+    assertThat(awards(second.id())).isZero();
     bench.peer.cancel(first.id(), "");
-    bench.network.sent(Offer.class, offer -> offer.id().job().equals(second.id()));
-    assertThat(waiting(Priority.NORMAL)).isZero();
+    bench.dialled(peer(2), second);
+    await().atMost(LIMIT).until(() -> waiting(Priority.NORMAL) == 0);
     assertThat(bench.peer.snapshot().activeJobs()).isEqualTo(1);
   }
 
   @Test
   void jobOfAHigherPriorityStartsFirst() {
-    Job first = accepted("a", Priority.NORMAL, null);
+    Job first = active();
     Job low = accepted("a", Priority.LOW, null);
     Job high = accepted("b", Priority.HIGH, null);
     await().atMost(LIMIT).until(() -> waiting(Priority.HIGH) == 1);
     bench.peer.cancel(first.id(), "");
-    bench.network.sent(Offer.class, offer -> offer.id().job().equals(high.id()));
-    assertThat(offers(low.id())).isZero();
+    bench.dialled(peer(2), high);
+    assertThat(awards(low.id())).isZero();
   }
 
   @Test
-  void cancelledWaitingJobIsNeverOffered() throws InterruptedException {
-    accepted("a", Priority.NORMAL, null);
+  void cancelledWaitingJobIsNeverAwarded() throws InterruptedException {
+    active();
     Job waiting = accepted("a", Priority.NORMAL, null);
     assertThat(bench.peer.cancel(waiting.id(), "no need").orElseThrow().tooLate()).isFalse();
     Job over = bench.peer.await(waiting.id(), LIMIT).orElseThrow();
     assertThat(over.status()).isEqualTo(JobStatus.CANCELLED);
     bench.network.sent(Outcome.class, outcome -> outcome.job().equals(waiting.id()));
-    assertThat(offers(waiting.id())).isZero();
+    assertThat(awards(waiting.id())).isZero();
     await().atMost(LIMIT).until(() -> waiting(Priority.NORMAL) == 0);
     assertThat(bench.peer.snapshot().activeJobs()).isEqualTo(1);
   }
 
   @Test
   void waitingJobExpiresAtItsDeadline() throws InterruptedException {
-    accepted("a", Priority.NORMAL, null);
+    active();
     Job waiting = accepted("a", Priority.NORMAL, Duration.ofMillis(50));
     Job over = bench.peer.await(waiting.id(), LIMIT).orElseThrow();
     assertThat(over.status()).isEqualTo(JobStatus.EXPIRED);
@@ -93,28 +92,26 @@ class WaitingJobsTest {
               assertThat(failure).isNotNull();
               assertThat(failure.code()).isEqualTo(FailureCode.DEADLINE_EXCEEDED);
             });
-    assertThat(offers(waiting.id())).isZero();
+    assertThat(awards(waiting.id())).isZero();
   }
 
   @Test
-  void bidForAWaitingJobIsRejected() {
-    accepted("a", Priority.NORMAL, null);
+  void waitingJobTakesNoFreeSlotWhileTheRequesterIsFull() {
+    active();
     Job waiting = accepted("a", Priority.NORMAL, null);
-    Offer never =
-        new Offer(
-            new OfferId(waiting.id(), 1),
-            CoordinationSamples.ECHO,
-            CoordinationSamples.SELF,
-            1,
-            LIMIT,
-            LIMIT,
-            1);
-    bench
-        .network
-        .events()
-        .auctionEvent(waiting.id(), new AuctionEvent.BidReceived(PeerFixture.bid(peer(7), never)));
-    bench.network.sent(FakeNetwork.RejectedBid.class);
-    assertThat(bench.peer.find(waiting.id()).orElseThrow().status()).isEqualTo(JobStatus.QUEUED);
+    await()
+        .atMost(LIMIT)
+        .until(
+            () ->
+                bench
+                    .peer
+                    .waitReason(waiting.id())
+                    .filter(reason -> reason.workers().contains(peer(2)))
+                    .isPresent());
+    assertThat(bench.peer.waitReason(waiting.id()))
+        .map(WaitReason::cause)
+        .contains(WaitReason.Cause.REQUESTER_FULL);
+    assertThat(awards(waiting.id())).isZero();
   }
 
   @Test
@@ -154,13 +151,22 @@ class WaitingJobsTest {
     }
   }
 
+  /** Worker 1 gets a job, and worker 2 has a free slot. */
+  private Job active() {
+    Job job = accepted("a", Priority.NORMAL, null);
+    bench.tell(new AttemptEvent.AwardConfirmed(bench.awardTo(peer(1), job).attempt()));
+    bench.bidFrom(peer(2));
+    return job;
+  }
+
   private int waiting(Priority priority) {
     return bench.peer.snapshot().waitingJobs().getOrDefault(priority, 0);
   }
 
-  private long offers(JobId job) {
+  private long awards(JobId job) {
     return bench.network.all().stream()
-        .filter(sent -> sent instanceof Offer offer && offer.id().job().equals(job))
+        .filter(
+            sent -> sent instanceof SchedulerEffect.Dial dial && dial.attempt().job().equals(job))
         .count();
   }
 

@@ -2,7 +2,6 @@ package io.grapevine.execution.inference;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grapevine.execution.HandlerCatalog;
@@ -67,7 +66,7 @@ class InferenceHandlerTest {
     for (FakeServer each : servers) {
       urls.add(each.url());
     }
-    return new InferenceHandler(client, urls, "sk-1", ANSWER_SIZE_MAX, Runnable::run);
+    return new InferenceHandler(client, urls, "sk-1", 1, ANSWER_SIZE_MAX, Runnable::run);
   }
 
   private static String payload(String url, String body) {
@@ -83,9 +82,7 @@ class InferenceHandlerTest {
   }
 
   private static Requirements wanted(String model) {
-    return new Requirements(
-        List.of(new Requirement("model", Comparison.EQUALS, model)),
-        List.of(new Requirement("conversation", Comparison.EQUALS, "c")));
+    return new Requirements(List.of(new Requirement("model", Comparison.EQUALS, model)), List.of());
   }
 
   private Failure failure(JobContext job) throws WorkException {
@@ -105,7 +102,7 @@ class InferenceHandlerTest {
   }
 
   @Test
-  void bidNamesTheWantedModelAndTheWarmConversation() throws Exception {
+  void bidNamesTheWantedModelAndItsRunTime() throws Exception {
     InferenceHandler handler = handler(server);
     assertThat(handler.readiness(wanted("other")).attributes().values()).isEmpty();
     Readiness cold = handler.readiness(wanted("m:latest"));
@@ -114,7 +111,7 @@ class InferenceHandlerTest {
     server.json(CHAT, "{\"usage\":{\"completion_tokens\":20}}");
     handler.run(job(CHAT, "{'model':'m'}"));
     Readiness warm = handler.readiness(wanted("m"));
-    assertThat(warm.attributes().values()).isEqualTo(Map.of("model", "m", "conversation", "c"));
+    assertThat(warm.attributes().values()).isEqualTo(Map.of("model", "m"));
     assertThat(warm.runTime()).isNotNull();
   }
 
@@ -128,8 +125,7 @@ class InferenceHandlerTest {
           .stream(CHAT, out -> out.write(EVENT.repeat(20).getBytes(UTF_8)));
       InferenceHandler handler = handler(ollama);
       handler.run(streamed());
-      assertThat(handler.readiness(wanted("m")).attributes().values())
-          .containsEntry("conversation", "c");
+      assertThat(handler.models()).containsExactly(new Model("m:latest").loaded());
     }
   }
 
@@ -312,30 +308,13 @@ class InferenceHandlerTest {
   }
 
   @Test
-  void otherRequestsOvertakeItemsOfBatches() throws Exception {
-    String embeddings = "/v1/embeddings";
-    CountDownLatch busy = new CountDownLatch(1);
-    server.json(embeddings, "{}").stream(
-        CHAT,
-        out -> {
-          busy.countDown();
-          end.await();
-        });
-    InferenceHandler handler = handler(server);
-    CompletableFuture<?> chat =
-        CompletableFuture.supplyAsync(() -> catchThrowable(() -> handler.run(streamed())));
-    busy.await();
-    String item = payload(embeddings, "{'model':'m'}").replace("{\"url", "{\"custom_id\":7,\"url");
-    CompletableFuture<?> batch =
-        CompletableFuture.supplyAsync(
-            () -> catchThrowable(() -> handler.run(TestContext.of(item))));
-    for (int other = 0; other < 10; other++) {
-      handler.run(job(embeddings, "{'model':'m','input':'x'}"));
+  void modelHasTheSlotsOfAllServersThatHaveIt() throws Exception {
+    try (FakeServer large = FakeServer.withModel("m").json("/props", "{\"total_slots\":4}");
+        FakeServer other = FakeServer.withModel("n")) {
+      InferenceHandler handler = handler(server, large, other);
+      assertThat(handler.readiness(wanted("m")).slots()).isEqualTo(5);
+      assertThat(handler.readiness(wanted("n")).slots()).isEqualTo(1);
     }
-    assertThat(batch).isNotDone();
-    end.countDown();
-    CompletableFuture.allOf(chat, batch).join();
-    assertThat(server.requests()).last().isEqualTo(embeddings + " {\"model\":\"m\"}");
   }
 
   @Test

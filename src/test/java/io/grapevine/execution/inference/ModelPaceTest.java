@@ -22,25 +22,25 @@ class ModelPaceTest {
 
   @Test
   void paceIsUnknownBeforeTheFirstAnswer() {
-    assertThat(pace.expected(true, false)).isEmpty();
+    assertThat(pace.expected(true)).isEmpty();
     pace.learn(new AnswerTime(Duration.ZERO, 2, Duration.ofSeconds(1)), true, false);
-    assertThat(pace.expected(true, false)).isEmpty();
+    assertThat(pace.expected(true)).isEmpty();
   }
 
   @Test
-  void warmConversationNeedsNoTimeForItsPrompt() {
+  void warmConversationSaysNothingOfTheTimeForAPrompt() {
     pace.learn(answer(500), true, false);
-    assertThat(pace.expected(true, false)).contains(ANSWER.plusMillis(500));
-    assertThat(pace.expected(true, true)).contains(ANSWER);
+    pace.learn(answer(1), true, true);
+    assertThat(pace.expected(true)).contains(ANSWER.plusMillis(500));
   }
 
   @Test
   void loadingTakesTimeThatIsMeasured() {
     pace.learn(answer(500), true, false);
-    assertThat(pace.expected(false, false)).contains(ANSWER.plus(ModelPace.UNKNOWN_LOADING));
+    assertThat(pace.expected(false)).contains(ANSWER.plus(ModelPace.UNKNOWN_LOADING));
     pace.learn(answer(3_000), false, false);
-    assertThat(pace.expected(false, false)).contains(ANSWER.plusSeconds(3));
-    assertThat(pace.expected(true, false)).contains(ANSWER.plusMillis(500));
+    assertThat(pace.expected(false)).contains(ANSWER.plusSeconds(3));
+    assertThat(pace.expected(true)).contains(ANSWER.plusMillis(500));
   }
 
   @Test

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ServerProbeTest {
+  private static final int DEFAULT_SLOTS = 3;
   private static final String DIGEST = "a".repeat(64);
 
   private FakeServer server;
@@ -32,7 +33,8 @@ class ServerProbeTest {
   }
 
   private @Nullable ServerState look(@Nullable ServerState before) throws Exception {
-    return new ServerProbe(new ServerClient(client, server.url(), null)).look(before);
+    return new ServerProbe(new ServerClient(client, server.url(), null), DEFAULT_SLOTS)
+        .look(before);
   }
 
   private FakeServer models(String list) {
@@ -54,7 +56,7 @@ class ServerProbeTest {
     ServerState found = look(null);
     assertThat(found).isNotNull();
     assertThat(found.isOllama()).isTrue();
-    assertThat(found.slots()).isEqualTo(1);
+    assertThat(found.slots()).isEqualTo(DEFAULT_SLOTS);
     assertThat(found.models().values())
         .containsExactly(new Model("a:1b", 7, DIGEST), new Model("b:2b"));
     assertThat(found.loaded()).containsExactly("b:2b");

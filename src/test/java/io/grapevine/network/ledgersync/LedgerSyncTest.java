@@ -236,7 +236,6 @@ class LedgerSyncTest {
             genuine.requester(),
             genuine.worker(),
             genuine.attempts(),
-            genuine.rounds(),
             null,
             new Receipt(
                 receipt.attempt(),

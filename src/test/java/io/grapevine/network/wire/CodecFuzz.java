@@ -3,7 +3,6 @@ package io.grapevine.network.wire;
 import com.google.protobuf.ByteString;
 import io.grapevine.job.Bid;
 import io.grapevine.job.Bytes;
-import io.grapevine.job.Offer;
 import io.grapevine.job.SignedOutcome;
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.DecoderFuzz;
@@ -21,7 +20,6 @@ import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -87,11 +85,8 @@ public final class CodecFuzz {
 
   private static void offer(byte[] input) throws MalformedException {
     OfferCodec.Decoded heard = OfferCodec.decode(input);
-    List<Offer> again = new ArrayList<>();
-    for (byte[] message : OfferCodec.encode(heard.offers(), heard.requesterRecord().array())) {
-      again.addAll(trusted(() -> OfferCodec.decode(message)).offers());
-    }
-    Claims.equal(heard.offers(), again, "offers");
+    byte[] again = OfferCodec.encode(heard.offer(), heard.requesterRecord().array());
+    Claims.equal(heard, trusted(() -> OfferCodec.decode(again)), "offer");
   }
 
   private static void announcement(byte[] input) throws MalformedException {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -22,6 +23,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.Randomised;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
@@ -42,9 +44,10 @@ class CodecsTest {
             random -> {
               Offer offer = new RandomValues(random).offer();
               byte[] origin = Randomised.bytes(random, 0, 300);
-              OfferCodec.Decoded heard = OfferCodec.decode(Messages.offer(offer, origin));
-              assertThat(heard.offers()).containsExactly(offer);
-              assertThat(heard.requesterRecord().array()).isEqualTo(origin);
+              byte[] encoded = OfferCodec.encode(offer, origin);
+              assertThat(encoded).hasSizeLessThanOrEqualTo(OfferCodec.BYTES_MAX);
+              assertThat(OfferCodec.decode(encoded))
+                  .isEqualTo(new OfferCodec.Decoded(offer, Bytes.wrap(origin)));
             });
   }
 
@@ -116,7 +119,7 @@ class CodecsTest {
         .check(
             random -> {
               RandomValues values = new RandomValues(random);
-              byte[] offer = Messages.offer(values.offer(), Randomised.bytes(random, 0, 50));
+              byte[] offer = OfferCodec.encode(values.offer(), Randomised.bytes(random, 0, 50));
               harmless(offer, OfferCodec::decode);
               byte[] bid = BidCodec.encode(values.bidMessage(SENDER));
               harmless(bid, encoded -> BidCodec.decode(encoded, SENDER));
@@ -186,7 +189,6 @@ class CodecsTest {
             REQUESTER.peerId(),
             SENDER,
             1,
-            1,
             null,
             forOther);
     byte[] envelope = Messages.sealed(REQUESTER, boast).envelope().array();
@@ -225,13 +227,8 @@ class CodecsTest {
 
   @Test
   void unknownReasonsOfNewerPeersAreReadAsGeneralOnes() throws MalformedException {
-    RandomValues values = new RandomValues(Randomised.ofSeed(16));
     BidFrame.Builder refusal = BidFrame.newBuilder();
-    refusal
-        .getRefusalBuilder()
-        .setJobId(WireFields.jobId(values.jobId()))
-        .setRound(1)
-        .setReasonValue(99);
+    refusal.getRefusalBuilder().setOfferId(1).setReasonValue(99);
     assertThat(BidCodec.decode(refusal.build().toByteArray(), SENDER))
         .isInstanceOfSatisfying(
             BidMessage.Refused.class,
@@ -244,7 +241,8 @@ class CodecsTest {
     failure.getFailureBuilder().getFailureBuilder().setCodeValue(99);
     assertThat(WorkCodec.decode(failure.build().toByteArray()))
         .isEqualTo(
-            new WorkMessage.WorkFailure(new Failure(FailureCode.WORK_FAILED, "", false), true));
+            new WorkMessage.WorkFailure(
+                new Failure(FailureCode.WORK_FAILED, "", false), true, Duration.ZERO));
     failure.getFailureBuilder().getFailureBuilder().clearCode();
     assertThatThrownBy(() -> WorkCodec.decode(failure.build().toByteArray()))
         .isInstanceOf(MalformedException.class);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grapevine.job.Bytes;
-import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.SignedOutcome;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -25,60 +24,6 @@ import org.junit.jupiter.api.Test;
 class MessagePackerTest {
   private static final KeyPair REQUESTER = KeyPair.generate(new SecureRandom());
   private static final KeyPair WORKER = KeyPair.generate(new SecureRandom());
-
-  @Test
-  void manyOffersShareAMessageAndNoneIsLost() {
-    Randomised.runs(50)
-        .check(
-            random -> {
-              RandomValues values = new RandomValues(random);
-              Offer model = values.offer();
-              List<Offer> offers = new ArrayList<>();
-              for (int i = 0; i < 100; i++) {
-                offers.add(alike(values.offer(), model));
-              }
-              byte[] origin = Randomised.bytes(random, 0, 300);
-              List<Offer> heard = new ArrayList<>();
-              for (byte[] message : OfferCodec.encode(offers, origin)) {
-                assertThat(message).hasSizeLessThanOrEqualTo(OfferCodec.BYTES_MAX);
-                heard.addAll(OfferCodec.decode(message).offers());
-                assertThat(OfferCodec.decode(message).requesterRecord().array()).isEqualTo(origin);
-              }
-              assertThat(heard).isEqualTo(offers);
-            });
-  }
-
-  @Test
-  void offersOfTwoRequestersInOneMessageAreMalformed() throws MalformedException {
-    RandomValues values = new RandomValues(Randomised.ofSeed(3));
-    var first = parsed(values.offer());
-    var other = parsed(values.offer());
-    byte[] mixed = first.toBuilder().addAlso(other).build().toByteArray();
-    assertThatThrownBy(() -> OfferCodec.decode(mixed))
-        .isInstanceOf(MalformedException.class)
-        .hasMessageContaining("one requester and type");
-  }
-
-  @Test
-  void tooManyOrNestedOffersAreMalformed() throws MalformedException {
-    var offer = parsed(new RandomValues(Randomised.ofSeed(4)).offer()).toBuilder();
-    var small = offer.clearHardRequirements().clearSoftRequirements().build();
-    var many = small.toBuilder();
-    for (int i = 0; i < OfferCodec.OFFERS_MAX; i++) {
-      many.addAlso(small);
-    }
-    assertThatThrownBy(() -> OfferCodec.decode(many.build().toByteArray()))
-        .hasMessageContaining("too many offers");
-    var nested = small.toBuilder().addAlso(small.toBuilder().addAlso(small)).build();
-    assertThatThrownBy(() -> OfferCodec.decode(nested.toByteArray()))
-        .hasMessageContaining("offers of its own");
-    var recorded =
-        small.toBuilder()
-            .addAlso(small.toBuilder().setRequesterRecord(ByteString.copyFromUtf8("x")))
-            .build();
-    assertThatThrownBy(() -> OfferCodec.decode(recorded.toByteArray()))
-        .hasMessageContaining("no record");
-  }
 
   @Test
   void manyOutcomesShareAnEnvelopeAndEachKnowsItsPlace() throws IOException {
@@ -153,22 +98,5 @@ class MessagePackerTest {
     byte[] type = "/grapevine/1/outcome".getBytes(StandardCharsets.US_ASCII);
     return SignedEnvelope.seal(REQUESTER, OutcomeCodec.DOMAIN, type, statement.toByteArray())
         .encoded();
-  }
-
-  private static io.grapevine.network.wire.Offer parsed(Offer offer) throws MalformedException {
-    return WireFields.parse(
-        io.grapevine.network.wire.Offer.parser(), Messages.offer(offer, new byte[0]));
-  }
-
-  private static Offer alike(Offer offer, Offer model) {
-    return new Offer(
-        offer.id(),
-        model.type(),
-        model.requester(),
-        offer.payloadSize(),
-        offer.bidWindow(),
-        offer.timeLeft(),
-        offer.samplingRate(),
-        offer.requirements());
   }
 }

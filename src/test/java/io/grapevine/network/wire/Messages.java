@@ -1,19 +1,13 @@
 package io.grapevine.network.wire;
 
-import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.SignedOutcome;
 import io.grapevine.libp2p.identity.KeyPair;
 import java.util.List;
 
-/** Encodes single offers and outcomes for tests. */
+/** Signs outcomes for tests. */
 public final class Messages {
   private Messages() {}
-
-  /** The message of one offer. */
-  public static byte[] offer(Offer offer, byte[] requesterRecord) {
-    return OfferCodec.encode(List.of(offer), requesterRecord).getFirst();
-  }
 
   /** An outcome in an envelope of its own. */
   public static SignedOutcome sealed(KeyPair requester, Outcome outcome) {

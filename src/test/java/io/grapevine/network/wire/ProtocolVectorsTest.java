@@ -13,7 +13,6 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Load;
 import io.grapevine.job.Offer;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.ReservationId;
@@ -35,6 +34,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.json.JsonMapper;
@@ -65,6 +65,8 @@ class ProtocolVectorsTest {
   private static final WorkType TYPE = new WorkType("echo");
   private static final Content PAYLOAD =
       Content.of("application/json", "{\"hello\":\"world\"}".getBytes(UTF_8));
+  private static final long OFFER = 0x1122334455667788L;
+  private static final Duration SLOT_TIME = Duration.ofSeconds(3);
   private static final ReservationId RESERVATION = new ReservationId(0x0123456789abcdefL);
   private static final Bytes DIGEST_KEY = Bytes.wrap(HEX.parseHex("0f1e2d3c4b5a6978".repeat(4)));
   private static final Digest RESULT_DIGEST = Digest.keyed(DIGEST_KEY, PAYLOAD.bytes());
@@ -97,6 +99,32 @@ class ProtocolVectorsTest {
     assertThat(Files.readString(FILE)).as(RENEW).isEqualTo(renewed);
   }
 
+  /** Ledgers keep signed outcomes, which cannot be migrated. */
+  @Test
+  void outcomeOfAnEarlierVersionIsReadable() throws MalformedException {
+    byte[] stored =
+        HEX.parseHex(
+            "0a2408011220d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a1214"
+                + "2f677261706576696e652f312f6f7574636f6d651a80030a1001890a5dac96774bbcceb302099a80"
+                + "5712046563686f18012226002408011220d75a980182b10ab7d54bfed3c964073a0ee172f3daa623"
+                + "25af021a68f707511a2a260024080112203d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec496"
+                + "8cc0cd55f12af4660c300138014a8f020a24080112203d4017c3e843895a92b70aa74d1b7ebc9c98"
+                + "2ccf2ec4968cc0cd55f12af4660c12142f677261706576696e652f312f726563656970741a8e010a"
+                + "1001890a5dac96774bbcceb302099a805710011a26002408011220d75a980182b10ab7d54bfed3c9"
+                + "64073a0ee172f3daa62325af021a68f707511a22260024080112203d4017c3e843895a92b70aa74d"
+                + "1b7ebc9c982ccf2ec4968cc0cd55f12af4660c2a207de313beae8b4f2847a43eb287740fd48e9014"
+                + "27eca720ca65e9627001a9931e3080897a381140112a40f57dbfc58130599ea4358b8df7a1061695"
+                + "b02d8375889d50177fe8306d3256852f9ea8848fb80bd8037747d2dd9788450d995020623941a2c1"
+                + "b0255a5e7917032a40299bf82bfc3503daf8e723713cf678c88cb870d84a9ed856fba3f925e053b7"
+                + "b0e3398cb1ff411253d3a70764020af0db42babfe7e3629d6aa19fb938ef006d0b");
+
+    assertThat(OutcomeCodec.open(stored))
+        .singleElement()
+        .extracting(signed -> signed.outcome().receipt())
+        .extracting("attempt", "usage")
+        .containsExactly(ATTEMPT, USAGE);
+  }
+
   private KeyPair key(String name, String seedAndPublicKey) throws MalformedException {
     KeyPair key = KeyPair.decodePrivateKey(HEX.parseHex("08011240" + seedAndPublicKey));
     vectors
@@ -109,41 +137,36 @@ class ProtocolVectorsTest {
 
   private void sampling(KeyPair worker) {
     var samples = vectors.putArray("sampling");
-    for (int round : new int[] {1, 2, 3}) {
-      long hash = Sampling.hash(JOB, round, worker.peerId());
+    for (long offer : new long[] {OFFER, OFFER + 1, OFFER + 2}) {
+      long hash = Sampling.hash(offer, worker.peerId());
       samples
           .addObject()
-          .put("round", round)
-          .put("hash", Long.toHexString(hash))
+          .put("offerId", HEX.toHexDigits(offer))
+          .put("hash", HEX.toHexDigits(hash))
           .put("lowestSamplingMillionths", Long.remainderUnsigned(hash, Offer.SAMPLE_ALL) + 1);
     }
   }
 
   private static byte[] offer(KeyPair requester) throws MalformedException {
     Offer offer =
-        new Offer(
-            new OfferId(JOB, 1),
-            TYPE,
-            requester.peerId(),
-            PAYLOAD.size(),
-            Duration.ofSeconds(1),
-            Duration.ofMinutes(1),
-            Offer.SAMPLE_ALL);
+        new Offer(OFFER, TYPE, requester.peerId(), 1, Offer.SAMPLE_ALL, List.of(), Set.of());
     PeerRecord record =
         new PeerRecord(requester.peerId(), 1, List.of(Multiaddr.parse("/ip4/192.0.2.1/tcp/4001")));
-    return Messages.offer(offer, record.seal(requester).encoded());
+    return OfferCodec.encode(offer, record.seal(requester).encoded());
   }
 
   /** What is said on the streams, each message behind its length. */
   private void streams(KeyPair requester, KeyPair worker) throws IOException {
     Bid bid =
         new Bid(
-            new OfferId(JOB, 1),
+            OFFER,
             worker.peerId(),
             RESERVATION,
-            new Load(0, 1, 0, 4, 0.25, 0.5),
-            Duration.ofSeconds(3),
-            Duration.ZERO,
+            2,
+            null,
+            SLOT_TIME,
+            8 << 20,
+            new Load(0, 2, 4, 0.25, 0.5),
             null,
             Attributes.NONE);
     stream("bid", BidCodec.encode(new BidMessage.Placed(bid)), new byte[0]);
@@ -157,7 +180,8 @@ class ProtocolVectorsTest {
             DIGEST_KEY,
             Duration.ofMinutes(1),
             Duration.ofSeconds(5),
-            false);
+            false,
+            0);
     byte[] content = PAYLOAD.bytes().array();
     work("award", award, new byte[0]);
     work("confirmation", new WorkMessage.Confirmation(), new byte[0]);
@@ -167,7 +191,7 @@ class ProtocolVectorsTest {
     Receipt receipt = receipt(requester, worker);
     work(
         "result",
-        new WorkMessage.Result(PAYLOAD.mediaType(), PAYLOAD.size(), receipt.envelope()),
+        new WorkMessage.Result(PAYLOAD.mediaType(), PAYLOAD.size(), receipt.envelope(), SLOT_TIME),
         content);
     work("acknowledgement", new WorkMessage.Acknowledgement(), new byte[0]);
     vectors.put("receipt", HEX.formatHex(receipt.envelope().array()));
@@ -185,7 +209,6 @@ class ProtocolVectorsTest {
             JobStatus.SUCCEEDED,
             requester.peerId(),
             worker.peerId(),
-            1,
             1,
             null,
             receipt(requester, worker));

@@ -14,7 +14,6 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Load;
 import io.grapevine.job.Offer;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
@@ -35,6 +34,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -53,10 +53,6 @@ public final class RandomValues {
     return JobId.at(random.nextLong(1L << 48), random.nextLong(), random.nextLong());
   }
 
-  public OfferId offerId() {
-    return new OfferId(jobId(), random.nextInt(1, WireFields.ROUND_MAX + 1));
-  }
-
   AttemptId attemptId() {
     return new AttemptId(jobId(), random.nextInt(1, WireFields.ATTEMPT_MAX + 1));
   }
@@ -73,6 +69,10 @@ public final class RandomValues {
     return Duration.ofMillis(random.nextLong(1, WireFields.DURATION_MAX.toMillis() + 1));
   }
 
+  private Duration zeroOr(Duration duration) {
+    return random.nextBoolean() ? Duration.ZERO : duration;
+  }
+
   WorkType type() {
     return TYPES.get(random.nextInt(TYPES.size()));
   }
@@ -86,21 +86,16 @@ public final class RandomValues {
 
   public Offer offer() {
     return new Offer(
-        offerId(),
+        random.nextLong(),
         type(),
         peer(),
-        random.nextLong(Long.MAX_VALUE),
-        duration(),
-        duration(),
+        random.nextInt(1, Offer.JOBS_MAX + 1),
         random.nextInt(1, Offer.SAMPLE_ALL + 1),
-        requirements());
+        requirements(),
+        Stream.generate(this::peer).limit(random.nextInt(4)).collect(Collectors.toSet()));
   }
 
-  Requirements requirements() {
-    return new Requirements(requirementList(8), requirementList(8));
-  }
-
-  private List<Requirement> requirementList(int most) {
+  private List<Requirement> requirements() {
     return Stream.generate(
             () -> {
               Comparison comparison = constant(Comparison.class);
@@ -109,7 +104,7 @@ public final class RandomValues {
               return new Requirement(
                   ascii(1, 63), comparison, numeric ? "" + random.nextInt() : ascii(0, 255));
             })
-        .limit(random.nextInt(most + 1))
+        .limit(random.nextInt(Requirements.COUNT_MAX + 1))
         .toList();
   }
 
@@ -129,15 +124,17 @@ public final class RandomValues {
         .toString();
   }
 
-  private Bid bid(PeerId worker) {
+  public Bid bid(PeerId worker) {
     return new Bid(
-        offerId(),
+        random.nextLong(),
         worker,
         reservation(),
-        load(),
-        duration(),
-        random.nextBoolean() ? Duration.ZERO : duration(),
+        random.nextInt(1, Bid.SLOTS_MAX + 1),
         null,
+        duration(),
+        random.nextLong(Long.MAX_VALUE),
+        load(),
+        random.nextBoolean() ? null : zeroOr(duration()),
         attributes());
   }
 
@@ -149,20 +146,16 @@ public final class RandomValues {
     return new Load(
         random.nextInt(100),
         random.nextInt(100),
-        random.nextInt(100),
         random.nextInt(1, 100),
         random.nextDouble(),
         random.nextDouble());
   }
 
   BidMessage bidMessage(PeerId worker) {
-    return switch (random.nextInt(3)) {
-      case 0 -> new BidMessage.Placed(bid(worker));
-      case 1 ->
-          new BidMessage.Refused(
-              new Refusal(offerId(), worker, constant(RefusalReason.class), text(200)));
-      default -> new BidMessage.Rejected(reservation());
-    };
+    return random.nextBoolean()
+        ? new BidMessage.Placed(bid(worker))
+        : new BidMessage.Refused(
+            new Refusal(random.nextLong(), worker, constant(RefusalReason.class), text(200)));
   }
 
   WorkMessage workMessage() {
@@ -178,8 +171,9 @@ public final class RandomValues {
           new WorkMessage.Result(
               "application/json",
               random.nextLong(Long.MAX_VALUE),
-              Bytes.wrap(Randomised.bytes(random, 0, 500)));
-      case 6 -> new WorkMessage.WorkFailure(failure(), random.nextBoolean());
+              Bytes.wrap(Randomised.bytes(random, 0, 500)),
+              zeroOr(duration()));
+      case 6 -> new WorkMessage.WorkFailure(failure(), random.nextBoolean(), zeroOr(duration()));
       case 7 -> new WorkMessage.Acknowledgement();
       case 8 -> new WorkMessage.Output("text/plain", Bytes.wrap(digest().toBytes()));
       default -> new WorkMessage.Cancel(text(200));
@@ -220,7 +214,6 @@ public final class RandomValues {
         requester,
         last,
         random.nextInt(WireFields.ATTEMPT_MAX),
-        random.nextInt(WireFields.ROUND_MAX),
         failure,
         receipt);
   }
@@ -244,7 +237,8 @@ public final class RandomValues {
         Bytes.wrap(digest().toBytes()),
         duration(),
         duration(),
-        random.nextBoolean());
+        random.nextBoolean(),
+        random.nextInt(Offer.JOBS_MAX + 1));
   }
 
   private TraceParent trace() {

@@ -1,7 +1,8 @@
 package io.grapevine.scheduler.batch;
 
-import static io.grapevine.testing.CoordinationSamples.content;
-import static io.grapevine.testing.CoordinationSamples.job;
+import static io.grapevine.testing.JobSamples.ECHO;
+import static io.grapevine.testing.JobSamples.content;
+import static io.grapevine.testing.JobSamples.job;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,7 +13,6 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.JobSpec;
-import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.Randomised;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ class ItemTallyTest {
   private static JobSpec batch(int maxAttempts, Delivery delivery) {
     return new JobSpec(
         job(1),
-        CoordinationSamples.ECHO,
+        ECHO,
         content("1\n"),
         Duration.ofMinutes(1),
         new TreeMap<>(),
@@ -62,12 +62,12 @@ class ItemTallyTest {
   @Test
   void succeededAndFailedItemsAreCounted() {
     ItemTally tally = tally(3);
-    assertThat(items(tally.delivered(share(1, 2), List.of(done(1), ItemResult.failed(2, LAST)), 1)))
+    assertThat(items(tally.delivered(share(1, 2), List.of(done(1), ItemResult.failed(2, LAST)))))
         .containsExactly(1, 2);
     assertThat(tally.succeeded()).isEqualTo(1);
     assertThat(tally.failed()).isEqualTo(1);
     assertThat(tally.isComplete()).isFalse();
-    tally.delivered(share(3), List.of(done(3)), 1);
+    tally.delivered(share(3), List.of(done(3)));
     assertThat(tally.isComplete()).isTrue();
   }
 
@@ -76,36 +76,35 @@ class ItemTallyTest {
     ItemTally tally = tally(1);
     for (int attempt = 1; attempt <= 2; attempt++) {
       assertThat(tally.nextAttempt(1)).isEqualTo(attempt);
-      assertThat(tally.delivered(share(1), List.of(ItemResult.failed(1, PASSING)), 1)).isEmpty();
+      assertThat(tally.delivered(share(1), List.of(ItemResult.failed(1, PASSING)))).isEmpty();
     }
-    assertThat(items(tally.delivered(share(1), List.of(ItemResult.failed(1, PASSING)), 1)))
+    assertThat(items(tally.delivered(share(1), List.of(ItemResult.failed(1, PASSING)))))
         .containsExactly(1);
     assertThat(tally.failed()).isEqualTo(1);
   }
 
   @Test
-  void lostWorkersCountAsAttemptsOfTheirItems() {
-    ItemTally tally = tally(2);
-    List<ItemResult> lines = List.of(ItemResult.failed(1, PASSING), deferred(2));
-    assertThat(tally.delivered(share(1, 2), lines, 2)).isEmpty();
-    assertThat(tally.nextAttempt(1)).isEqualTo(3);
-    assertThat(tally.attemptsLeft(1)).isEqualTo(1);
-    assertThat(tally.nextAttempt(2)).as("it may have run where the share was first").isEqualTo(2);
-    assertThat(items(tally.delivered(share(1), List.of(ItemResult.failed(1, PASSING)), 1)))
-        .containsExactly(1);
+  void shareThatAWorkerLostCountsAsAnAttemptOfItsItems() {
+    ItemTally tally = tally(1);
+    assertThat(tally.failed(share(1), PASSING, false)).as("no worker had it").isEmpty();
+    assertThat(tally.nextAttempt(1)).isEqualTo(1);
+    assertThat(tally.failed(share(1), PASSING, true)).isEmpty();
+    assertThat(tally.nextAttempt(1)).isEqualTo(2);
+    tally.failed(share(1), PASSING, true);
+    assertThat(items(tally.failed(share(1), PASSING, true))).containsExactly(1);
   }
 
   @Test
   void atMostOnceItemIsNotRetried() {
     ItemTally tally = new ItemTally(batch(3, Delivery.AT_MOST_ONCE), 1);
-    assertThat(items(tally.delivered(share(1), List.of(ItemResult.failed(1, PASSING)), 1)))
+    assertThat(items(tally.delivered(share(1), List.of(ItemResult.failed(1, PASSING)))))
         .containsExactly(1);
   }
 
   @Test
   void deferredItemHasNoFurtherAttempt() {
     ItemTally tally = tally(2);
-    assertThat(items(tally.delivered(share(1, 2), List.of(done(1), deferred(2)), 1)))
+    assertThat(items(tally.delivered(share(1, 2), List.of(done(1), deferred(2)))))
         .containsExactly(1);
     assertThat(tally.nextAttempt(2)).isEqualTo(1);
   }
@@ -114,7 +113,7 @@ class ItemTallyTest {
   void shareWithoutAnyResultCountsAsAnAttempt() {
     ItemTally tally = tally(2);
     for (int round = 1; round <= 3; round++) {
-      tally.delivered(share(1, 2), List.of(deferred(1), deferred(2)), 1);
+      tally.delivered(share(1, 2), List.of(deferred(1), deferred(2)));
     }
     assertThat(tally.isComplete()).isTrue();
     assertThat(tally.failed()).isEqualTo(2);
@@ -124,7 +123,7 @@ class ItemTallyTest {
   void itemThatHasToWaitKeepsItsAttempts() {
     ItemTally tally = tally(1);
     for (int round = 1; round <= 5; round++) {
-      tally.delivered(share(1), List.of(ItemResult.deferred(1, Duration.ofSeconds(9))), 1);
+      tally.delivered(share(1), List.of(ItemResult.deferred(1, Duration.ofSeconds(9))));
     }
     assertThat(tally.nextAttempt(1)).isEqualTo(1);
   }
@@ -133,7 +132,7 @@ class ItemTallyTest {
   void resultsOfOtherSharesAndSecondResultsAreIgnored() {
     ItemTally tally = tally(3);
     List<ItemResult> lines = List.of(done(1), ItemResult.failed(1, LAST), done(3));
-    assertThat(items(tally.delivered(share(1), lines, 1))).containsExactly(1);
+    assertThat(items(tally.delivered(share(1), lines))).containsExactly(1);
     assertThat(tally.succeeded()).isEqualTo(1);
     assertThat(tally.isSettled(3)).isFalse();
   }
@@ -141,7 +140,7 @@ class ItemTallyTest {
   @Test
   void itemsOfAFailedShareAndThoseInNoShareFail() {
     ItemTally tally = tally(4);
-    assertThat(items(tally.failed(share(2, 3), LAST))).containsExactly(2, 3);
+    assertThat(items(tally.failed(share(2, 3), LAST, false))).containsExactly(2, 3);
     assertThat(items(tally.abandon(LAST))).containsExactly(1, 4);
     assertThat(tally.isComplete()).isTrue();
   }
@@ -161,7 +160,8 @@ class ItemTallyTest {
               ItemQueue queue = new ItemQueue(payloads, tally);
               List<Integer> settled = new ArrayList<>();
               while (queue.size() > 0) {
-                List<BatchItem> share = queue.cut(1 + random.nextInt(8));
+                List<BatchItem> share =
+                    queue.cut(1 + random.nextInt(8), _ -> random.nextInt(4) == 0);
                 assertThat(share).isNotEmpty().allMatch(item -> item.attempt() <= 3);
                 List<ItemResult> lines = new ArrayList<>();
                 for (BatchItem item : share) {
@@ -173,11 +173,13 @@ class ItemTallyTest {
                     default -> lines.add(done(item.number()));
                   }
                 }
-                int starts = 1 + random.nextInt(tally.attemptsLeft(share.getFirst().number()));
                 boolean lost = random.nextInt(10) == 0;
                 settled.addAll(
                     items(
-                        lost ? tally.failed(share, LAST) : tally.delivered(share, lines, starts)));
+                        lost
+                            ? tally.failed(share, PASSING, random.nextBoolean())
+                            : tally.delivered(share, lines)));
+                queue.learn(share.size(), Duration.ofMillis(random.nextInt(500)));
                 queue.giveBack(share);
               }
               assertThat(settled)

@@ -9,8 +9,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Attributes;
-import io.grapevine.job.Bid;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
@@ -21,7 +19,6 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Load;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Preferences;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Progress;
@@ -30,6 +27,7 @@ import io.grapevine.job.RefusalReason;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.ReservationId;
+import io.grapevine.job.ScoredBid;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.job.WorkType;
 import io.grapevine.storage.sql.StoreException;
@@ -45,7 +43,6 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class EventCodecTest {
-  private static final OfferId OFFER = new OfferId(job(7), 2);
   private static final AttemptId ATTEMPT = new AttemptId(job(7), 3);
 
   @Test
@@ -58,15 +55,15 @@ class EventCodecTest {
     assertThat(kinds).contains(JobEvent.class.getPermittedSubclasses());
   }
 
-  /** The file holds events as they were first released; a change that cannot read them is a bug. */
+  /** The file holds events as version 2 stores them; a change that cannot read them is a bug. */
   @Test
-  void eventsOfEarlierVersionsAreDecoded() throws IOException {
+  void storedEventsAreDecoded() throws IOException {
     List<String> stored;
-    try (InputStream file = EventCodecTest.class.getResourceAsStream("events-v1.jsonl")) {
+    try (InputStream file = EventCodecTest.class.getResourceAsStream("events-v2.jsonl")) {
       assertThat(file).isNotNull();
       stored = new String(file.readAllBytes(), UTF_8).lines().toList();
     }
-    List<JobEvent> read = stored.stream().map(line -> EventCodec.decode(1, line)).toList();
+    List<JobEvent> read = stored.stream().map(line -> EventCodec.decode(2, line)).toList();
     assertThat(read).isEqualTo(samples());
   }
 
@@ -78,9 +75,9 @@ class EventCodecTest {
 
   @Test
   void unknownVersionsAndDamagedTextsAreRefused() {
-    assertThatThrownBy(() -> EventCodec.decode(2, "{}"))
+    assertThatThrownBy(() -> EventCodec.decode(3, "{}"))
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining("version 2")
+        .hasMessageContaining("version 3")
         .hasMessageContaining("newer");
     for (String damaged :
         List.of("", "{}", "[]", "{\"event\":\"other\"}", "{\"event\":\"resumed\",\"job\":\"x\"}")) {
@@ -95,21 +92,18 @@ class EventCodecTest {
     all.add(new JobEvent.Submitted(job(7), START.plusNanos(1), spec(), peer(1)));
     all.add(new JobEvent.Resumed(job(7), START, peer(2)));
     all.add(
-        new JobEvent.BidPlaced(
+        new JobEvent.Awarded(
             job(7),
             START,
-            new Bid(
-                OFFER,
-                peer(3),
-                ReservationId.NONE,
-                new Load(1, 2, 3, 4, 0.25, 0.5),
-                Duration.ofMillis(1_500),
-                Duration.ofMillis(20),
-                null,
-                Attributes.of(Map.of("region", "eu", "cpus", "4")))));
+            ATTEMPT,
+            peer(3),
+            new ReservationId(42),
+            List.of(
+                new ScoredBid(peer(3), 2, Duration.ofMillis(1_500), new Load(1, 2, 4, 0.25, 0.5)),
+                new ScoredBid(peer(4), 0, null, new Load(4, 0, 4, 1, 0.5)))));
     all.add(
         new JobEvent.BidRefused(
-            job(7), START, new Refusal(OFFER, peer(4), RefusalReason.UNSUITABLE, "too \"small\"")));
+            job(7), START, new Refusal(2, peer(4), RefusalReason.UNSUITABLE, "too \"small\"")));
     all.add(
         new JobEvent.ProgressReported(job(7), START, ATTEMPT, new Progress(40, "half – almost")));
     all.add(new JobEvent.AttemptEnded(job(7), START, ATTEMPT, AttemptEnd.TIMED_OUT, "after 2 s"));

@@ -3,16 +3,20 @@ package io.grapevine.storage.jobs;
 import static io.grapevine.storage.jobs.StoredJobs.SELF;
 import static io.grapevine.storage.jobs.StoredJobs.refused;
 import static io.grapevine.storage.jobs.StoredJobs.submitted;
+import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.job;
+import static io.grapevine.testing.JobSamples.peer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobJournal;
+import io.grapevine.job.AttemptId;
 import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.ReservationId;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.Dialect;
@@ -51,7 +55,7 @@ abstract class MigrationContract {
       JobTables stored = new JobTables(StoredJobs.SELF, database.reads());
       assertThat(stored.fullHistory(job(8))).isEqualTo(done);
       assertThat(stored.fullHistory(job(9))).containsExactly(submitted(9), refused(9));
-      assertThat(journal.unfinished()).containsExactly(List.of(submitted(1)));
+      assertThat(journal.unfinished()).hasSize(2).contains(List.of(submitted(1)));
       assertThat(journal.result(job(8))).contains(content("done"));
       assertThat(journal.payload(job(1))).contains(content("payload 1"));
       assertThat(
@@ -65,6 +69,34 @@ abstract class MigrationContract {
               answer -> assertThat(answer).isInstanceOf(JobJournal.Admission.Repeated.class));
       journal.append(refused(1), null).join();
       assertThat(journal.find(job(1)).map(Job::status)).contains(JobStatus.REFUSED);
+    }
+  }
+
+  @Test
+  void runningJobOfTheFirstVersionIsContinued() throws Exception {
+    String url = url();
+    makeFirstVersion(url);
+    try (Database database = Database.open(DatabaseConfig.of(url));
+        SqlJobJournal journal =
+            SqlJobJournal.open(database, SELF, StoredJobs.CONFIG, InstantSource.system())) {
+      assertThat(journal.unfinished())
+          .extracting(history -> history.getFirst().job())
+          .contains(job(2));
+      JobEvent resumed = new JobEvent.Resumed(job(2), START, SELF);
+
+      journal.append(resumed, null).join();
+      journal.append(refused(2), null).join();
+
+      AttemptId attempt = new AttemptId(job(2), 1);
+      assertThat(new JobTables(SELF, database.reads()).history(job(2)))
+          .hasSize(6)
+          .endsWith(
+              new JobEvent.OfferAnnounced(job(2), START, 1),
+              new JobEvent.Awarded(
+                  job(2), START, attempt, peer(8), new ReservationId(42), List.of()),
+              new JobEvent.AttemptStarted(job(2), START, attempt),
+              resumed,
+              refused(2));
     }
   }
 

@@ -8,7 +8,6 @@ import static io.grapevine.testing.JobSamples.peer;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Bid;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
@@ -16,7 +15,6 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.OfferId;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Preferences;
 import io.grapevine.job.ReservationId;
@@ -78,7 +76,6 @@ public final class StoredJobs {
   /** What follows the submission of a job that the worker of the same number does. */
   public static List<JobEvent> success(int number, Content result) {
     AttemptId attempt = new AttemptId(job(number), 1);
-    OfferId offer = new OfferId(job(number), 1);
     PeerId worker = peer(number);
     Outcome outcome =
         new Outcome(
@@ -88,16 +85,11 @@ public final class StoredJobs {
             SELF,
             worker,
             1,
-            1,
             null,
             JobSamples.receipt(attempt, SELF, worker, result));
     return List.of(
-        new JobEvent.Awarded(job(number), START, attempt, offer, worker, ReservationId.NONE),
-        new JobEvent.OfferAnnounced(job(number), START, 1, 1),
-        new JobEvent.BidPlaced(
-            job(number),
-            START,
-            new Bid(offer, worker, ReservationId.NONE, JobSamples.load(1), Duration.ofSeconds(2))),
+        new JobEvent.Awarded(job(number), START, attempt, worker, ReservationId.NONE, List.of()),
+        new JobEvent.OfferAnnounced(job(number), START, 1),
         new JobEvent.AttemptStarted(job(number), START, attempt),
         new JobEvent.AttemptEnded(job(number), START, attempt, AttemptEnd.SUCCEEDED, ""),
         new JobEvent.Concluded(job(number), START.plusSeconds(number), outcome));
@@ -114,7 +106,6 @@ public final class StoredJobs {
             SELF,
             null,
             0,
-            1,
             Failure.permanent(FailureCode.NO_WORKERS, "nobody came"),
             null));
   }

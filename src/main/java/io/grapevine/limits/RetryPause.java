@@ -1,0 +1,28 @@
+package io.grapevine.limits;
+
+import static io.grapevine.limits.Comparables.max;
+import static io.grapevine.limits.Comparables.min;
+
+import java.time.Duration;
+
+/** The pauses before failed work is tried again. Each is twice as long as the one before. */
+public final class RetryPause {
+  /** The pause after the first failure. */
+  public static final Duration FIRST = Duration.ofSeconds(1);
+
+  /** The longest pause. */
+  public static final Duration LONGEST = Duration.ofMinutes(1);
+
+  private static final int DOUBLINGS_MAX = 10;
+
+  private RetryPause() {}
+
+  /**
+   * The pause after this many failures. It is at most half of the time that is left, but never
+   * shorter than {@link #FIRST}.
+   */
+  public static Duration after(int failures, Duration timeLeft) {
+    Duration usual = FIRST.multipliedBy(1L << Math.clamp(failures - 1L, 0, DOUBLINGS_MAX));
+    return min(min(usual, LONGEST), max(FIRST, timeLeft.dividedBy(2)));
+  }
+}

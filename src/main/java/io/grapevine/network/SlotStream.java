@@ -1,0 +1,215 @@
+package io.grapevine.network;
+
+import io.grapevine.job.AttemptEnd;
+import io.grapevine.network.wire.WorkMessage;
+import java.io.IOException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The requester's end of one work stream, which uses one slot of a worker. Its attempts follow one
+ * another: after a result, the next award goes out together with the acknowledgement. {@link #run}
+ * reads on a thread of its own. The other methods never block.
+ */
+final class SlotStream {
+  /**
+   * Leases without a message after which the stream ends. The scheduler ends the attempt after one;
+   * this is for streams that it has forgotten, or has no job for.
+   */
+  private static final int SILENCE_LEASES = 4;
+
+  private final OutgoingAttempt first;
+  private final Owner owner;
+  private @Nullable WorkChannel channel;
+  private OutgoingAttempt current;
+
+  /** The attempt that waits for the acknowledgement of the current one. */
+  private @Nullable OutgoingAttempt next;
+
+  /** Whether the worker takes another award after the current attempt. */
+  private boolean isReusable;
+
+  private boolean isClosed;
+
+  /** Gets streams that are free, and attempts that need another stream. */
+  interface Owner {
+    /** An attempt is over, and the worker holds the slot for another award on this stream. */
+    void streamFreed(SlotStream stream, OutgoingAttempt last);
+
+    /** The stream ended before the worker answered an award that was not the first one on it. */
+    void streamMissed(OutgoingAttempt attempt);
+  }
+
+  /** A stream that is not open yet. */
+  SlotStream(OutgoingAttempt first, Owner owner) {
+    this.first = first;
+    this.current = first;
+    this.owner = owner;
+  }
+
+  /** Opens the stream, and reads until it ends. */
+  void run(OutgoingAttempts.ChannelOpener opener) {
+    long deadline = System.nanoTime() + first.award().timeout().toNanos();
+    try {
+      WorkChannel open = opener.open(first.award().worker(), first.award().timeout());
+      if (begin(open)) {
+        receive(open, Duration.ofNanos(Math.max(1, deadline - System.nanoTime())));
+      }
+    } catch (IOException failure) {
+      fail(failure);
+    } finally {
+      // The end of the worker's direction does not cut off a last message to it.
+      endChannel(WorkChannel.END_LIMIT);
+    }
+  }
+
+  private synchronized boolean begin(WorkChannel open) {
+    channel = open;
+    return !isClosed && current.present(open);
+  }
+
+  private void receive(WorkChannel open, Duration answerLimit) throws IOException {
+    Duration silenceMax = first.award().lease().multipliedBy(SILENCE_LEASES);
+    WorkMessage message = open.read(answerLimit);
+    while (true) {
+      OutgoingAttempt attempt = current();
+      attempt.receive(open, message, slotFor -> lastReceived(attempt, slotFor));
+      advanceIfOver();
+      message = open.read(silenceMax);
+    }
+  }
+
+  private void lastReceived(OutgoingAttempt attempt, Duration slotFor) {
+    synchronized (this) {
+      isReusable = slotFor.isPositive() && !isClosed;
+    }
+    if (slotFor.isPositive()) {
+      owner.streamFreed(this, attempt);
+    }
+  }
+
+  /** After a failure nothing is acknowledged, so the next attempt can begin. */
+  private synchronized void advanceIfOver() {
+    if (isReusable && current.isOver()) {
+      advance();
+    }
+  }
+
+  private synchronized OutgoingAttempt current() {
+    return current;
+  }
+
+  /** Awards the next attempt on this stream; false if it has ended. */
+  synchronized boolean follow(OutgoingAttempt attempt) {
+    if (isClosed || next != null) {
+      return false;
+    }
+    next = attempt;
+    if (current.isOver()) {
+      advance();
+    }
+    return true;
+  }
+
+  private void advance() {
+    OutgoingAttempt attempt = next;
+    WorkChannel open = channel;
+    if (attempt != null && open != null) {
+      next = null;
+      current = attempt;
+      isReusable = false;
+      open.renew();
+      attempt.present(open);
+    }
+  }
+
+  /** The result of this attempt is stored. */
+  synchronized void acknowledge(OutgoingAttempt attempt) {
+    attempt.acknowledge(!isReusable);
+    isClosed |= !isReusable;
+    if (attempt == current) {
+      advance();
+    }
+  }
+
+  /** The worker is to stop this attempt, which ends the stream. */
+  synchronized void abandon(OutgoingAttempt attempt, AttemptEnd reason) {
+    attempt.abandon(reason);
+    if (attempt == current) {
+      isClosed = true;
+    } else if (attempt == next) {
+      releaseNext();
+    }
+  }
+
+  private void releaseNext() {
+    next = null;
+    owner.streamFreed(this, current);
+  }
+
+  /** Ends this attempt without a word to its worker, which continues. */
+  synchronized void detach(OutgoingAttempt attempt) {
+    attempt.end();
+    if (attempt == next) {
+      releaseNext();
+    } else if (attempt == current) {
+      isClosed = true;
+      if (channel != null) {
+        channel.reset();
+      }
+    }
+  }
+
+  /** Ends the stream without a report; a last message may still be written within the limit. */
+  void close(Duration limit) {
+    synchronized (this) {
+      isClosed = true;
+      if (next != null) {
+        next.end();
+      }
+      if (channel != null && current.isOver() && !channel.isFinishing()) {
+        // The acknowledgement may still be on its way.
+        channel.close();
+      }
+      current.end();
+    }
+    endChannel(limit);
+  }
+
+  private void endChannel(Duration limit) {
+    WorkChannel open;
+    synchronized (this) {
+      isClosed = true;
+      open = channel;
+    }
+    if (open != null && open.isFinishing()) {
+      open.awaitEnd(limit);
+    } else if (open != null) {
+      open.reset();
+    }
+  }
+
+  private void fail(IOException failure) {
+    OutgoingAttempt last;
+    OutgoingAttempt waiting;
+    synchronized (this) {
+      isClosed = true;
+      last = current;
+      waiting = next;
+      next = null;
+    }
+    fail(last, failure);
+    if (waiting != null) {
+      fail(waiting, failure);
+    }
+  }
+
+  /** The worker may have ended the idle stream just before the award came. */
+  private void fail(OutgoingAttempt attempt, IOException failure) {
+    if (attempt != first && attempt.leaveStream()) {
+      owner.streamMissed(attempt);
+    } else {
+      attempt.fail(failure);
+    }
+  }
+}

@@ -1,0 +1,259 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.limits.Comparables.min;
+
+import io.grapevine.job.Bid;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.Kind;
+import io.grapevine.job.Offer;
+import io.grapevine.job.Preferences;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
+import io.grapevine.job.ScoredBid;
+import io.grapevine.job.WaitReason;
+import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.ToDoubleFunction;
+import java.util.function.ToIntFunction;
+
+/**
+ * Brings waiting jobs and free slots together. It goes through the queue, lets {@link Matching}
+ * decide for the first job of each line, and asks for more slots if jobs are left.
+ */
+final class Dispatcher {
+  private final JobQueue queue;
+  private final Offers offers;
+  private final Matching matching;
+  private final Jobs jobs;
+  private final KindMap<WorkerPool> pools;
+
+  /** Kinds for which an offer was made, and whose jobs have not all got a slot since. */
+  private final Set<Kind> asked = new LinkedHashSet<>();
+
+  /** Running jobs that want a second worker. They get slots that no waiting job needs. */
+  private final Set<JobId> hedged = new LinkedHashSet<>();
+
+  /** When to look at the queue again if nothing happens; the far future if it is not needed. */
+  private Instant dueAt = Instant.MAX;
+
+  private boolean isDue;
+
+  /** The jobs and batches in the queue. */
+  interface Jobs {
+    /** A job or a batch. */
+    WaitingJob find(JobId id);
+
+    /**
+     * Awards a job, or a share of a batch.
+     *
+     * @param bids the workers that were considered, this one first
+     * @param waiting other jobs for which this worker could hold more slots
+     */
+    void award(JobId id, KnownWorker worker, List<ScoredBid> bids, int waiting);
+
+    /** Publishes an offer. */
+    void publish(Offer offer);
+  }
+
+  Dispatcher(
+      SchedulerConfig config,
+      JobQueue queue,
+      Jobs jobs,
+      ToDoubleFunction<PeerId> workDone,
+      ToIntFunction<WorkType> capable) {
+    this.queue = queue;
+    this.jobs = jobs;
+    this.pools = new KindMap<>(kind -> queue.waiting(kind) > 0);
+    this.offers = new Offers(config.self(), capable, kind -> queue.waiting(kind) > 0);
+    this.matching = new Matching(config.policy(), workDone);
+  }
+
+  /** The workers for a kind of job. */
+  WorkerPool pool(Kind kind) {
+    return pools.get(kind, WorkerPool::new);
+  }
+
+  // What changes
+
+  /** A job waits, or a slot may be free. */
+  void changed() {
+    isDue = true;
+  }
+
+  /** A running job wants a second worker, or does not any more. */
+  void hedge(JobId job, boolean isWanted) {
+    if (isWanted ? hedged.add(job) : hedged.remove(job)) {
+      changed();
+    }
+  }
+
+  void bidReceived(Bid bid, Instant now) {
+    offers
+        .answered(bid.offer(), bid.worker())
+        .ifPresent(kind -> pool(kind).worker(bid.worker()).received(bid, now));
+    changed();
+  }
+
+  void refusalReceived(Refusal refusal, Instant now) {
+    Optional<Kind> kind = offers.answered(refusal.offer(), refusal.worker());
+    if (kind.isPresent() && refusal.reason() == RefusalReason.BUSY) {
+      pool(kind.get()).worker(refusal.worker()).busy(now);
+    } else if (kind.isPresent()) {
+      offers.refused(kind.get(), refusal);
+      pool(kind.get()).absent(refusal.worker());
+    }
+    changed();
+  }
+
+  /** Returns the job for which the offer was made. */
+  Optional<JobId> published(long offer, int recipients, int subscribers) {
+    changed();
+    return offers.published(offer, recipients, subscribers);
+  }
+
+  /** The last connection with a peer has ended. */
+  void disconnected(PeerId peer) {
+    pools.values().forEach(pool -> pool.absent(peer));
+    changed();
+  }
+
+  // Awards
+
+  Optional<Instant> nextDeadline() {
+    return Optional.of(dueAt).filter(Instant.MAX::isAfter);
+  }
+
+  /** Awards all jobs for which there is a good slot, and asks for slots for the others. */
+  void dispatch(Instant now) {
+    if (!isDue && now.isBefore(dueAt)) {
+      return;
+    }
+    isDue = false;
+    dueAt = Instant.MAX;
+    matching.begin();
+    Map<Kind, JobId> unserved = new LinkedHashMap<>();
+    queue.release();
+    Optional<JobId> next = queue.next();
+    while (next.isPresent()) {
+      JobId job = next.get();
+      Line line = queue.lineOf(job).orElseThrow();
+      boolean mayStart = queue.mayStart(job);
+      if (!mayStart || !award(job, line.kind(), queue.waiting(line.kind()), now)) {
+        queue.hold(line);
+        if (mayStart) {
+          unserved.putIfAbsent(line.kind(), job);
+        }
+      }
+      next = queue.next();
+    }
+    for (JobId job : List.copyOf(hedged)) {
+      Kind kind = Kind.of(jobs.find(job).spec());
+      if (queue.waiting(kind) == 0 && !award(job, kind, 1, now)) {
+        unserved.putIfAbsent(kind, job);
+      }
+    }
+    asked.stream()
+        .filter(kind -> queue.waiting(kind) == 0 && !unserved.containsKey(kind))
+        .toList()
+        .forEach(this::satisfied);
+    unserved.forEach((kind, job) -> ask(kind, Math.max(1, queue.waiting(kind)), job, now));
+    dueAt = min(dueAt, matching.lookAgainAt());
+  }
+
+  private void satisfied(Kind kind) {
+    asked.remove(kind);
+    offers.satisfied(kind);
+  }
+
+  private boolean award(JobId id, Kind kind, int waiting, Instant now) {
+    WorkerPool pool = pool(kind);
+    if (offers.isRefreshDue(kind, now)) {
+      publish(kind, waiting, id, now);
+    }
+    Optional<KnownWorker> chosen =
+        matching.choose(jobs.find(id), pool, waiting, offers.openSince(kind), now);
+    chosen.ifPresent(worker -> jobs.award(id, worker, bids(pool, worker, now), waiting - 1));
+    return chosen.isPresent();
+  }
+
+  /** The workers as the decision saw them: the chosen one, then the others by expected time. */
+  private static List<ScoredBid> bids(WorkerPool pool, KnownWorker chosen, Instant now) {
+    double usual = pool.usualSeconds();
+    List<ScoredBid> bids = new ArrayList<>();
+    bids.add(chosen.scored(usual, now));
+    pool.workers().stream()
+        .filter(worker -> worker != chosen && worker.isPresent(now))
+        .map(worker -> worker.scored(usual, now))
+        .sorted(
+            Comparator.comparing(
+                ScoredBid::expectedIn, Comparator.nullsLast(Comparator.naturalOrder())))
+        .limit(Job.BIDS_MAX - 1)
+        .forEach(bids::add);
+    return bids;
+  }
+
+  private void ask(Kind kind, int count, JobId first, Instant now) {
+    if (!now.isBefore(offers.due(kind, count))) {
+      publish(kind, count, first, now);
+    }
+    dueAt = min(dueAt, offers.due(kind, count));
+  }
+
+  private void publish(Kind kind, int count, JobId first, Instant now) {
+    asked.add(kind);
+    jobs.publish(offers.ask(kind, count, first, workers(kind, first), now));
+  }
+
+  /** The only workers that may have any waiting job of this kind; empty for any. */
+  private Set<PeerId> workers(Kind kind, JobId first) {
+    Set<PeerId> named = new LinkedHashSet<>(jobs.find(first).spec().preferences().workers());
+    for (Line line : queue.linesOf(kind)) {
+      if (line.workers().isEmpty()) {
+        return Set.of();
+      }
+      named.addAll(line.workers());
+    }
+    return named.size() > Preferences.WORKERS_MAX ? Set.of() : named;
+  }
+
+  // Questions
+
+  Collection<Refusal> refusals(Kind kind) {
+    return offers.refusals(kind);
+  }
+
+  int recipients(Kind kind) {
+    return offers.recipients(kind);
+  }
+
+  /** What a job waits for that has no worker. */
+  WaitReason waitReason(JobSpec job, Instant now) {
+    Kind kind = Kind.of(job);
+    List<PeerId> workers =
+        pool(kind).workers().stream()
+            .filter(worker -> worker.isPresent(now) && job.preferences().accepts(worker.id()))
+            .map(KnownWorker::id)
+            .toList();
+    Set<PeerId> pausing = queue.lineOf(job.id()).map(Line::pausing).orElse(Set.of());
+    boolean isPausing = !workers.isEmpty() && pausing.containsAll(workers);
+    WaitReason.Cause cause =
+        !queue.isWaiting(job.id()) || isPausing
+            ? WaitReason.Cause.RETRY
+            : !queue.mayStart(job.id())
+                ? WaitReason.Cause.REQUESTER_FULL
+                : workers.isEmpty() ? WaitReason.Cause.NO_WORKER : WaitReason.Cause.BUSY;
+    return new WaitReason(cause, workers, List.copyOf(offers.refusals(kind)), queue.waiting(kind));
+  }
+}

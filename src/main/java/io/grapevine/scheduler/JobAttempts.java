@@ -1,0 +1,811 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.limits.Comparables.max;
+import static io.grapevine.limits.Comparables.min;
+
+import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Content;
+import io.grapevine.job.DeclineReason;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.Progress;
+import io.grapevine.job.Receipt;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.ScoredBid;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.AttemptState.Dialing;
+import io.grapevine.scheduler.AttemptState.Reconnecting;
+import io.grapevine.scheduler.AttemptState.Running;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The attempts of one job, from its submission to its one outcome. While no attempt is live, the
+ * job waits for a slot. A lost connection is not a lost job, and neither is a restart of the
+ * requester: a worker that may have the job is dialled again before another one gets it. The first
+ * result wins, even if it comes from a worker that was given up.
+ *
+ * <p>This class is longer than others because it is one idea: every way in which an attempt can
+ * end, and what follows from it.
+ */
+final class JobAttempts {
+  /** Longest search after a restart; workers keep results for as long by default. */
+  private static final Duration SEARCH_MAX = Duration.ofMinutes(10);
+
+  /**
+   * The requester gives up a dial this much later than the network does, since only the network
+   * knows whether the payload was sent.
+   */
+  static final Duration REPORT_MARGIN = Duration.ofMillis(250);
+
+  /** A job that no known worker may try in time ends after this pause, since others may bid. */
+  private static final Duration LAST_CHANCE = Duration.ofSeconds(1);
+
+  /** A hedged job gets a second worker when it takes so many times as long as usual. */
+  private static final int SLOW_FACTOR = 3;
+
+  private final JobSpec spec;
+  private final SchedulerConfig config;
+  private final WorkerPool pool;
+  private final Actions actions;
+  private final AttemptBudget attempts;
+  private final OutcomeFactory outcomes;
+  private final RetryBackoff backoff = new RetryBackoff();
+
+  /** The oldest first; more than one only if the job is hedged. */
+  private List<AttemptState> live = List.of();
+
+  private Instant now = Instant.MIN;
+  private Instant deadline;
+  private Instant lastChance = Instant.MAX;
+  private boolean over;
+
+  /** Whether the job has taken so long that a second worker is wanted. */
+  private boolean isSlow;
+
+  /** Whether output has left for the client of a live job. */
+  private boolean hasOutput;
+
+  /** What the attempts ask of their job. The order of the calls matters. */
+  interface Actions {
+    /** Adds an entry to the history. */
+    void record(JobEvent event);
+
+    /** Presents an award. */
+    void dial(SchedulerEffect.Dial award);
+
+    /** Sends the payload, when the award is durable. */
+    void sendPayload(AttemptId attempt);
+
+    /** Cancels an attempt at its worker. */
+    void abandon(AttemptId attempt, AttemptEnd reason);
+
+    /** Ends the job; comes once. Nothing but {@link #acknowledge} follows. */
+    void conclude(Outcome outcome, @Nullable Content result);
+
+    /** Acknowledges the result, when the outcome is durable. */
+    void acknowledge(AttemptId attempt);
+
+    /** The latest refusals of such jobs. */
+    Collection<Refusal> refusals();
+
+    /** How many peers got the latest offer of such jobs. */
+    int recipients();
+  }
+
+  /** Who is to blame for an attempt that failed. */
+  enum Blame {
+    WORKER,
+    OTHERS
+  }
+
+  /**
+   * A job without attempts.
+   *
+   * @param submittedAt when its time began
+   */
+  JobAttempts(
+      JobSpec spec, Instant submittedAt, SchedulerConfig config, WorkerPool pool, Actions actions) {
+    this.spec = spec;
+    this.config = config;
+    this.pool = pool;
+    this.actions = actions;
+    this.attempts = new AttemptBudget(spec.id(), spec.maxAttempts());
+    this.outcomes = new OutcomeFactory(spec, config.self(), attempts);
+    this.deadline = submittedAt.plus(spec.timeout());
+  }
+
+  // State
+
+  boolean isOver() {
+    return over;
+  }
+
+  /** Whether the job needs a slot now: its first one, the next one, or a second one if hedged. */
+  boolean wantsSlot(Instant at) {
+    return !over
+        && at.isBefore(deadline)
+        && !attempts.isUsedUp()
+        && (live.isEmpty() ? !backoff.isPausing(at) : isSlow && live.size() == 1);
+  }
+
+  /** Whether the job has a worker, so that a slot would be its second one. */
+  boolean isHedging() {
+    return !live.isEmpty();
+  }
+
+  boolean mayStartAt(PeerId worker, Instant at) {
+    return at.isBefore(deadline)
+        && !backoff.isPausing(worker, at)
+        && live.stream().noneMatch(each -> each.attempt().worker().equals(worker));
+  }
+
+  boolean hasTried(PeerId worker) {
+    return attempts.hasTried(worker);
+  }
+
+  /** The workers that must not have the job yet. */
+  Set<PeerId> pausing(Instant at) {
+    return backoff.pausing(at);
+  }
+
+  /** The job leaves this scheduler without an outcome, and its workers continue. */
+  void detach(Instant at) {
+    live.forEach(each -> pool.ended(spec, each.attempt(), false, Duration.ZERO, at));
+  }
+
+  /** When to call {@link #deadlineReached}; empty if the job is over. */
+  Optional<Instant> nextDeadline() {
+    if (over) {
+      return Optional.empty();
+    }
+    Stream<Instant> timers =
+        live.isEmpty()
+            ? Stream.concat(backoff.end(now).stream(), Stream.of(lastChance))
+            : live.stream().map(AttemptState::timer);
+    return Stream.concat(timers, Stream.of(deadline)).min(Instant::compareTo);
+  }
+
+  // Events
+
+  /** Handles news of an attempt. A result that is here is accepted even if it is late. */
+  void handle(AttemptEvent event, Instant at) {
+    now = at;
+    if (over) {
+      return;
+    }
+    if (!isTimeLeft() && !(event instanceof AttemptEvent.ResultReceived)) {
+      expire();
+      return;
+    }
+    switch (event) {
+      case AttemptEvent.AwardConfirmed(AttemptId id) -> confirmed(id);
+      case AttemptEvent.AwardDeclined(AttemptId id, DeclineReason reason, String detail) ->
+          declined(id, reason, detail);
+      case AttemptEvent.DialFailed(AttemptId id, String detail, boolean payloadSent) ->
+          dialFailed(id, detail, payloadSent);
+      case AttemptEvent.HeartbeatReceived(AttemptId id, Progress progress) ->
+          heartbeat(id, progress);
+      case AttemptEvent.OutputBegun(AttemptId id) -> outputBegun(id);
+      case AttemptEvent.ResultReceived result -> resultReceived(result);
+      case AttemptEvent.InvalidResultReceived(AttemptId id, String detail) ->
+          invalidResult(id, detail);
+      case AttemptEvent.WorkFailed failed -> workFailed(failed);
+      case AttemptEvent.ConnectionLost(AttemptId id, String detail) -> connectionLost(id, detail);
+    }
+  }
+
+  void cancel(String reason, Instant at) {
+    now = at;
+    if (!over) {
+      end(outcomes.cancelled(endAll(AttemptEnd.CANCELLED, reason), reason), null);
+    }
+  }
+
+  /** The time named by {@link #nextDeadline} has come, or a little more. */
+  void deadlineReached(Instant at) {
+    now = at;
+    if (over) {
+      return;
+    }
+    if (!isTimeLeft()) {
+      expire();
+    } else if (live.isEmpty() && isPast(lastChance)) {
+      lastChance = Instant.MAX;
+      backoff
+          .end(now)
+          .filter(end -> !end.isBefore(deadline) && !mayAnyoneStart())
+          .ifPresent(this::endTooLate);
+    }
+    live.stream().filter(each -> isPast(each.timer())).forEach(this::timeUp);
+  }
+
+  private boolean mayAnyoneStart() {
+    return !backoff.isPausing(now)
+        && pool.workers().stream()
+            .filter(worker -> worker.isPresent(now) && worker.accepts(spec))
+            .anyMatch(worker -> mayStartAt(worker.id(), now));
+  }
+
+  private void endTooLate(Instant retryAt) {
+    Duration wait = Duration.between(now, retryAt);
+    end(outcomes.retryTooLate(attempts.last(), wait, timeLeft()), null);
+  }
+
+  private void expire() {
+    if (attempts.count() > 0) {
+      end(outcomes.expired(endAll(AttemptEnd.EXPIRED, "")), null);
+    } else if (pool.workers().stream()
+        .anyMatch(worker -> worker.isPresent(now) && worker.accepts(spec))) {
+      end(outcomes.expiredWaiting(), null);
+    } else {
+      Collection<Refusal> refusals = actions.refusals();
+      refusals.forEach(refusal -> actions.record(new JobEvent.BidRefused(spec.id(), now, refusal)));
+      end(outcomes.refused(refusals, actions.recipients()), null);
+    }
+  }
+
+  private void end(Outcome outcome, @Nullable Content result) {
+    over = true;
+    actions.conclude(outcome, result);
+  }
+
+  // Time
+
+  private boolean isPast(Instant instant) {
+    return !now.isBefore(instant);
+  }
+
+  private Duration timeLeft() {
+    return Duration.between(now, deadline);
+  }
+
+  private boolean isTimeLeft() {
+    return now.isBefore(deadline);
+  }
+
+  /** The instant after this delay, or the deadline if that is earlier. */
+  private Instant atMostIn(Duration delay) {
+    return min(now.plus(delay), deadline);
+  }
+
+  // Live attempts
+
+  private Optional<AttemptState> live(AttemptId id) {
+    return live.stream().filter(each -> each.attempt().id().equals(id)).findFirst();
+  }
+
+  /** Replaces a live attempt by its next state, or adds one more. */
+  private void put(AttemptState next) {
+    List<AttemptState> all = new ArrayList<>(live);
+    all.replaceAll(each -> each.attempt().id().equals(next.attempt().id()) ? next : each);
+    if (!all.contains(next)) {
+      all.add(next);
+    }
+    live = List.copyOf(all);
+  }
+
+  // Award
+
+  /**
+   * Awards the job to a worker with a free slot.
+   *
+   * @param bids the workers that were considered, this one first
+   * @param waiting other jobs for which this worker could hold more slots
+   */
+  void award(KnownWorker worker, List<ScoredBid> bids, int waiting, Instant at) {
+    now = at;
+    isSlow = false;
+    lastChance = Instant.MAX;
+    AttemptId id = attempts.nextId();
+    Attempt attempt = new Attempt(id, worker.id(), worker.useSlot());
+    pool.started(attempt, now);
+    attempts.add(attempt);
+    actions.record(
+        new JobEvent.Awarded(spec.id(), now, id, attempt.worker(), attempt.reservation(), bids));
+    // A small payload is sent before the worker confirms, unless the job must run at most once: if
+    // the worker began unheard, another one can run the job again.
+    boolean early =
+        spec.delivery() != Delivery.AT_MOST_ONCE
+            && spec.payload().size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
+    Instant answerBy = dial(attempt, Instant.MAX, waiting);
+    Instant giveUpAt = early ? atMostIn(config.dialTimeout().plus(REPORT_MARGIN)) : answerBy;
+    put(new Dialing(attempt, giveUpAt, early));
+    if (early) {
+      actions.sendPayload(id);
+    }
+  }
+
+  /** Dials the worker, and returns when its answer is due. */
+  private Instant dial(Attempt attempt, Instant latest, int waiting) {
+    Instant answerBy = min(atMostIn(config.dialTimeout()), latest);
+    Duration limit = spec.preferences().attemptTimeout();
+    // The worker stops by itself after this time, even if no message reaches it.
+    Duration workTime =
+        limit == null ? timeLeft() : min(limit.plus(config.dialTimeout()), timeLeft());
+    actions.dial(
+        new SchedulerEffect.Dial(
+            spec,
+            attempt.id(),
+            attempt.worker(),
+            attempt.reservation(),
+            waiting,
+            Duration.between(now, answerBy),
+            workTime,
+            config.lease()));
+    return answerBy;
+  }
+
+  private void confirmed(AttemptId id) {
+    switch (live(id).orElse(null)) {
+      case Dialing(Attempt attempt, Instant _, boolean early) -> {
+        recordStart(attempt);
+        if (!early) {
+          actions.sendPayload(id);
+        }
+        run(attempt, timesOutAt(now), 0);
+      }
+      case Reconnecting back -> {
+        Instant timesOutAt = attempts.isStarted(id) ? back.timesOutAt() : timesOutAt(now);
+        recordStart(back.attempt());
+        // A worker that has the payload ignores another copy; one that has lost it needs it.
+        actions.sendPayload(id);
+        // A finished result comes next, and is accepted even if it is late.
+        Instant soonest = now.plus(config.reconnect().grace());
+        run(back.attempt(), max(timesOutAt, soonest), back.reconnects() + 1);
+      }
+      case Running _ -> {}
+      case null -> {}
+    }
+  }
+
+  private void run(Attempt attempt, Instant timesOutAt, int reconnects) {
+    put(
+        new Running(
+            attempt,
+            now.plus(config.lease()),
+            ProgressThrottle.from(now),
+            timesOutAt,
+            hedgeAt(),
+            reconnects));
+  }
+
+  private Instant hedgeAt() {
+    boolean isHedged = spec.preferences().hedged() && spec.delivery() == Delivery.AT_LEAST_ONCE;
+    double usual = pool.usualSeconds();
+    return isHedged && usual > 0
+        ? now.plus(Duration.ofMillis((long) (usual * SLOW_FACTOR * 1e3)))
+        : Instant.MAX;
+  }
+
+  private Instant timesOutAt(Instant start) {
+    Duration limit = spec.preferences().attemptTimeout();
+    return limit == null ? Instant.MAX : start.plus(limit);
+  }
+
+  // Failures
+
+  /** The worker does not accept the award, or ends the stream before it has begun. */
+  private void declined(AttemptId id, DeclineReason reason, String detail) {
+    AttemptState declined = live(id).orElse(null);
+    if (declined == null) {
+      return;
+    }
+    pool.worker(declined.attempt().worker()).forgetSlots();
+    boolean isStartPossible =
+        switch (declined) {
+          case Dialing _ -> reason == DeclineReason.ALREADY_ENDED;
+          // A restarted worker declines an attempt that it does not remember.
+          case Running _ -> true;
+          // The worker remembers its bid, so it would remember the attempt.
+          case Reconnecting _ -> reason != DeclineReason.NO_CAPACITY;
+        };
+    String why = detail.isBlank() ? reason.toString() : reason + ": " + detail;
+    failOver(declined, AttemptEnd.DECLINED, why, isStartPossible);
+  }
+
+  private void dialFailed(AttemptId id, String detail, boolean payloadSent) {
+    switch (live(id).orElse(null)) {
+      case Dialing dialing ->
+          failOver(dialing, AttemptEnd.DIAL_FAILED, detail, payloadSent && dialing.early());
+      case Reconnecting lost when lost.isDialed() -> dialLater(lost, detail);
+      case Reconnecting _, Running _ -> {}
+      case null -> {}
+    }
+  }
+
+  private void connectionLost(AttemptId id, String detail) {
+    switch (live(id).orElse(null)) {
+      case Dialing dialing ->
+          failOver(dialing, AttemptEnd.CONNECTION_LOST, detail, dialing.early());
+      // Output may be lost with the connection, so a live attempt cannot continue.
+      case Running running
+          when spec.delivery() == Delivery.LIVE
+              || running.reconnects() >= ReconnectPolicy.PER_ATTEMPT_MAX ->
+          failOver(running, AttemptEnd.CONNECTION_LOST, detail, true);
+      case Running running -> reconnect(running, detail);
+      case Reconnecting _ -> dialFailed(id, detail, false);
+      case null -> {}
+    }
+  }
+
+  private void heartbeat(AttemptId id, @Nullable Progress reported) {
+    if (!(live(id).orElse(null) instanceof Running running)) {
+      return;
+    }
+    ProgressThrottle throttle = running.progress().heard(reported);
+    Progress progress = throttle.recordable(now);
+    if (progress != null) {
+      actions.record(new JobEvent.ProgressReported(spec.id(), now, id, progress));
+      throttle = throttle.recorded(now);
+    }
+    put(running.renewed(now.plus(config.lease()), throttle));
+  }
+
+  /** The handler failed, or was stopped, or will not start. */
+  private void workFailed(AttemptEvent.WorkFailed event) {
+    AttemptState failed = live(event.attempt()).orElse(null);
+    Failure failure = event.failure();
+    if (failed == null
+        || failed instanceof Reconnecting
+        || (failed instanceof Dialing && event.started())) {
+      return;
+    }
+    Attempt attempt = failed.attempt();
+    if (failure.code() == FailureCode.WORKER_STOPPING) {
+      // Its other slots are gone, too.
+      pool.worker(attempt.worker()).forgetSlots();
+    }
+    if (!event.started()) {
+      failOver(failed, AttemptEnd.NOT_BEGUN, failure.detail(), false);
+    } else if (failure.code() == FailureCode.WORKER_STOPPING) {
+      failOver(failed, AttemptEnd.HANDED_BACK, failure.detail(), true);
+    } else if (failure.retryable() && spec.delivery() != Delivery.AT_MOST_ONCE && !hasOutput) {
+      failOver(failed, AttemptEnd.WORK_FAILED, failure.detail(), true, failure, event.slotFor());
+    } else {
+      Blame blame = failure.retryable() ? Blame.WORKER : Blame.OTHERS;
+      end(attempt, AttemptEnd.WORK_FAILED, failure.detail(), failure, blame, event.slotFor());
+      endOthers(attempt, "attempt " + attempt.id() + " failed for good");
+      end(outcomes.workFailed(attempt, failure), null);
+    }
+  }
+
+  /** The client is about to see output of this attempt, so no other worker gets the job. */
+  private void outputBegun(AttemptId id) {
+    hasOutput = true;
+    Optional<Attempt> source = attempts.find(id);
+    if (source.isPresent() && live(id).isEmpty()) {
+      // The attempt ended a moment ago, and another worker may have the job already.
+      endOthers(source.get(), "attempt " + id + " had output");
+      end(outcomes.outputBroken(source.get()), null);
+    }
+  }
+
+  private void resultReceived(AttemptEvent.ResultReceived event) {
+    AttemptId id = event.attempt();
+    Receipt receipt = event.receipt();
+    Attempt source =
+        attempts.find(id).filter(one -> one.isProvenBy(receipt, config.self())).orElse(null);
+    if (source == null) {
+      invalidResult(id, "the receipt is for another attempt, requester or worker");
+      return;
+    }
+    endOthers(source, "attempt " + id + " delivered first");
+    end(source, AttemptEnd.SUCCEEDED, "", null, Blame.OTHERS, event.slotFor());
+    // The client of a live job has its output already.
+    end(outcomes.succeeded(source, receipt), hasOutput ? null : event.result());
+    actions.acknowledge(id);
+  }
+
+  private void invalidResult(AttemptId id, String detail) {
+    live(id)
+        .ifPresent(
+            each ->
+                failOver(
+                    each,
+                    AttemptEnd.INVALID_RESULT,
+                    detail,
+                    !(each instanceof Dialing dialing) || dialing.early()));
+  }
+
+  /** A timer of a live attempt has expired. */
+  private void timeUp(AttemptState attempt) {
+    switch (attempt) {
+      case Dialing dialing ->
+          failOver(
+              dialing, AttemptEnd.DIAL_FAILED, silentFor(config.dialTimeout()), dialing.early());
+      case Running running when isPast(running.timesOutAt()) ->
+          failOver(running, AttemptEnd.TIMED_OUT, "", true);
+      case Running running when !isPast(running.leaseEndsAt()) -> {
+        put(running.hedged());
+        isSlow = true;
+      }
+      case Running running ->
+          failOver(running, AttemptEnd.HEARTBEATS_MISSED, silentFor(config.lease()), true);
+      case Reconnecting lost when isPast(lost.giveUpAt()) -> unreachable(lost, "no answer");
+      case Reconnecting lost when lost.isDialed() -> dialLater(lost, "no answer");
+      case Reconnecting lost -> dialAgain(lost);
+    }
+  }
+
+  private static String silentFor(Duration limit) {
+    return "silent for " + OutcomeFactory.seconds(limit);
+  }
+
+  // Lost connections
+
+  /** The first dial goes out at once, unless the connection was lost before. */
+  private void reconnect(Running running, String detail) {
+    ReconnectPolicy policy = config.reconnect();
+    // Waiting costs nothing if no other worker may have the job. Otherwise a worker that is gone
+    // for good must not delay the job for long.
+    Duration limit =
+        spec.delivery() == Delivery.AT_LEAST_ONCE ? policy.lossLimit() : policy.limit();
+    Reconnecting lost =
+        new Reconnecting(
+            running.attempt(),
+            min(atMostIn(limit), running.leaseEndsAt()),
+            false,
+            now,
+            policy.backoff(running.reconnects()),
+            running.timesOutAt(),
+            running.reconnects(),
+            detail);
+    if (isPast(lost.giveUpAt())) {
+      unreachable(lost, detail);
+    } else if (running.reconnects() > 0) {
+      dialLater(lost, detail);
+    } else {
+      dialAgain(lost);
+    }
+  }
+
+  private void dialAgain(Reconnecting lost) {
+    put(lost.dialed(dial(lost.attempt(), lost.giveUpAt(), 0)));
+  }
+
+  private void dialLater(Reconnecting lost, String detail) {
+    Instant dialAt = now.plus(lost.backoff().delay());
+    if (dialAt.isBefore(lost.giveUpAt())) {
+      put(lost.waiting(dialAt));
+    } else {
+      unreachable(lost, detail);
+    }
+  }
+
+  private void unreachable(Reconnecting lost, String detail) {
+    String why = "%s; it cannot be reached again: %s".formatted(lost.loss(), detail);
+    failOver(lost, AttemptEnd.CONNECTION_LOST, why, true);
+  }
+
+  // Ends
+
+  private void failOver(
+      AttemptState failed, AttemptEnd end, String detail, boolean mayHaveStarted) {
+    failOver(failed, end, detail, mayHaveStarted, null, Duration.ZERO);
+  }
+
+  /**
+   * Ends a live attempt without a result. Then the job waits for another slot, or is over.
+   *
+   * @param failure what the worker said, if it did
+   */
+  private void failOver(
+      AttemptState failed,
+      AttemptEnd end,
+      String detail,
+      boolean mayHaveStarted,
+      @Nullable Failure failure,
+      Duration slotFor) {
+    Attempt attempt = failed.attempt();
+    if (mayHaveStarted && failed instanceof Dialing) {
+      // Only this entry tells a restarted requester that the worker may have begun.
+      recordStart(attempt);
+    }
+    Blame blame =
+        switch (end) {
+          case DECLINED, NOT_BEGUN, HANDED_BACK -> Blame.OTHERS;
+          default -> Blame.WORKER;
+        };
+    end(attempt, end, detail, failure, blame, slotFor);
+    if (failure != null) {
+      backoff.failed(attempt.worker(), failure, now, timeLeft());
+    } else if (failed instanceof Dialing
+        || end == AttemptEnd.DECLINED
+        || end == AttemptEnd.NOT_BEGUN) {
+      backoff.declined(attempt.worker(), now, timeLeft());
+    }
+    if (mayHaveStarted) {
+      attempts.started(attempt.id(), now);
+    }
+    if (hasOutput) {
+      end(outcomes.outputBroken(attempt), null);
+    } else if (mayHaveStarted && spec.delivery() == Delivery.AT_MOST_ONCE) {
+      end(outcomes.possiblyStarted(attempt), null);
+    } else if (live.isEmpty()) {
+      waitForNext(Optional.of(attempt));
+    }
+  }
+
+  private void waitForNext(Optional<Attempt> last) {
+    Instant retryAt = backoff.end(now).orElse(now);
+    // An invalid result can be the reason, and results are accepted after the deadline.
+    if (!isTimeLeft()) {
+      end(outcomes.expired(last), null);
+    } else if (attempts.isUsedUp()) {
+      end(outcomes.usedUp(last), null);
+    } else if (backoff.isPausing(now) && !retryAt.isBefore(deadline)) {
+      endTooLate(retryAt);
+    } else if (!retryAt.isBefore(deadline)) {
+      lastChance = now.plus(LAST_CHANCE);
+    }
+  }
+
+  /** Records that the worker has begun, or may have; once per attempt. */
+  private void recordStart(Attempt attempt) {
+    if (attempts.started(attempt.id(), now)) {
+      actions.record(new JobEvent.AttemptStarted(spec.id(), now, attempt.id()));
+    }
+  }
+
+  /** Cancels all live attempts except for the one that has decided the job. */
+  private void endOthers(Attempt decisive, String why) {
+    for (AttemptState each : live) {
+      if (!each.attempt().equals(decisive)) {
+        if (!(each instanceof Dialing dialing) || dialing.early()) {
+          // If the requester dies before it has recorded the decision, this worker may have begun.
+          recordStart(each.attempt());
+        }
+        end(each.attempt(), AttemptEnd.CANCELLED, why);
+      }
+    }
+  }
+
+  /** Ends all live attempts; returns the first one, if there was one. */
+  private Optional<Attempt> endAll(AttemptEnd end, String detail) {
+    Optional<Attempt> first = live.stream().findFirst().map(AttemptState::attempt);
+    live.forEach(each -> end(each.attempt(), end, detail));
+    return first;
+  }
+
+  private void end(Attempt attempt, AttemptEnd end, String detail) {
+    end(attempt, end, detail, null, Blame.OTHERS, Duration.ZERO);
+  }
+
+  private void end(
+      Attempt attempt,
+      AttemptEnd end,
+      String detail,
+      @Nullable Failure failure,
+      Blame blame,
+      Duration slotFor) {
+    KnownWorker worker = pool.worker(attempt.worker());
+    pool.ended(spec, attempt, end == AttemptEnd.SUCCEEDED, slotFor, now);
+    if (end == AttemptEnd.HANDED_BACK) {
+      // The worker is about to stop.
+      worker.forgetSlots();
+    }
+    if (blame == Blame.WORKER) {
+      boolean isSilent = end != AttemptEnd.WORK_FAILED;
+      worker.failed(isSilent, now);
+      if (isSilent) {
+        worker.forgetSlots();
+      }
+    }
+    attempts.ended(attempt, end, detail);
+    live = live.stream().filter(each -> !each.attempt().id().equals(attempt.id())).toList();
+    actions.record(new JobEvent.AttemptEnded(spec.id(), now, attempt.id(), end, detail, failure));
+    switch (end) {
+      // The worker has ended the attempt itself, or is about to get the acknowledgement.
+      case SUCCEEDED, DECLINED, WORK_FAILED, HANDED_BACK, NOT_BEGUN -> {}
+      case DIAL_FAILED,
+          CONNECTION_LOST,
+          HEARTBEATS_MISSED,
+          INVALID_RESULT,
+          TIMED_OUT,
+          CANCELLED,
+          EXPIRED ->
+          actions.abandon(attempt.id(), end);
+    }
+  }
+
+  // Restart
+
+  /**
+   * Continues a job from its history. Workers that may have the job are dialled; if there are none,
+   * the job waits for a slot or is over.
+   */
+  void resume(AttemptHistory history, Instant at) {
+    now = at;
+    // A clock that was set back gives the job no more time.
+    deadline = min(history.submittedAt(), now).plus(spec.timeout());
+    history.restore(attempts, backoff, now, deadline);
+    actions.record(new JobEvent.Resumed(spec.id(), now, config.self()));
+    Optional<AttemptHistory.Decision> decisive = history.decisiveFailure();
+    if (decisive.isPresent()) {
+      Attempt failed = decisive.get().attempt();
+      history
+          .unended()
+          .forEach(
+              attempt ->
+                  end(
+                      attempt,
+                      AttemptEnd.CANCELLED,
+                      "attempt " + failed.id() + " failed for good"));
+      end(outcomes.workFailed(failed, decisive.get().failure()), null);
+      return;
+    }
+    Optional<Attempt> lastOfOthers = giveUp(history.ofOthers(config.self()));
+    List<AttemptHistory.Begun> own = history.ofRequester(config.self());
+    if (own.isEmpty()) {
+      continueWithoutWorkers(history, lastOfOthers);
+      return;
+    }
+    deadline = max(deadline, now.plus(config.reconnect().grace()));
+    for (AttemptHistory.Begun begun : own) {
+      pool.started(begun.attempt(), begun.at(now));
+      put(reconnect(begun.attempt(), begun.at(now)));
+    }
+  }
+
+  /** Dials the worker of an attempt from before a restart. */
+  private Reconnecting reconnect(Attempt attempt, Instant startedAt) {
+    ReconnectPolicy policy = config.reconnect();
+    // If no other worker may have the job, the search lasts as long as a result is of use.
+    Duration search =
+        spec.delivery() == Delivery.AT_MOST_ONCE
+            ? max(policy.limit(), min(timeLeft().minus(policy.grace()), SEARCH_MAX))
+            : policy.limit();
+    Instant giveUpAt = atMostIn(search);
+    return new Reconnecting(
+            attempt,
+            giveUpAt,
+            false,
+            now,
+            policy.backoff(0),
+            timesOutAt(startedAt),
+            0,
+            "its requester was restarted")
+        .dialed(dial(attempt, giveUpAt, 0));
+  }
+
+  /**
+   * Gives up the attempts that another requester awarded: their workers would not answer this one,
+   * and may have begun. Returns the latest of them.
+   */
+  private Optional<Attempt> giveUp(List<Attempt> ofOthers) {
+    for (Attempt attempt : ofOthers) {
+      recordStart(attempt);
+      end(attempt, AttemptEnd.CONNECTION_LOST, "its requester is gone");
+    }
+    return ofOthers.isEmpty() ? Optional.empty() : Optional.of(ofOthers.getLast());
+  }
+
+  /** The end may have been decided before the restart without being written. */
+  private void continueWithoutWorkers(AttemptHistory history, Optional<Attempt> lastOfOthers) {
+    Optional<Attempt> started = lastOfOthers.or(history::firstStarted);
+    // If another attempt ended after it, that one decided the job, and not the client.
+    Optional<Attempt> cancelled = lastOfOthers.isEmpty() ? history.cancelled() : Optional.empty();
+    if (spec.delivery() == Delivery.AT_MOST_ONCE && started.isPresent()) {
+      end(outcomes.possiblyStarted(started.get()), null);
+    } else if (cancelled.isPresent()) {
+      end(outcomes.cancelled(cancelled, ""), null);
+    } else if (!isTimeLeft()) {
+      expire();
+    } else if (attempts.count() > 0) {
+      waitForNext(attempts.last());
+    }
+  }
+}

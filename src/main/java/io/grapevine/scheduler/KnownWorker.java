@@ -1,0 +1,315 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.limits.Comparables.max;
+
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Attributes;
+import io.grapevine.job.Bid;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.Load;
+import io.grapevine.job.ReservationId;
+import io.grapevine.job.ScoredBid;
+import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What this requester knows of one worker for one kind of job: its free slots, the jobs that it has
+ * from here, how long such jobs take there, and whether it failed lately.
+ */
+final class KnownWorker {
+  /** A worker that did not answer for this long may be gone. */
+  private static final Duration PRESENT = Duration.ofSeconds(5);
+
+  /**
+   * After so many failures in a row a worker gets no job for a while, if there is another one.
+   * Fewer may be the fault of the jobs.
+   */
+  private static final int FAILURES_MIN = 3;
+
+  /** The first such pause; each further failure doubles it. */
+  private static final Duration REST = Duration.ofSeconds(1);
+
+  private static final int REST_DOUBLINGS_MAX = 6;
+
+  /** A slot ends a little earlier here, since the award takes some time. */
+  private static final Duration AWARD_TIME = Duration.ofMillis(100);
+
+  /** A worker that was passed over for so many times its run time is tried again. */
+  private static final int PASSED_OVER_MAX = 50;
+
+  private static final int LATEST_MIN = 2;
+  private static final int LATEST_MAX = 8;
+
+  /** The part of a job by which a result may be late and still counts as in time. */
+  private static final double DOUBT = 0.25;
+
+  private final PeerId id;
+  private final Deque<Slot> slots = new ArrayDeque<>();
+  private final Map<AttemptId, Run> running = new LinkedHashMap<>();
+
+  /** The runs that succeeded last; about one for each slot. */
+  private final Deque<Run> latest = new ArrayDeque<>();
+
+  private final Speed speed = new Speed();
+
+  /** Slots that the worker would grant if it were asked, those in use included. */
+  private int obtainable;
+
+  /** Its slots with other jobs than these, by its latest bid. */
+  private int foreign;
+
+  /** For how many seconds other workers have done such jobs since this one did. */
+  private double passedOver;
+
+  private Load load = new Load(0, 0, 1, 0, 0);
+  private Attributes attributes = Attributes.NONE;
+  private long payloadSizeMax = Long.MAX_VALUE;
+  private @Nullable Duration said;
+  private Instant heardAt = Instant.MIN;
+  private boolean hasRun;
+  private int failures;
+  private Instant restsUntil = Instant.MIN;
+
+  private record Slot(ReservationId reservation, Instant until) {}
+
+  KnownWorker(PeerId id) {
+    this.id = id;
+  }
+
+  PeerId id() {
+    return id;
+  }
+
+  // What the worker says
+
+  /** The worker has no free slot. */
+  void busy(Instant now) {
+    heardAt = now;
+    obtainable = 0;
+  }
+
+  /** The worker does no such jobs now, or is gone. */
+  void absent() {
+    heardAt = Instant.MIN;
+    forgetSlots();
+  }
+
+  void received(Bid bid, Instant now) {
+    heardAt = now;
+    load = bid.load();
+    attributes = bid.attributes();
+    payloadSizeMax = bid.payloadSizeMax();
+    said = bid.runTime();
+    int inUse = Objects.requireNonNullElse(bid.inUse(), running.size());
+    foreign = Math.max(0, load.running() - inUse);
+    obtainable = inUse + bid.slots() + Math.max(0, load.slots() - load.running() - load.reserved());
+    // The bid tells of all held slots, also of those whose awards were on their way.
+    int free = bid.slots() - Math.max(0, running.size() - inUse);
+    slots.clear();
+    for (int i = 0; i < free; i++) {
+      add(bid.reservation(), now.plus(bid.validFor()));
+    }
+  }
+
+  private void add(ReservationId reservation, Instant until) {
+    if (slots.size() < Bid.SLOTS_MAX) {
+      slots.addLast(new Slot(reservation, until.minus(AWARD_TIME)));
+    }
+  }
+
+  Attributes attributes() {
+    return attributes;
+  }
+
+  boolean accepts(JobSpec job) {
+    return job.preferences().accepts(id) && job.payload().size() <= payloadSizeMax;
+  }
+
+  /** Whether it has answered lately or has a job, so that it makes sense to wait for it. */
+  boolean isPresent(Instant now) {
+    return !running.isEmpty()
+        || !slots.isEmpty()
+        || now.isBefore(max(heardAt, Instant.EPOCH).plus(PRESENT));
+  }
+
+  // Slots
+
+  /** The number of slots that can be awarded now. */
+  int free(Instant now) {
+    slots.removeIf(slot -> !now.isBefore(slot.until()));
+    return slots.size();
+  }
+
+  /** Whether an offer is likely to bring a slot from this worker. */
+  boolean hasRoom() {
+    return running.size() < obtainable;
+  }
+
+  /** The worker did not answer an offer in time. */
+  void forgetRoom() {
+    obtainable = 0;
+  }
+
+  /** Uses the slot that was renewed last, so that the others end if they are not needed. */
+  ReservationId useSlot() {
+    return slots.removeLast().reservation();
+  }
+
+  void started(AttemptId attempt, Run run) {
+    running.put(attempt, run);
+    hasRun = true;
+    passedOver = 0;
+  }
+
+  /** The worker has released its slots. */
+  void forgetSlots() {
+    slots.clear();
+    forgetRoom();
+  }
+
+  /** The number of jobs that it has from here. */
+  int running() {
+    return running.size();
+  }
+
+  // Ends
+
+  /**
+   * An attempt is over.
+   *
+   * @param validFor how long its slot is held for the next one; zero if it is not
+   * @return its run, to be closed; absent if the attempt had ended before
+   */
+  @Nullable Run ended(
+      AttemptId attempt, ReservationId reservation, Duration validFor, Instant now) {
+    if (validFor.isPositive()) {
+      add(reservation, now.plus(validFor));
+    } else {
+      forgetRoom();
+    }
+    return running.remove(attempt);
+  }
+
+  /** A job succeeded; the run is absent if its time says nothing about the worker. */
+  void succeeded(@Nullable Run run) {
+    failures = 0;
+    restsUntil = Instant.MIN;
+    if (run != null) {
+      latest.addLast(run);
+      while (latest.size()
+          > Math.clamp((long) running.size() + slots.size(), LATEST_MIN, LATEST_MAX)) {
+        latest.removeFirst();
+      }
+    }
+  }
+
+  /**
+   * The worker failed, so that another one had to do the job.
+   *
+   * @param isSilent whether the requester had to wait for nothing; one such failure is enough for a
+   *     rest
+   */
+  void failed(boolean isSilent, Instant now) {
+    failures = isSilent ? Math.max(failures + 1, FAILURES_MIN) : failures + 1;
+    if (failures >= FAILURES_MIN) {
+      int doublings = Math.min(failures - FAILURES_MIN, REST_DOUBLINGS_MAX);
+      restsUntil = now.plus(REST.multipliedBy(1L << doublings));
+    }
+  }
+
+  /** Whether the worker failed a moment ago: any other one is better. */
+  boolean isResting(Instant now) {
+    return now.isBefore(restsUntil);
+  }
+
+  // Time
+
+  /** Whether it has had such a job from here. */
+  boolean hasRun() {
+    return hasRun;
+  }
+
+  Speed speed() {
+    return speed;
+  }
+
+  /** Another worker has worked for so long. A worker that once was slow may no longer be. */
+  void passedOver(double seconds, KnownWorker other, double usual) {
+    passedOver += running.isEmpty() ? seconds : 0;
+    if (passedOver > PASSED_OVER_MAX * usualSeconds(usual)) {
+      passedOver = 0;
+      speed.reset(other.speed);
+    }
+  }
+
+  /** The run time in its latest bid, in seconds; 0 if there was none. */
+  double saidSeconds() {
+    return said == null ? 0 : said.toNanos() / 1e9;
+  }
+
+  /** Its own word counts until it has been compared with another worker. */
+  private double usualSeconds(double usual) {
+    return speed.isKnown() || said == null ? usual * speed.slowness() : saidSeconds();
+  }
+
+  /**
+   * Expected seconds from the award to the result. They are more than usual if most of its current
+   * runs take longer, so a machine that slows down is noticed before it has delivered.
+   *
+   * @param usual for all workers of this kind; 0 if it is not known
+   */
+  double expectedSeconds(double usual, Instant now) {
+    return Math.max(
+        usualSeconds(usual), Math.max(median(running.values(), now), median(latest, now)));
+  }
+
+  private static double median(Collection<Run> runs, Instant now) {
+    double[] seconds = new double[runs.size()];
+    int count = 0;
+    for (Run run : runs) {
+      seconds[count++] = run.isCurrent(now) ? run.seconds(now) : 0;
+    }
+    Arrays.sort(seconds);
+    return count == 0 ? 0 : seconds[(count - 1) / 2];
+  }
+
+  /**
+   * How many more jobs the worker can finish within this time. A job that is overdue is assumed to
+   * need as long again as it is overdue.
+   *
+   * @param each expected seconds of a job
+   */
+  double jobsWithin(double seconds, double each, Instant now) {
+    double jobs = 0;
+    for (Run run : running.values()) {
+      double left = Math.abs(each - run.seconds(now));
+      // In doubt the fast worker is the better one: the job may be longer than the others.
+      jobs += Math.max(0, Math.floor((seconds - left) / each + DOUBT));
+    }
+    return jobs;
+  }
+
+  /** Share of its slots that are in use, as far as this requester knows. */
+  double usage() {
+    return (double) (running.size() + foreign) / load.slots();
+  }
+
+  double cpu() {
+    return load.cpu();
+  }
+
+  ScoredBid scored(double usual, Instant now) {
+    double seconds = expectedSeconds(usual, now);
+    return new ScoredBid(
+        id, free(now), seconds == 0 ? null : Duration.ofMillis(Math.round(seconds * 1e3)), load);
+  }
+}

@@ -1,0 +1,221 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.limits.Comparables.max;
+import static io.grapevine.limits.Comparables.min;
+
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.Requirement;
+import io.grapevine.job.Sampling;
+import io.grapevine.job.SelectionPolicy;
+import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * Decides where the first job of a line goes. This is the whole decision:
+ *
+ * <ol>
+ *   <li>Only workers count that accept the job and did not fail a moment ago. A worker at which
+ *       this job failed comes last.
+ *   <li>The slot with the soonest expected result wins. Among equally soon ones the least used
+ *       worker does. With the policy {@link SelectionPolicy#FAIR}, the one that has done the least
+ *       work wins.
+ *   <li>The job waits for a moment if a better slot is likely to be an offer away.
+ *   <li>A slow worker gets no job that faster ones, though busy, will have finished sooner together
+ *       with all other waiting jobs.
+ * </ol>
+ */
+final class Matching {
+  /** Results that are expected within this factor of the soonest one are equally soon. */
+  private static final double EQUAL_FACTOR = 1.25;
+
+  /** Results that are expected within this many seconds are all equally soon. */
+  private static final double EQUAL_SECONDS = 0.1;
+
+  /** A worker that meets all soft requirements may take so many times as long as one with none. */
+  private static final double PREFERENCE = 3;
+
+  /** Jobs of this length wait for all answers to an offer. */
+  private static final double LONG_SECONDS = 1;
+
+  /** Longest wait for the answers to an offer, as part of the expected run time. */
+  private static final int PATIENCE_PARTS = 50;
+
+  private static final Duration PATIENCE_MIN = Duration.ofMillis(20);
+
+  /** Also the longest wait for a worker that is known to be better and to have room. */
+  private static final Duration PATIENCE_MAX = Duration.ofMillis(250);
+
+  /** Pauses between two looks at a job that waits for a faster worker, by its expected time. */
+  private static final int LOOKS = 16;
+
+  /** Load is compared in steps, since a finer measure would send all requesters to one worker. */
+  private static final int LOAD_STEPS = 8;
+
+  private final SelectionPolicy defaultPolicy;
+  private final ToDoubleFunction<PeerId> workDone;
+  private Instant lookAgainAt = Instant.MAX;
+
+  /**
+   * A worker as it looks for one job.
+   *
+   * @param seconds until the result, once the job has a slot
+   * @param cost these seconds, up to {@link #PREFERENCE} times if it misses soft requirements
+   * @param isWarm whether it had the latest job with the same soft requirements
+   */
+  private record Option(
+      KnownWorker worker, boolean isFree, double seconds, double cost, boolean isWarm) {
+    /** A cache decides between free workers. No job waits for it. */
+    double costIfFree() {
+      return isWarm ? seconds : cost;
+    }
+  }
+
+  /**
+   * Decides for one requester.
+   *
+   * @param workDone seconds of work that each worker has done for any requester
+   */
+  Matching(SelectionPolicy defaultPolicy, ToDoubleFunction<PeerId> workDone) {
+    this.defaultPolicy = defaultPolicy;
+    this.workDone = workDone;
+  }
+
+  /** Begins a new look at all lines. */
+  void begin() {
+    lookAgainAt = Instant.MAX;
+  }
+
+  /** When a job that waits although a slot is free has to be looked at again. */
+  Instant lookAgainAt() {
+    return lookAgainAt;
+  }
+
+  /**
+   * Chooses the worker for a job.
+   *
+   * @param pool the workers for this kind of job
+   * @param waiting number of waiting jobs of this kind, this one included
+   * @param askedAt when an offer was published to which more answers can come; the far past if all
+   *     have come
+   * @return empty if the job has to wait, or is better off if it waits
+   */
+  Optional<KnownWorker> choose(
+      WaitingJob job, WorkerPool pool, int waiting, Instant askedAt, Instant now) {
+    if (pool.workers().stream().allMatch(worker -> worker.free(now) == 0)) {
+      return Optional.empty();
+    }
+    List<Option> options = options(job, pool, now);
+    List<Option> open = options.stream().filter(one -> one.isFree || one.worker.hasRoom()).toList();
+    if (open.isEmpty()) {
+      return Optional.empty();
+    }
+    Option best = best(job.spec(), open);
+    if (!best.isFree) {
+      Instant until = pool.awaitBid(now).plus(PATIENCE_MAX);
+      if (now.isBefore(until)) {
+        return waitUntil(until);
+      }
+      best.worker.forgetRoom();
+      return choose(job, pool, waiting, askedAt, now);
+    }
+    boolean isTried = job.hasTried(best.worker.id());
+    boolean isWorthAnswers =
+        best.worker.running() > 0
+            || isTried
+            || best.seconds >= LONG_SECONDS
+            || best.costIfFree() > best.seconds;
+    Instant answersBy = askedAt.plus(part(best.seconds, PATIENCE_PARTS));
+    if (isWorthAnswers && now.isBefore(answersBy)) {
+      return waitUntil(answersBy);
+    }
+    if (!isTried
+        && policy(job.spec()) == SelectionPolicy.SOONEST
+        && jobsDoneSooner(best, options, now) >= waiting) {
+      return waitUntil(now.plus(part(best.seconds, LOOKS)));
+    }
+    return Optional.of(best.worker);
+  }
+
+  private Optional<KnownWorker> waitUntil(Instant instant) {
+    lookAgainAt = min(lookAgainAt, instant);
+    return Optional.empty();
+  }
+
+  private static Duration part(double seconds, int parts) {
+    return max(PATIENCE_MIN, min(Duration.ofNanos((long) (seconds * 1e9 / parts)), PATIENCE_MAX));
+  }
+
+  private SelectionPolicy policy(JobSpec job) {
+    return Objects.requireNonNullElse(job.preferences().policy(), defaultPolicy);
+  }
+
+  /** The workers that count for this job, free or busy. */
+  private static List<Option> options(WaitingJob job, WorkerPool pool, Instant now) {
+    List<KnownWorker> workers = new ArrayList<>(pool.workers());
+    workers.removeIf(one -> !(one.isPresent(now) || one.hasRoom()) || !job.mayStartAt(one, now));
+    if (workers.stream().anyMatch(one -> !one.isResting(now))) {
+      workers.removeIf(one -> one.isResting(now));
+    }
+    if (workers.stream()
+        .anyMatch(one -> !job.hasTried(one.id()) && (one.free(now) > 0 || one.hasRoom()))) {
+      workers.removeIf(one -> job.hasTried(one.id()));
+    }
+    List<Requirement> soft = job.spec().preferences().requirements().soft();
+    double usual = pool.usualSeconds();
+    List<Option> options = new ArrayList<>();
+    for (KnownWorker worker : workers) {
+      double seconds = Math.max(worker.expectedSeconds(usual, now), EQUAL_SECONDS);
+      long missed = soft.stream().filter(one -> !one.isMetBy(worker.attributes())).count();
+      double cost = seconds * (1 + (PREFERENCE - 1) * missed / Math.max(1, soft.size()));
+      options.add(
+          new Option(worker, worker.free(now) > 0, seconds, cost, pool.hasServed(soft, worker)));
+    }
+    return options;
+  }
+
+  private Option best(JobSpec job, List<Option> open) {
+    long salt = job.id().value().getLeastSignificantBits();
+    Comparator<Option> leastUsed =
+        Comparator.comparingDouble((Option one) -> one.worker.usage())
+            .thenComparing(one -> !one.isFree)
+            .thenComparing(one -> one.worker.hasRun())
+            .thenComparingLong(one -> Math.round(one.worker.cpu() * LOAD_STEPS))
+            .thenComparingLong(one -> Sampling.hash(salt, one.worker.id()));
+    return switch (policy(job)) {
+      case FAIR ->
+          Collections.min(open, Comparator.comparingDouble(this::work).thenComparing(leastUsed));
+      case SOONEST -> {
+        double soonest = open.stream().mapToDouble(Option::costIfFree).min().orElseThrow();
+        yield open.stream()
+            .filter(one -> one.costIfFree() <= soonest * EQUAL_FACTOR)
+            .min(leastUsed)
+            .orElseThrow();
+      }
+    };
+  }
+
+  /** The work that a worker has done, with the work that it has now. */
+  private double work(Option option) {
+    return workDone.applyAsDouble(option.worker.id()) + option.worker.running() * option.seconds;
+  }
+
+  /** How many jobs faster workers can finish in the time that the chosen one needs for one. */
+  private static double jobsDoneSooner(Option chosen, List<Option> options, Instant now) {
+    double jobs = 0;
+    for (Option other : options) {
+      double times = chosen.costIfFree() / other.cost;
+      if (times > EQUAL_FACTOR) {
+        jobs += other.worker.jobsWithin(times * other.seconds, other.seconds, now);
+      }
+    }
+    return jobs;
+  }
+}

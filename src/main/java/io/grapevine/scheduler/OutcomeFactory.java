@@ -1,0 +1,191 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.job.Failure.permanent;
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.joining;
+
+import io.grapevine.job.Delivery;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.Receipt;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
+import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the outcome of a job, with a text for the client. */
+final class OutcomeFactory {
+  private final JobSpec spec;
+  private final PeerId requester;
+  private final AttemptBudget attempts;
+
+  OutcomeFactory(JobSpec spec, PeerId requester, AttemptBudget attempts) {
+    this.spec = spec;
+    this.requester = requester;
+    this.attempts = attempts;
+  }
+
+  Outcome succeeded(Attempt attempt, Receipt receipt) {
+    return outcome(JobStatus.SUCCEEDED, attempt.worker(), null, receipt);
+  }
+
+  /** A handler failed, and no other worker may or need try. */
+  Outcome workFailed(Attempt attempt, Failure failure) {
+    return failed(
+        Optional.of(attempt),
+        failure.retryable()
+            ? retryable(failure.code(), failure.detail())
+            : permanent(failure.code(), failure.detail()));
+  }
+
+  /**
+   * The same request may succeed when it is submitted again. A job that must run at most once and
+   * may have run is not called retryable.
+   */
+  private Failure retryable(FailureCode code, String detail) {
+    boolean mayRunAgain = spec.delivery() == Delivery.AT_LEAST_ONCE || attempts.starts() == 0;
+    return new Failure(code, detail, mayRunAgain);
+  }
+
+  /** No attempt is left. */
+  Outcome usedUp(Optional<Attempt> last) {
+    return failed(last, retryable(FailureCode.ATTEMPTS_EXHAUSTED, "The job " + tries()));
+  }
+
+  /**
+   * The next retry would begin after the job's deadline.
+   *
+   * @param wait until a worker may try the job again
+   */
+  Outcome retryTooLate(Optional<Attempt> last, Duration wait, Duration timeLeft) {
+    String detail =
+        ("The next retry may begin in %s, but the job has only %s left. Submit it with a longer"
+                + " timeout, or later. The job %s")
+            .formatted(seconds(wait), seconds(timeLeft), tries());
+    return failed(last, retryable(FailureCode.ATTEMPTS_EXHAUSTED, detail));
+  }
+
+  private String tries() {
+    return "was awarded %s and started %s, without success. How it ended: %s"
+        .formatted(times(attempts.count()), times(attempts.starts()), attempts.latestEnds());
+  }
+
+  /** A worker was lost after it may have started, and the job must not run twice. */
+  Outcome possiblyStarted(Attempt last) {
+    String detail =
+        "A worker may have started the job, which is to run at most once: " + attempts.lastEnd();
+    return failed(Optional.of(last), permanent(FailureCode.POSSIBLY_STARTED, detail));
+  }
+
+  /** A worker was lost after its client had seen some of the output. */
+  Outcome outputBroken(Attempt last) {
+    String detail = "The output is not complete, because its worker was lost or stopped.";
+    return failed(Optional.of(last), permanent(FailureCode.WORK_FAILED, detail));
+  }
+
+  Outcome cancelled(Optional<Attempt> last, String reason) {
+    String detail = reason.isBlank() ? "The client cancelled the job." : reason;
+    return unsuccessful(JobStatus.CANCELLED, last, permanent(FailureCode.CANCELLED, detail));
+  }
+
+  /**
+   * The deadline of a job has passed that was awarded before.
+   *
+   * @param last the attempt that was live then, if one was
+   */
+  Outcome expired(Optional<Attempt> last) {
+    String detail = "The job was not done within its " + seconds(spec.timeout()) + ".";
+    if (last.isEmpty()) {
+      detail += " It " + tries();
+    }
+    return expired(last, detail);
+  }
+
+  /** The deadline passed while all workers for the job were busy. */
+  Outcome expiredWaiting() {
+    return expired(
+        Optional.empty(),
+        "All workers for this job were busy for its whole timeout of %s. Submit it with a longer timeout, or add a worker."
+            .formatted(seconds(spec.timeout())));
+  }
+
+  private Outcome expired(Optional<Attempt> last, String detail) {
+    return unsuccessful(JobStatus.EXPIRED, last, retryable(FailureCode.DEADLINE_EXCEEDED, detail));
+  }
+
+  /** A duration for people. */
+  static String seconds(Duration duration) {
+    return duration.toMillis() / 1000.0 + " s";
+  }
+
+  /**
+   * The deadline passed, and no worker could or would do the job.
+   *
+   * @param recipients peers that got the latest offer
+   */
+  Outcome refused(Collection<Refusal> refusals, int recipients) {
+    Failure failure =
+        refusals.isEmpty()
+            ? retryable(FailureCode.NO_WORKERS, recipients > 0 ? silence() : emptiness())
+            : retryable(FailureCode.ALL_REFUSED, reasons(refusals));
+    return unsuccessful(JobStatus.REFUSED, Optional.empty(), failure);
+  }
+
+  private String emptiness() {
+    return ("No peer that does %s work could be reached. Check that one is running, that it knows"
+            + " this work type, and that it is connected to the same network as this peer.")
+        .formatted(spec.type());
+  }
+
+  private String silence() {
+    return ("The job was offered to peers that do %s work, but none of them answered. Check that"
+            + " they are alive, can dial this peer and are among the workers that it accepts.")
+        .formatted(spec.type());
+  }
+
+  private static String reasons(Collection<Refusal> refusals) {
+    Map<RefusalReason, Long> counts =
+        refusals.stream().collect(groupingBy(Refusal::reason, TreeMap::new, counting()));
+    return counts.entrySet().stream()
+        .map(entry -> entry.getValue() + " " + entry.getKey())
+        .collect(
+            joining(
+                ", ",
+                "Every worker that answered refused: ",
+                ". " + refusals.iterator().next().detail()));
+  }
+
+  private static String times(int count) {
+    return switch (count) {
+      case 0 -> "never";
+      case 1 -> "once";
+      default -> count + " times";
+    };
+  }
+
+  private Outcome failed(Optional<Attempt> last, Failure failure) {
+    return unsuccessful(JobStatus.FAILED, last, failure);
+  }
+
+  private Outcome unsuccessful(JobStatus status, Optional<Attempt> last, Failure failure) {
+    return outcome(status, last.map(Attempt::worker).orElse(null), failure, null);
+  }
+
+  private Outcome outcome(
+      JobStatus status,
+      @Nullable PeerId worker,
+      @Nullable Failure failure,
+      @Nullable Receipt receipt) {
+    return new Outcome(
+        spec.id(), spec.type(), status, requester, worker, attempts.count(), failure, receipt);
+  }
+}

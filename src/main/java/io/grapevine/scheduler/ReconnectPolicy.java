@@ -1,0 +1,43 @@
+package io.grapevine.scheduler;
+
+import io.grapevine.limits.Backoff;
+import java.time.Duration;
+
+/**
+ * Time limits of a requester that tries to reach a worker that may have the job, after a lost
+ * connection or a restart.
+ *
+ * @param limit longest search after a restart
+ * @param lossLimit longest search after a lost connection, if another worker may have the job;
+ *     never longer than the rest of the lease
+ * @param pause before a dial that follows a failed one; doubles each time up to {@code pauseMax}
+ * @param pauseMax longest such pause
+ * @param grace time to ask for a result after a restart, even if the job's time is over by then
+ */
+public record ReconnectPolicy(
+    Duration limit, Duration lossLimit, Duration pause, Duration pauseMax, Duration grace) {
+  /**
+   * Most times that the connection of one attempt is restored. Without a limit, a worker could
+   * accept the award and break the connection for ever.
+   */
+  static final int PER_ATTEMPT_MAX = 8;
+
+  /** The values of a peer that is not configured. */
+  public static ReconnectPolicy defaults() {
+    return new ReconnectPolicy(
+        Duration.ofSeconds(10),
+        Duration.ofSeconds(1),
+        Duration.ofMillis(250),
+        Duration.ofSeconds(2),
+        Duration.ofSeconds(2));
+  }
+
+  /** The pauses between dials after this number of restored connections. */
+  Backoff backoff(int reconnects) {
+    Backoff backoff = new Backoff(pause, pauseMax);
+    for (int before = 1; before < reconnects; before++) {
+      backoff = backoff.next();
+    }
+    return backoff;
+  }
+}

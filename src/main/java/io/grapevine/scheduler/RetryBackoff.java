@@ -1,0 +1,88 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.limits.Comparables.max;
+import static io.grapevine.limits.Comparables.min;
+
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.Comparables;
+import io.grapevine.limits.RetryPause;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The pauses before a job is tried again after its work has failed. Each pause is twice as long as
+ * the one before. The first failure may be the worker's own problem, so only that worker pauses,
+ * and another one takes over at once. After failures at two workers the problem is likely outside
+ * of them, and all workers pause.
+ */
+final class RetryBackoff {
+  /** The pause of a worker after a declined award; twice as long after each further one. */
+  private static final Duration DECLINED = Duration.ofMillis(50);
+
+  private static final int DOUBLINGS_MAX = 10;
+
+  /** When each worker that failed may try again. */
+  private final Map<PeerId, Instant> ends = new LinkedHashMap<>();
+
+  /** Workers whose failure was not about something that only they could not reach. */
+  private final Set<PeerId> broken = new LinkedHashSet<>();
+
+  private int failures;
+  private int declines;
+  private Instant commonEnd = Instant.MIN;
+
+  /** The work failed at a worker. */
+  void failed(PeerId worker, Failure failure, Instant now, Duration timeLeft) {
+    Duration pause = RetryPause.after(++failures, timeLeft);
+    Duration requested = failure.retryAfter();
+    ends.put(worker, now.plus(requested == null ? pause : max(pause, requested)));
+    if (failure.code() != FailureCode.UNREACHABLE) {
+      broken.add(worker);
+      if (broken.size() > 1) {
+        commonEnd = max(Collections.min(ends.values()), now.plus(pause));
+      }
+    }
+  }
+
+  /** A worker declined the award, or could not be reached: another one may have a free slot. */
+  void declined(PeerId worker, Instant now, Duration timeLeft) {
+    Duration pause = DECLINED.multipliedBy(1L << Math.min(declines++, DOUBLINGS_MAX));
+    Duration longest = min(RetryPause.LONGEST, max(DECLINED, timeLeft.dividedBy(2)));
+    ends.merge(worker, now.plus(min(pause, longest)), Comparables::max);
+  }
+
+  /** Whether this worker must not have the job yet. */
+  boolean isPausing(PeerId worker, Instant now) {
+    return isPausing(now) || now.isBefore(ends.getOrDefault(worker, Instant.MIN));
+  }
+
+  /** Whether no worker may have the job yet. */
+  boolean isPausing(Instant now) {
+    return now.isBefore(commonEnd);
+  }
+
+  /** The workers that must not have the job yet. */
+  Set<PeerId> pausing(Instant now) {
+    return ends.entrySet().stream()
+        .filter(end -> now.isBefore(end.getValue()))
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toUnmodifiableSet());
+  }
+
+  /** When the first pausing worker may try again; empty if no worker pauses. */
+  Optional<Instant> end(Instant now) {
+    return isPausing(now)
+        ? Optional.of(commonEnd)
+        : ends.values().stream().filter(now::isBefore).min(Comparator.naturalOrder());
+  }
+}

@@ -1,0 +1,135 @@
+package io.grapevine.scheduler;
+
+import io.grapevine.job.Delivery;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.Requirement;
+import io.grapevine.job.RunTimes;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.BoundedMap;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The known workers for one kind of job. */
+final class WorkerPool {
+  /** Most workers; the one that was found first is forgotten. */
+  static final int WORKERS_MAX = 1_024;
+
+  private static final int SERVED_MAX = 1_000;
+
+  private final Map<PeerId, KnownWorker> workers = new BoundedMap<>(WORKERS_MAX);
+
+  /** The worker that had the latest job with these soft requirements, such as a conversation. */
+  private final BoundedMap<List<Requirement>, PeerId> served = new BoundedMap<>(SERVED_MAX);
+
+  /** The run times as they would have been at a worker of usual speed. */
+  private final RunTimes runTimes = new RunTimes();
+
+  private @Nullable Run latest;
+
+  /** Since when a job has waited for the bid of a better worker than those with a slot. */
+  private @Nullable Instant bidAwaitedSince;
+
+  Collection<KnownWorker> workers() {
+    return workers.values();
+  }
+
+  KnownWorker worker(PeerId id) {
+    return workers.computeIfAbsent(id, KnownWorker::new);
+  }
+
+  /** A peer does no such jobs now, or is gone. */
+  void absent(PeerId id) {
+    KnownWorker worker = workers.get(id);
+    if (worker != null) {
+      worker.absent();
+    }
+  }
+
+  /** The number of slots that are free or have a job from here. */
+  int slots(Instant now) {
+    return workers.values().stream().mapToInt(one -> one.free(now) + one.running()).sum();
+  }
+
+  /** Expected seconds of such a job at a usual worker; 0 if nothing is known. */
+  double usualSeconds() {
+    return runTimes.expected() > 0
+        ? runTimes.expected()
+        : workers.values().stream()
+            .mapToDouble(KnownWorker::saidSeconds)
+            .filter(seconds -> seconds > 0)
+            .min()
+            .orElse(0);
+  }
+
+  /** A job waits for a bid. Returns since when jobs have done so without an award. */
+  Instant awaitBid(Instant now) {
+    if (bidAwaitedSince == null) {
+      bidAwaitedSince = now;
+    }
+    return bidAwaitedSince;
+  }
+
+  /** A worker has an attempt since this instant. */
+  void started(Attempt attempt, Instant at) {
+    KnownWorker worker = worker(attempt.worker());
+    Run run = new Run(worker.speed(), at);
+    if (latest != null) {
+      run.follows(latest);
+    }
+    latest = run;
+    bidAwaitedSince = null;
+    worker.started(attempt.id(), run);
+  }
+
+  /**
+   * An attempt is over.
+   *
+   * @param slotFor how long its slot is held for the next job; zero if it is not
+   */
+  void ended(JobSpec job, Attempt attempt, boolean isSuccess, Duration slotFor, Instant now) {
+    KnownWorker worker = worker(attempt.worker());
+    Run run = worker.ended(attempt.id(), attempt.reservation(), slotFor, now);
+    if (isSuccess) {
+      Run measured = isTelling(job) ? run : null;
+      worker.succeeded(measured);
+      if (measured != null) {
+        learn(worker, measured, now);
+      }
+      List<Requirement> soft = job.preferences().requirements().soft();
+      if (!soft.isEmpty()) {
+        served.putLast(soft, worker.id());
+      }
+    }
+    if (run != null) {
+      run.close();
+    }
+  }
+
+  /** The client of a live job may read slowly, and a worker may do only some items of a share. */
+  private static boolean isTelling(JobSpec job) {
+    return job.delivery() != Delivery.LIVE
+        && (job.batch() == null || ShareFormat.count(job.payload()) == 1);
+  }
+
+  private void learn(KnownWorker worker, Run run, Instant now) {
+    run.succeeded(now);
+    runTimes.add(run.seconds(now) / worker.speed().slowness());
+    int atOnce = 1 + workers.values().stream().mapToInt(KnownWorker::running).sum();
+    for (KnownWorker other : workers.values()) {
+      if (other != worker) {
+        other.passedOver(run.seconds(now) / atOnce, worker, runTimes.expected());
+      }
+    }
+  }
+
+  /** Whether this worker had the latest job with these soft requirements, and has them cached. */
+  boolean hasServed(List<Requirement> soft, KnownWorker worker) {
+    return Objects.equals(served.get(soft), worker.id());
+  }
+}

@@ -1,0 +1,266 @@
+package io.grapevine.worker;
+
+import static io.grapevine.limits.Comparables.min;
+
+import java.time.Duration;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds how many runs of a work type the machine does best at once. It begins with the number of
+ * processors, and probes from time to time with twice or half as many, as BBR does for bandwidth
+ * (Cardwell and others, 2016). If runs take hardly longer with the higher number, the work mostly
+ * waits, and that number stays. If they take longer in proportion, they only queue, and the lower
+ * one stays.
+ *
+ * <p>A probe in the wrong direction costs time, most of all at the end of a burst. So there is none
+ * unless jobs will wait for some more rounds. A round is one run for each slot.
+ */
+final class AdaptiveLimit {
+  static final int LIMIT_MAX = 64;
+
+  /** The part of the additional runs that has to be a gain, above the number of processors. */
+  private static final double GAIN_MIN = 0.6;
+
+  /** The same below the number of processors, where a mistake leaves some of them idle. */
+  private static final double GAIN_MIN_BELOW = 0.15;
+
+  /** Fewer additional runs at once say nothing: too few jobs came. */
+  private static final double GROWTH_MIN = 1.2;
+
+  /** Rounds for which jobs must still wait before a probe with more slots, and with fewer. */
+  private static final int ROUNDS_LEFT_MORE = 4;
+
+  private static final int ROUNDS_LEFT_FEWER = 16;
+
+  /** A queue that ends within this many seconds is not worth a first probe. */
+  private static final double SECONDS_LEFT_MIN = 3;
+
+  /** Runs that end so soon after a queue began show the rush of its jobs' arrival. */
+  private static final Duration SETTLING = Duration.ofMillis(2_500);
+
+  /** Rounds after a probe that failed before there is another one; doubles each time. */
+  private static final int PAUSE_MIN = 24;
+
+  private static final int PAUSE_MAX = 200;
+
+  /** Requesters with waiting jobs repeat their offers sooner than this. */
+  private static final Duration SILENCE = Duration.ofMillis(2_500);
+
+  private final int processors;
+  private int limit;
+  private Sample sample;
+
+  /** What the machine did before the present probe; absent if there is none. */
+  private @Nullable Sample before;
+
+  /** Run time at which the limit was last found right, in seconds. */
+  private double provenSeconds;
+
+  private boolean isMoreNext = true;
+  private boolean hasGrown;
+  private long runsUntilProbe;
+  private int pause = PAUSE_MIN;
+
+  private int waiting;
+  private Instant heardAt = Instant.EPOCH;
+  private Instant queuedSince = Instant.EPOCH;
+
+  /** The length from which the queue has been shrinking. */
+  private int peak;
+
+  private Instant peakAt = Instant.EPOCH;
+
+  /** Runs under one limit. */
+  private static final class Sample {
+    private static final int RUNS_MIN = 4;
+
+    /** Runs for a standard error of an eighth, if their deviation equals their mean. */
+    private static final int RUNS_OF_VARIED = 64;
+
+    /** A shorter sample shows what else the machine did at that moment. */
+    private static final double SECONDS_MIN = 0.9;
+
+    private final int limit;
+    private final Instant since;
+    private Instant firstAt = Instant.MAX;
+    private double span;
+    private int atOnce;
+    private int runs;
+    private double sum;
+    private double squares;
+
+    Sample(int limit, Instant since) {
+      this.limit = limit;
+      this.since = since;
+    }
+
+    void add(Instant startedAt, double seconds, int busy, Instant now) {
+      firstAt = min(firstAt, startedAt);
+      span = between(firstAt, now);
+      runs++;
+      sum += seconds;
+      squares += seconds * seconds;
+      atOnce = Math.max(atOnce, busy);
+    }
+
+    double seconds() {
+      return Math.max(sum / runs, 1e-6);
+    }
+
+    /** Standard deviation as part of the mean; at most 1. */
+    double variation() {
+      return Math.sqrt(Math.clamp(squares / runs / (seconds() * seconds()) - 1, 0, 1));
+    }
+
+    /** Runs of different lengths need more than a round, since the short ones end first. */
+    boolean isComplete() {
+      double variation = variation();
+      return span >= SECONDS_MIN
+          && runs >= Math.max(RUNS_MIN, RUNS_OF_VARIED * variation * variation)
+          && runs >= limit * (1 + (int) (4 * variation));
+    }
+  }
+
+  /**
+   * Begins with one run for each processor.
+   *
+   * @param processors at least 1
+   */
+  AdaptiveLimit(int processors) {
+    this.processors = processors;
+    this.limit = processors;
+    this.sample = new Sample(limit, Instant.EPOCH);
+  }
+
+  int limit() {
+    return limit;
+  }
+
+  /** So many jobs wait at their requesters. */
+  void waiting(int jobs, Instant now) {
+    boolean isNewQueue = now.isAfter(heardAt.plus(SILENCE));
+    if (isNewQueue) {
+      // Its jobs may not be like those that were measured.
+      hasGrown = false;
+      restart(before == null ? limit : before.limit, now);
+    }
+    if (isNewQueue || waiting == 0) {
+      queuedSince = now;
+    }
+    if (isNewQueue || jobs >= peak || jobs > waiting + limit) {
+      peak = jobs;
+      peakAt = now;
+    }
+    waiting = jobs;
+    heardAt = now;
+  }
+
+  /** More runs are left from a higher limit than the present one allows. They say nothing of it. */
+  void exceeded(Instant now) {
+    sample = new Sample(limit, now);
+  }
+
+  /** A run has failed. The cause may be that there are too many. */
+  void failed(Instant now) {
+    if (before != null && limit > before.limit) {
+      conclude(before, false, now);
+    }
+  }
+
+  /**
+   * A run has succeeded.
+   *
+   * @param busy slots of the machine in use, this one included
+   * @param isFull whether no slot is free
+   */
+  void succeeded(Instant startedAt, double seconds, int busy, boolean isFull, Instant now) {
+    if (before == null && (!isFull || waiting == 0 || now.isBefore(queuedSince.plus(SETTLING)))) {
+      return;
+    }
+    runsUntilProbe--;
+    // A run that began a moment before the limit rose shows the new one, too.
+    boolean hasRisen = before != null && limit > before.limit;
+    if (between(startedAt, sample.since) > (hasRisen ? seconds / 8 : 0)) {
+      return;
+    }
+    sample.add(startedAt, seconds, busy, now);
+    if (before != null) {
+      judge(before, now);
+    } else if (sample.isComplete()) {
+      Sample measured = sample;
+      restart(nextLimit(now), now);
+      before = limit == measured.limit ? null : measured;
+    }
+  }
+
+  /** The limit of the next probe; the present one if none is due. */
+  private int nextLimit(Instant now) {
+    if (limit > processors && sample.seconds() > 2 * provenSeconds) {
+      return Math.max(processors, limit / 2); // The work has changed.
+    }
+    if (runsUntilProbe > 0 || (!hasGrown && secondsLeft(now) < SECONDS_LEFT_MIN)) {
+      return limit;
+    }
+    double rounds = secondsLeft(now) / sample.seconds();
+    boolean mayGrow =
+        limit < Math.max(LIMIT_MAX, processors)
+            && waiting >= limit * (GROWTH_MIN - 1)
+            && rounds >= (hasGrown || limit < processors ? 1 : ROUNDS_LEFT_MORE);
+    boolean mayFall = limit > 1 && rounds >= ROUNDS_LEFT_FEWER;
+    if (mayGrow && (isMoreNext || !mayFall)) {
+      return Math.min(2 * limit, limit < processors ? processors : LIMIT_MAX);
+    }
+    return mayFall ? Math.max(limit > processors ? processors : 1, limit / 2) : limit;
+  }
+
+  /** Time until no job waits, at the rate at which all workers have shortened the queue. */
+  private double secondsLeft(Instant now) {
+    return waiting == peak
+        ? Double.POSITIVE_INFINITY
+        : between(peakAt, heardAt) * waiting / (peak - waiting) - between(heardAt, now);
+  }
+
+  private static double between(Instant from, Instant to) {
+    return Duration.between(from, to).toNanos() / 1e9;
+  }
+
+  private void judge(Sample former, Instant now) {
+    boolean isMore = limit > former.limit;
+    Sample more = isMore ? sample : former;
+    Sample fewer = isMore ? former : sample;
+    double growth = (double) more.atOnce / fewer.atOnce;
+    double slowdown = more.seconds() / fewer.seconds();
+    double needed = more.limit > processors ? GAIN_MIN : GAIN_MIN_BELOW;
+    boolean isGain = growth / slowdown >= 1 + needed * (growth - 1);
+    if (sample.isComplete()) {
+      // More runs at once make none shorter, and none longer than in proportion. Other jobs do.
+      boolean isComparable = growth >= GROWTH_MIN && slowdown > 0.6 && slowdown < 1.6 * growth;
+      boolean isHomeward = isMore == (former.limit < processors) && former.limit != processors;
+      conclude(former, isMore == isGain && (isComparable || isHomeward), now);
+    } else if (isMore && !isGain && sample.runs > 1 && slowdown > 1.5 + 2 * former.variation()) {
+      conclude(former, false, now);
+    }
+  }
+
+  /** Ends a probe. After a success the next one follows at once, in the same direction. */
+  private void conclude(Sample former, boolean isBetter, Instant now) {
+    boolean isMore = limit > former.limit;
+    isMoreNext = isMore == isBetter;
+    hasGrown = isMore && isBetter;
+    Sample kept = isBetter ? sample : former;
+    provenSeconds = kept.seconds();
+    runsUntilProbe = isBetter ? 0 : (long) pause * kept.limit;
+    pause = isBetter ? PAUSE_MIN : Math.min(2 * pause, PAUSE_MAX);
+    restart(kept.limit, now);
+    if (isBetter) {
+      sample = kept;
+    }
+  }
+
+  private void restart(int next, Instant now) {
+    limit = next;
+    before = null;
+    sample = new Sample(next, now);
+  }
+}

@@ -1,0 +1,54 @@
+package io.grapevine.worker;
+
+import io.grapevine.job.Offer;
+import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
+import java.time.Instant;
+
+/** What one requester wants for one kind of job, and the slots that it has for them. */
+final class Demand {
+  final Reservation.Purpose purpose;
+
+  Offer offer;
+  Readiness readiness;
+
+  /** Whether the latest offer was refused, so that no more slots are granted. */
+  boolean isRefused;
+
+  /** Jobs that wait at the requester, by its latest offer or award. */
+  int waiting;
+
+  Instant heardAt;
+
+  /** Slots with an attempt. */
+  int running;
+
+  /** Slots that wait for an award. */
+  int held;
+
+  /** When the latest slot was granted or kept. */
+  Instant heldSince = Instant.EPOCH;
+
+  Demand(Reservation.Purpose purpose, Offer offer, Readiness readiness, Instant now) {
+    this.purpose = purpose;
+    this.offer = offer;
+    this.readiness = readiness;
+    this.heardAt = now;
+  }
+
+  PeerId requester() {
+    return offer.requester();
+  }
+
+  WorkType type() {
+    return offer.type();
+  }
+
+  int slots() {
+    return running + held;
+  }
+
+  boolean wantsSlot() {
+    return !isRefused && waiting > held;
+  }
+}

@@ -1,0 +1,294 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.testing.JobSamples.START;
+import static io.grapevine.testing.JobSamples.peer;
+import static io.grapevine.testing.JobSamples.reservation;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.DeclineReason;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** How a job continues after its requester was restarted, or replaced by another one. */
+class AttemptRecoveryTest {
+  private static final Duration SOON = Duration.ofSeconds(1);
+  private static final int OTHER = 101;
+
+  // The worker may still have the job
+
+  @Test
+  void workerOfTheAttemptIsDialledFirst() {
+    JobFixture fixture = JobFixture.running().restarted(SOON);
+    assertThat(fixture.lines()).containsExactly("record Resumed", "dial #1 worker 1");
+    assertThat(fixture.dial().timeLeft()).isEqualTo(Duration.ofSeconds(59));
+    assertThat(fixture.dial().reservation()).isEqualTo(reservation(1));
+    assertThat(fixture.attempts.wantsSlot(fixture.now)).isFalse();
+  }
+
+  @Test
+  void runningAttemptIsFollowed() {
+    JobFixture fixture = JobFixture.running().restarted(SOON).confirmed(1);
+    assertThat(fixture.lines()).as("it was started before").containsExactly("payload #1");
+    assertThat(fixture.heartbeat(1).result(1, 1).outcome().attempts()).isEqualTo(1);
+  }
+
+  @Test
+  void missingStartIsRecorded() {
+    assertThat(JobFixture.dialing().restarted(SOON).confirmed(1).lines())
+        .containsExactly("record AttemptStarted", "payload #1");
+  }
+
+  @Test
+  void resultOfASuccessWithoutAnOutcomeIsFetched() {
+    JobFixture fixture = JobFixture.running().result(1, 1).restarted(SOON);
+    assertThat(fixture.lines()).containsExactly("record Resumed", "dial #1 worker 1");
+    assertThat(fixture.confirmed(1).result(1, 1).outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
+  }
+
+  @Test
+  void jobSurvivesManyRestarts() {
+    JobFixture fixture = JobFixture.running();
+    for (int restart = 0; restart < 20; restart++) {
+      fixture = fixture.restarted(SOON);
+      assertThat(fixture.lines()).containsExactly("record Resumed", "dial #1 worker 1");
+    }
+    assertThat(fixture.confirmed(1).result(1, 1).outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
+  }
+
+  // Time
+
+  @Test
+  void finishedResultIsAcceptedAfterTheDeadline() {
+    JobFixture fixture = JobFixture.running().restarted(Duration.ofHours(1));
+    assertThat(fixture.attempts.nextDeadline()).contains(fixture.now.plusSeconds(2));
+    fixture.now = fixture.now.plusMillis(500);
+    assertThat(fixture.confirmed(1).result(1, 1).outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
+  }
+
+  @Test
+  void jobExpiresAfterTheGrace() {
+    JobFixture fixture = JobFixture.running().restarted(Duration.ofHours(1)).confirmed(1);
+    assertThat(fixture.after(Duration.ofSeconds(2)).outcome().status())
+        .isEqualTo(JobStatus.EXPIRED);
+  }
+
+  @Test
+  void jobWithoutAWorkerEndsAtOnceAfterItsDeadline() {
+    JobFixture fixture = JobFixture.of(3, Delivery.AT_LEAST_ONCE).restarted(Duration.ofHours(1));
+    assertThat(fixture.lines()).containsExactly("record Resumed", "conclude REFUSED");
+  }
+
+  @Test
+  void timeBeforeTheRestartCounts() {
+    JobFixture fixture = JobFixture.running().restarted(Duration.ofSeconds(50)).confirmed(1);
+    while (!fixture.attempts.isOver()) {
+      fixture.heartbeat(1).after(SOON);
+    }
+    assertThat(Duration.between(START, fixture.now)).isEqualTo(fixture.spec.timeout());
+  }
+
+  @Test
+  void clockThatWasSetBackAddsNoTime() {
+    JobFixture fixture = JobFixture.of(3, Delivery.AT_LEAST_ONCE).restarted(Duration.ofDays(-1));
+    Instant restartedAt = fixture.now;
+    fixture.whenDue();
+    assertThat(fixture.attempts.isOver()).isTrue();
+    assertThat(Duration.between(restartedAt, fixture.now)).isEqualTo(fixture.spec.timeout());
+  }
+
+  // The worker is gone, or has forgotten the job
+
+  @ParameterizedTest
+  @EnumSource(DeclineReason.class)
+  void jobWaitsForAnotherSlotIfTheWorkerDoesNotKnowIt(DeclineReason reason) {
+    JobFixture fixture = JobFixture.running().restarted(SOON).declined(1, reason);
+    assertThat(fixture.lines()).containsExactly("ended #1 DECLINED");
+    assertThat(fixture.isWaiting()).isTrue();
+    assertThat(fixture.attempts.hasTried(peer(1))).as("it comes last").isTrue();
+  }
+
+  @Test
+  void unreachableWorkerIsDialledForALimitedTime() {
+    JobFixture fixture = JobFixture.running().restarted(SOON);
+    int dials = 0;
+    while (fixture.attempts.isHedging()) {
+      dials += fixture.lines().contains("dial #1 worker 1") ? 1 : 0;
+      fixture.dialFailed(1);
+      if (fixture.attempts.isHedging()) {
+        fixture.whenDue();
+      }
+    }
+    assertThat(fixture.lines()).startsWith("ended #1 CONNECTION_LOST");
+    assertThat(dials).as("after 0, 250, 750, 1750, 3750, 5750, 7750, 9750 ms").isEqualTo(8);
+    assertThat(Duration.between(START.plus(SOON), fixture.now)).isLessThan(Duration.ofSeconds(10));
+  }
+
+  @Test
+  void atMostOnceJobIsSearchedForAlmostAllOfItsTime() {
+    JobFixture fixture = JobFixture.of(3, Delivery.AT_MOST_ONCE).award(1).restarted(SOON);
+    while (!fixture.attempts.isOver()) {
+      fixture.whenDue();
+    }
+    assertThat(fixture.failure().code())
+        .as("the start may be lost")
+        .isEqualTo(FailureCode.POSSIBLY_STARTED);
+    assertThat(Duration.between(START, fixture.now))
+        .isBetween(fixture.spec.timeout().minusSeconds(5), fixture.spec.timeout());
+  }
+
+  @Test
+  void atMostOnceJobIsRetriedIfItsWorkerKnowsOnlyTheBid() {
+    JobFixture fixture = JobFixture.of(3, Delivery.AT_MOST_ONCE).award(1).restarted(SOON);
+    assertThat(fixture.declined(1, DeclineReason.NO_CAPACITY).isWaiting()).isTrue();
+    JobFixture unknown = JobFixture.of(3, Delivery.AT_MOST_ONCE).award(1).restarted(SOON);
+    assertThat(unknown.declined(1, DeclineReason.NO_BID).failure().code())
+        .isEqualTo(FailureCode.POSSIBLY_STARTED);
+  }
+
+  @Test
+  void atMostOnceJobThatWasGivenBackBeforeItsStartIsRetried() {
+    JobFixture fixture = JobFixture.of(1, Delivery.AT_MOST_ONCE).award(1).confirmed(1);
+    fixture.workFailed(1, JobAttemptsTest.stopping(), false);
+    assertThat(fixture.restarted(SOON).lines()).containsExactly("record Resumed");
+    assertThat(fixture.restarted(SOON).isWaiting()).isTrue();
+  }
+
+  // Number of attempts
+
+  @Test
+  void earlierAttemptsAndStartsCount() {
+    JobFixture fixture = JobFixture.running().whenDue().award(2).confirmed(2).whenDue().award(3);
+    JobFixture later = fixture.restarted(SOON).confirmed(3).workFailed(3, true);
+    assertThat(later.failure().detail()).contains("awarded 3 times and started 3 times");
+  }
+
+  @Test
+  void attemptThatIsNotFoundCountsAsAStart() {
+    JobFixture fixture = JobFixture.of(2, Delivery.AT_LEAST_ONCE).award(1).restarted(SOON);
+    fixture.declined(1, DeclineReason.NO_BID).award(2);
+    for (JobFixture each : List.of(fixture.restarted(SOON), fixture)) {
+      assertThat(each.confirmed(2).workFailed(2, true).failure().code())
+          .isEqualTo(FailureCode.ATTEMPTS_EXHAUSTED);
+    }
+  }
+
+  @Test
+  void pauseAfterAFailureSurvivesARestart() {
+    JobFixture fixture = JobFixture.running().workFailed(1, true).restarted(Duration.ofMillis(400));
+    assertThat(fixture.attempts.mayStartAt(peer(1), fixture.now)).isFalse();
+    assertThat(Duration.between(START, fixture.whenDue().now)).isEqualTo(Duration.ofSeconds(1));
+    assertThat(fixture.attempts.mayStartAt(peer(1), fixture.now)).isTrue();
+  }
+
+  // Another requester
+
+  @Test
+  void attemptOfAnotherRequesterIsGivenUpAndCountsAsAStart() {
+    JobFixture first = JobFixture.dialing();
+    JobFixture fixture = first.resumed(first.history(), OTHER, SOON);
+    assertThat(fixture.lines())
+        .containsExactly(
+            "record Resumed", "record AttemptStarted", "ended #1 CONNECTION_LOST", "abandon #1");
+    JobFixture again = fixture.award(3).resumed(fixture.history(), OTHER, SOON);
+    assertThat(again.lines()).as("this one is its own").endsWith("dial #2 worker 3");
+    JobFixture back = again.resumed(again.history(), JobFixture.REQUESTER, SOON);
+    assertThat(back.lines()).contains("ended #2 CONNECTION_LOST");
+  }
+
+  @Test
+  void atMostOnceJobOfAnotherRequesterIsNotRetried() {
+    JobFixture first = JobFixture.of(3, Delivery.AT_MOST_ONCE).award(1);
+    JobFixture fixture = first.resumed(first.history(), OTHER, SOON);
+    assertThat(fixture.failure().code()).isEqualTo(FailureCode.POSSIBLY_STARTED);
+    assertThat(fixture.outcome().requester()).isEqualTo(peer(OTHER));
+  }
+
+  // The end was decided before the restart
+
+  @Test
+  void cancelledOrLostJobWithoutAnOutcomeIsNotRetried() {
+    assertThat(JobFixture.running().cancel().restarted(SOON).outcome().status())
+        .isEqualTo(JobStatus.CANCELLED);
+    JobFixture lost = JobFixture.of(3, Delivery.AT_MOST_ONCE).award(1).confirmed(1).whenDue();
+    assertThat(lost.restarted(SOON).failure().code()).isEqualTo(FailureCode.POSSIBLY_STARTED);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Delivery.class)
+  void finalFailureWithoutAnOutcomeEndsTheJob(Delivery delivery) {
+    JobFixture failed = JobFixture.of(3, delivery).award(1).confirmed(1);
+    failed.workFailed(1, delivery == Delivery.AT_MOST_ONCE);
+    JobFixture fixture = failed.restarted(Duration.ofHours(1));
+    assertThat(fixture.lines()).containsExactly("record Resumed", "conclude FAILED");
+    assertThat(fixture.outcome()).isEqualTo(failed.outcome());
+  }
+
+  @Test
+  void otherAttemptIsCancelledAfterAFinalFailure() {
+    JobFixture fixture = JobFixture.running().whenDue().award(2).confirmed(2);
+    List<JobEvent> history = withoutEnds(fixture);
+    history.add(
+        new JobEvent.AttemptEnded(
+            fixture.spec.id(),
+            fixture.now,
+            fixture.attempt(1),
+            AttemptEnd.WORK_FAILED,
+            "bad",
+            Failure.permanent(FailureCode.INPUT_REJECTED, "bad")));
+    JobFixture again = fixture.resumed(history, JobFixture.REQUESTER, SOON);
+    assertThat(again.lines())
+        .containsExactly("record Resumed", "ended #2 CANCELLED", "abandon #2", "conclude FAILED");
+    assertThat(again.failure().code()).isEqualTo(FailureCode.INPUT_REJECTED);
+  }
+
+  @Test
+  void jobIsNotCancelledBecauseItsOtherAttemptDeliveredFirst() {
+    JobFixture fixture = JobFixture.running().whenDue().award(2);
+    JobFixture both =
+        fixture.resumed(withoutEnds(fixture), JobFixture.REQUESTER, SOON).result(1, 1);
+    assertThat(both.lines())
+        .containsSubsequence("record AttemptStarted", "ended #2 CANCELLED", "conclude SUCCEEDED");
+    JobFixture another = both.resumed(both.history(), OTHER, SOON);
+    assertThat(another.isWaiting()).isTrue();
+    assertThat(another.resumed(another.history(), OTHER, SOON).isWaiting()).isTrue();
+  }
+
+  private static List<JobEvent> withoutEnds(JobFixture fixture) {
+    List<JobEvent> history = fixture.history();
+    history.removeIf(JobEvent.AttemptEnded.class::isInstance);
+    return history;
+  }
+
+  @Test
+  void historyWithoutABeginningOrWithAnOutcomeIsRejected() {
+    JobFixture fixture = JobFixture.running().result(1, 1);
+    List<JobEvent> history = fixture.history();
+    history.add(new JobEvent.Concluded(fixture.spec.id(), fixture.now, fixture.outcome()));
+    assertThatIllegalArgumentException().isThrownBy(() -> new AttemptHistory(history));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> new AttemptHistory(history.subList(1, 4)));
+    assertThatIllegalArgumentException().isThrownBy(() -> new AttemptHistory(List.of()));
+  }
+
+  @Test
+  void workerHasAJobUntilItsResultIsStoredOrGone() {
+    JobFixture fixture = JobFixture.of(3, Delivery.AT_LEAST_ONCE);
+    assertThat(new AttemptHistory(fixture.history()).hasWorker()).isFalse();
+    assertThat(new AttemptHistory(fixture.award(1).history()).hasWorker()).isTrue();
+    JobFixture delivered = JobFixture.running().result(1, 1);
+    assertThat(new AttemptHistory(delivered.history()).hasWorker()).isTrue();
+    JobFixture declined = fixture.declined(1, DeclineReason.NO_CAPACITY);
+    assertThat(new AttemptHistory(declined.history()).hasWorker()).isFalse();
+  }
+}

@@ -1,0 +1,279 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.testing.JobSamples.START;
+import static io.grapevine.testing.JobSamples.content;
+import static io.grapevine.testing.JobSamples.peer;
+import static io.grapevine.testing.JobSamples.receipt;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Content;
+import io.grapevine.job.DeclineReason;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.Progress;
+import io.grapevine.job.Receipt;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
+import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.Settings;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The attempts of one job in virtual time. Workers and attempts are numbers, and each action of the
+ * job is one short line. The journal stores at once.
+ */
+final class JobFixture implements JobAttempts.Actions {
+  static final int REQUESTER = 100;
+
+  final JobSpec spec;
+  final SchedulerConfig config;
+  final JobAttempts attempts;
+  final WorkerPool pool;
+  Instant now = START;
+  private final int requester;
+  private final List<JobEvent> history;
+  private final List<String> story = new ArrayList<>();
+  private final List<SchedulerEffect.Dial> dials = new ArrayList<>();
+  private final List<Refusal> refusals = new ArrayList<>();
+  private int shown;
+  private @Nullable Outcome outcome;
+  private @Nullable Content result;
+
+  private JobFixture(JobSpec spec, int requester, WorkerPool pool, List<JobEvent> history) {
+    this.spec = spec;
+    this.requester = requester;
+    this.pool = pool;
+    this.history = new ArrayList<>(history);
+    this.config = Settings.scheduler(peer(requester));
+    this.attempts = new JobAttempts(spec, START, config, pool, this);
+  }
+
+  static JobFixture of(JobSpec spec) {
+    return new JobFixture(
+        spec,
+        REQUESTER,
+        new WorkerPool(),
+        List.of(new JobEvent.Submitted(spec.id(), START, spec, peer(REQUESTER))));
+  }
+
+  static JobFixture of(int maxAttempts, Delivery delivery) {
+    return of(JobSamples.spec(1, maxAttempts, delivery));
+  }
+
+  /** Worker 1 is dialled. */
+  static JobFixture dialing() {
+    return of(3, Delivery.AT_LEAST_ONCE).award(1);
+  }
+
+  /** Worker 1 has the job. */
+  static JobFixture running() {
+    return dialing().confirmed(1);
+  }
+
+  // Events
+
+  private JobFixture step(Runnable change) {
+    shown = story.size();
+    change.run();
+    return this;
+  }
+
+  JobFixture send(AttemptEvent event) {
+    return step(() -> attempts.handle(event, now));
+  }
+
+  /** This worker has a free slot, and gets the job. */
+  JobFixture award(int worker) {
+    assertThat(attempts.wantsSlot(now)).as("the job wants a slot").isTrue();
+    assertThat(attempts.mayStartAt(peer(worker), now)).as("worker %d may try", worker).isTrue();
+    KnownWorker known = pool.worker(peer(worker));
+    known.received(SchedulerFixture.bid(1, worker, 1), now);
+    return step(() -> attempts.award(known, List.of(), 0, now));
+  }
+
+  JobFixture confirmed(int attempt) {
+    return send(new AttemptEvent.AwardConfirmed(attempt(attempt)));
+  }
+
+  JobFixture declined(int attempt, DeclineReason reason) {
+    return send(new AttemptEvent.AwardDeclined(attempt(attempt), reason, ""));
+  }
+
+  JobFixture dialFailed(int attempt) {
+    return send(new AttemptEvent.DialFailed(attempt(attempt), "refused"));
+  }
+
+  JobFixture heartbeat(int attempt) {
+    return send(new AttemptEvent.HeartbeatReceived(attempt(attempt), null));
+  }
+
+  JobFixture progress(int attempt, int percent) {
+    return send(new AttemptEvent.HeartbeatReceived(attempt(attempt), new Progress(percent, "")));
+  }
+
+  JobFixture outputBegun(int attempt) {
+    return send(new AttemptEvent.OutputBegun(attempt(attempt)));
+  }
+
+  JobFixture result(int attempt, int worker) {
+    Content content = content("result");
+    Receipt receipt = receipt(attempt(attempt), peer(requester), peer(worker), content);
+    return send(
+        new AttemptEvent.ResultReceived(attempt(attempt), content, receipt, Duration.ofSeconds(3)));
+  }
+
+  JobFixture invalidResult(int attempt) {
+    return send(new AttemptEvent.InvalidResultReceived(attempt(attempt), "bad signature"));
+  }
+
+  JobFixture workFailed(int attempt, boolean retryable) {
+    return workFailed(attempt, new Failure(FailureCode.WORK_FAILED, "it broke", retryable), true);
+  }
+
+  JobFixture workFailed(int attempt, Failure failure, boolean started) {
+    return send(new AttemptEvent.WorkFailed(attempt(attempt), failure, started, Duration.ZERO));
+  }
+
+  JobFixture connectionLost(int attempt) {
+    return send(new AttemptEvent.ConnectionLost(attempt(attempt), "reset"));
+  }
+
+  JobFixture cancel() {
+    return step(() -> attempts.cancel("changed my mind", now));
+  }
+
+  JobFixture refused(int worker, RefusalReason reason) {
+    refusals.add(new Refusal(1, peer(worker), reason, "no gpu"));
+    return this;
+  }
+
+  /** Time passes, and the timer goes off. */
+  JobFixture after(Duration wait) {
+    now = now.plus(wait);
+    return step(() -> attempts.deadlineReached(now));
+  }
+
+  /** The timer goes off at the instant for which it was set. */
+  JobFixture whenDue() {
+    return after(Duration.between(now, attempts.nextDeadline().orElseThrow()));
+  }
+
+  // Restart
+
+  /** The requester stops, and is back after a while. */
+  JobFixture restarted(Duration away) {
+    return resumed(history, requester, away);
+  }
+
+  /** A requester continues the job from this history. */
+  JobFixture resumed(List<JobEvent> journalled, int by, Duration away) {
+    JobFixture fixture = new JobFixture(spec, by, new WorkerPool(), journalled);
+    fixture.now = now.plus(away);
+    return fixture.step(() -> fixture.attempts.resume(new AttemptHistory(journalled), fixture.now));
+  }
+
+  // What happened
+
+  List<JobEvent> history() {
+    return new ArrayList<>(history);
+  }
+
+  /** The actions that followed from the latest event, one line each. */
+  List<String> lines() {
+    return story.subList(shown, story.size());
+  }
+
+  /** All actions, one line each. */
+  List<String> story() {
+    return story;
+  }
+
+  SchedulerEffect.Dial dial() {
+    return dials.getLast();
+  }
+
+  boolean isWaiting() {
+    return attempts.wantsSlot(now) && !attempts.isHedging();
+  }
+
+  Outcome outcome() {
+    return Objects.requireNonNull(outcome, () -> "no outcome in " + story);
+  }
+
+  Failure failure() {
+    return Objects.requireNonNull(outcome().failure(), () -> "no failure in " + outcome);
+  }
+
+  @Nullable Content result() {
+    return result;
+  }
+
+  AttemptId attempt(int number) {
+    return new AttemptId(spec.id(), number);
+  }
+
+  // What the job asks for
+
+  @Override
+  public void record(JobEvent event) {
+    history.add(event);
+    String name = event.getClass().getSimpleName();
+    story.add(
+        event instanceof JobEvent.AttemptEnded ended
+            ? "ended #" + ended.attempt().number() + " " + ended.end()
+            : "record " + name);
+  }
+
+  @Override
+  public void dial(SchedulerEffect.Dial award) {
+    dials.add(award);
+    story.add(
+        "dial #%d worker %d"
+            .formatted(award.attempt().number(), SchedulerFixture.number(award.worker())));
+  }
+
+  @Override
+  public void sendPayload(AttemptId attempt) {
+    story.add("payload #" + attempt.number());
+  }
+
+  @Override
+  public void abandon(AttemptId attempt, AttemptEnd reason) {
+    story.add("abandon #" + attempt.number());
+  }
+
+  @Override
+  public void conclude(Outcome end, @Nullable Content content) {
+    assertThat(outcome).as("a job has one outcome").isNull();
+    outcome = end;
+    result = content;
+    story.add("conclude " + end.status());
+  }
+
+  @Override
+  public void acknowledge(AttemptId attempt) {
+    story.add("acknowledge #" + attempt.number());
+  }
+
+  @Override
+  public Collection<Refusal> refusals() {
+    return refusals;
+  }
+
+  @Override
+  public int recipients() {
+    return 0;
+  }
+}

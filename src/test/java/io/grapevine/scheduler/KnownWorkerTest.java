@@ -1,0 +1,96 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.testing.JobSamples.START;
+import static io.grapevine.testing.JobSamples.job;
+import static io.grapevine.testing.JobSamples.peer;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Attributes;
+import io.grapevine.job.Bid;
+import io.grapevine.job.Load;
+import io.grapevine.job.ReservationId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class KnownWorkerTest {
+  private static final AttemptId ATTEMPT = new AttemptId(job(1), 1);
+
+  private final KnownWorker worker = new KnownWorker(peer(1));
+
+  @Test
+  void laterBidReplacesTheEarlierOne() {
+    worker.received(SchedulerFixture.bid(1, 1, 4), START);
+    worker.received(SchedulerFixture.bid(2, 1, 3), START);
+    assertThat(worker.free(START)).isEqualTo(3);
+  }
+
+  @Test
+  void slotEndsALittleBeforeItsTime() {
+    worker.received(SchedulerFixture.bid(1, 1, 1), START);
+    assertThat(worker.free(START.plusMillis(2_899))).isEqualTo(1);
+    assertThat(worker.free(START.plusMillis(2_900))).isZero();
+  }
+
+  @Test
+  void endedAttemptFreesItsSlotIfTheWorkerHoldsIt() {
+    for (Duration heldFor : List.of(Duration.ZERO, Duration.ofSeconds(3))) {
+      worker.received(SchedulerFixture.bid(1, 1, 1), START);
+      ReservationId reservation = worker.useSlot();
+      assertThat(worker.free(START)).isZero();
+      Instant end = START.plusSeconds(2);
+      worker.ended(ATTEMPT, reservation, heldFor, end);
+      assertThat(worker.free(end)).isEqualTo(heldFor.isZero() ? 0 : 1);
+    }
+  }
+
+  @Test
+  void restDoublesWithEachFurtherFailure() {
+    worker.failed(false, START);
+    worker.failed(false, START);
+    assertThat(worker.isResting(START)).isFalse();
+    for (int seconds : List.of(1, 2, 4)) {
+      worker.failed(false, START);
+      assertThat(worker.isResting(START.plusSeconds(seconds).minusMillis(1))).isTrue();
+      assertThat(worker.isResting(START.plusSeconds(seconds))).isFalse();
+    }
+  }
+
+  @Test
+  void silentWorkerRestsAfterOneFailure() {
+    worker.failed(true, START);
+    assertThat(worker.isResting(START)).isTrue();
+  }
+
+  @Test
+  void bidThatCrossedAnAwardDoesNotGrantItsSlotAgain() {
+    worker.started(ATTEMPT, new Run(worker.speed(), START));
+    worker.received(bidWithTwoSlots(0), START);
+    assertThat(worker.free(START)).isEqualTo(1);
+    worker.received(bidWithTwoSlots(1), START);
+    assertThat(worker.free(START)).isEqualTo(2);
+  }
+
+  private static Bid bidWithTwoSlots(int inUse) {
+    return new Bid(
+        1,
+        peer(1),
+        new ReservationId(1),
+        2,
+        inUse,
+        Duration.ofSeconds(3),
+        1,
+        new Load(inUse, 2, 4, 0, 0),
+        null,
+        Attributes.NONE);
+  }
+
+  @Test
+  void expectedTimeGrowsWhileARunIsOverdue() {
+    worker.started(ATTEMPT, new Run(worker.speed(), START));
+    assertThat(worker.expectedSeconds(2, START.plusSeconds(1))).isEqualTo(2);
+    assertThat(worker.expectedSeconds(2, START.plusSeconds(7))).isEqualTo(7);
+  }
+}

@@ -1,0 +1,302 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.testing.JobSamples.START;
+import static io.grapevine.testing.JobSamples.job;
+import static io.grapevine.testing.JobSamples.peer;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Attributes;
+import io.grapevine.job.Bid;
+import io.grapevine.job.Comparison;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.Load;
+import io.grapevine.job.Preferences;
+import io.grapevine.job.Priority;
+import io.grapevine.job.Requirement;
+import io.grapevine.job.Requirements;
+import io.grapevine.job.SelectionPolicy;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.testing.JobSamples;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class MatchingTest {
+  private static final Instant ALL_ANSWERED = Instant.EPOCH;
+
+  private final WorkerPool pool = new WorkerPool();
+  private final Set<Integer> tried = new LinkedHashSet<>();
+  private final Map<Integer, Double> workDone = new LinkedHashMap<>();
+  private final Matching matching =
+      new Matching(
+          SelectionPolicy.SOONEST,
+          worker -> workDone.getOrDefault(SchedulerFixture.number(worker), 0.0));
+  private List<Requirement> soft = List.of();
+  private SelectionPolicy policy = SelectionPolicy.SOONEST;
+  private Instant now = START;
+  private int attempts;
+
+  // Which worker
+
+  @Test
+  void soonestResultWins() {
+    worker(1, 1, Duration.ofSeconds(4));
+    worker(2, 1, Duration.ofSeconds(2));
+    worker(3, 1, Duration.ofSeconds(3));
+    assertThat(choose(9)).contains(2);
+  }
+
+  @Test
+  void leastUsedOfEquallySoonWorkersWins() {
+    pool.worker(peer(1)).received(bid(1, 2, new Load(2, 0, 4, 0, 0)), now);
+    pool.worker(peer(2)).received(bid(2, 2, new Load(2, 0, 16, 0, 0)), now);
+    pool.worker(peer(3)).received(bid(3, 2, new Load(2, 0, 8, 0, 0)), now);
+    assertThat(choose(1)).contains(2);
+  }
+
+  @Test
+  void leastLoadedOfEquallyUsedWorkersWins() {
+    pool.worker(peer(1)).received(bid(1, 2, new Load(0, 0, 4, 0.9, 0)), now);
+    pool.worker(peer(2)).received(bid(2, 2, new Load(0, 0, 4, 0.1, 0)), now);
+    assertThat(choose(1)).contains(2);
+  }
+
+  @Test
+  void workerWithoutAFreeSlotGetsNoJob() {
+    assertThat(choose(1)).isEmpty();
+    pool.worker(peer(1)).busy(now);
+    assertThat(choose(1)).isEmpty();
+    worker(1, 1, null);
+    assertThat(choose(1)).contains(1);
+    now = now.plusSeconds(3);
+    assertThat(choose(1)).as("the slot has expired").isEmpty();
+  }
+
+  @Test
+  void fairPolicyChoosesTheWorkerThatHasDoneTheLeastWork() {
+    policy = SelectionPolicy.FAIR;
+    worker(1, 1, Duration.ofSeconds(1));
+    worker(2, 1, Duration.ofSeconds(9));
+    workDone.put(1, 100.0);
+    workDone.put(2, 10.0);
+    assertThat(choose(1)).as("although it is slow").contains(2);
+  }
+
+  @Test
+  void softRequirementsAreWorthSomeTimeButNotAnyTime() {
+    soft = List.of(new Requirement("region", Comparison.EQUALS, "eu"));
+    worker(1, 1, Duration.ofSeconds(1));
+    worker(2, 1, Duration.ofSeconds(2), Attributes.of(Map.of("region", "eu")));
+    assertThat(choose(9)).contains(2);
+    worker(2, 1, Duration.ofSeconds(4), Attributes.of(Map.of("region", "eu")));
+    assertThat(choose(9)).contains(1);
+  }
+
+  @Test
+  void workerThatHasServedAConversationIsPreferredForIt() {
+    soft = List.of(new Requirement("conversation", Comparison.EQUALS, "7"));
+    worker(1, 1, Duration.ofSeconds(1));
+    worker(2, 1, Duration.ofSeconds(1));
+    for (int worker : List.of(1, 2)) {
+      run(worker);
+      assertThat(choose(9)).contains(worker);
+    }
+  }
+
+  // Workers that failed
+
+  @Test
+  void workerAtWhichTheJobFailedComesLast() {
+    worker(1, 1, Duration.ofSeconds(1));
+    worker(2, 1, Duration.ofSeconds(9));
+    tried.add(1);
+    assertThat(choose(1)).as("and the job does not wait for it").contains(2);
+    tried.add(2);
+    assertThat(choose(1)).contains(1);
+  }
+
+  @Test
+  void workerThatFailedThreeTimesInARowRestsIfThereIsAnother() {
+    worker(1, 1, Duration.ofSeconds(1));
+    worker(2, 1, Duration.ofSeconds(9));
+    fail(1, 2);
+    assertThat(choose(99)).contains(1);
+    fail(1, 1);
+    assertThat(choose(99)).contains(2);
+    now = now.plusSeconds(1);
+    assertThat(choose(99)).as("the rest is over").contains(1);
+    fail(1, 1);
+    fail(2, 3);
+    assertThat(choose(99)).as("both rest").contains(1);
+  }
+
+  @Test
+  void successEndsARest() {
+    worker(1, 1, Duration.ofSeconds(1));
+    worker(2, 1, Duration.ofSeconds(9));
+    fail(1, 3);
+    pool.worker(peer(1)).succeeded(null);
+    assertThat(choose(99)).contains(1);
+  }
+
+  private void fail(int worker, int times) {
+    for (int i = 0; i < times; i++) {
+      pool.worker(peer(worker)).failed(false, now);
+    }
+  }
+
+  // Whether to wait
+
+  @Test
+  void jobWaitsAMomentForTheBidOfALessUsedWorkerThatHasRoom() {
+    pool.worker(peer(1)).received(bid(1, 1, new Load(0, 1, 16, 0, 0)), now);
+    award(1);
+    worker(2, 2, null);
+    award(2);
+    assertThat(choose(1)).isEmpty();
+    now = matching.lookAgainAt();
+    assertThat(now).isEqualTo(START.plusMillis(250));
+    assertThat(choose(1)).as("the bid did not come").contains(2);
+  }
+
+  @Test
+  void conversationDoesNotWaitForItsWorkerWhileAnotherIsFree() {
+    soft = List.of(new Requirement("conversation", Comparison.EQUALS, "7"));
+    worker(1, 1, Duration.ofSeconds(1));
+    worker(2, 1, Duration.ofSeconds(1));
+    run(1);
+    award(1);
+    assertThat(choose(1)).contains(2);
+  }
+
+  @Test
+  void slowWorkerGetsNoJobThatFasterBusyOnesFinishSooner() {
+    worker(1, 2, Duration.ofSeconds(1));
+    award(1);
+    award(1);
+    worker(2, 1, Duration.ofSeconds(10));
+    assertThat(choose(18)).as("two slots finish 18 jobs in 10 s").isEmpty();
+    assertThat(matching.lookAgainAt()).isBetween(now.plusMillis(10), now.plusSeconds(1));
+    assertThat(choose(19)).contains(2);
+  }
+
+  @Test
+  void jobDoesNotWaitForAWorkerThatTakesMuchLongerThanExpected() {
+    worker(1, 1, Duration.ofSeconds(1));
+    award(1);
+    worker(2, 1, Duration.ofSeconds(2));
+    assertThat(choose(1)).isEmpty();
+    now = now.plusSeconds(2);
+    assertThat(choose(1)).contains(2);
+  }
+
+  @Test
+  void secondJobWaitsForTheAnswersToAnOpenOffer() {
+    worker(1, 2, null);
+    Instant askedAt = now;
+    assertThat(choose(2, askedAt)).as("the first one leaves at once").contains(1);
+    award(1);
+    assertThat(choose(1, askedAt)).isEmpty();
+    assertThat(matching.lookAgainAt()).isEqualTo(askedAt.plusMillis(20));
+    assertThat(choose(1, ALL_ANSWERED)).contains(1);
+    now = askedAt.plusMillis(20);
+    assertThat(choose(1, askedAt)).as("the others do not answer").contains(1);
+  }
+
+  @Test
+  void longJobWaitsForTheAnswersToAnOpenOffer() {
+    worker(1, 2, Duration.ofSeconds(10));
+    assertThat(choose(1, now)).isEmpty();
+    assertThat(matching.lookAgainAt()).isEqualTo(now.plusMillis(200));
+  }
+
+  // Fixture
+
+  private Optional<Integer> choose(int waiting) {
+    return choose(waiting, ALL_ANSWERED);
+  }
+
+  private Optional<Integer> choose(int waiting, Instant askedAt) {
+    matching.begin();
+    return matching
+        .choose(new Waiting(), pool, waiting, askedAt, now)
+        .map(worker -> SchedulerFixture.number(worker.id()));
+  }
+
+  private Attempt award(int worker) {
+    Attempt attempt =
+        new Attempt(
+            new AttemptId(job(++attempts), 1), peer(worker), pool.worker(peer(worker)).useSlot());
+    pool.started(attempt, now);
+    return attempt;
+  }
+
+  private void run(int worker) {
+    Attempt attempt = award(worker);
+    now = now.plusSeconds(1);
+    pool.ended(new Waiting().spec(), attempt, true, Duration.ofSeconds(3), now);
+  }
+
+  private void worker(int number, int slots, @Nullable Duration runTime) {
+    worker(number, slots, runTime, Attributes.NONE);
+  }
+
+  private void worker(int number, int slots, @Nullable Duration runTime, Attributes attributes) {
+    Bid plain = bid(number, slots, new Load(0, slots, slots, 0, 0));
+    pool.worker(peer(number))
+        .received(
+            new Bid(
+                1,
+                plain.worker(),
+                plain.reservation(),
+                slots,
+                null,
+                plain.validFor(),
+                plain.payloadSizeMax(),
+                plain.load(),
+                runTime,
+                attributes),
+            now);
+  }
+
+  private static Bid bid(int worker, int slots, Load load) {
+    return SchedulerFixture.bid(1, worker, slots, load);
+  }
+
+  private final class Waiting implements WaitingJob {
+    @Override
+    public JobSpec spec() {
+      JobSpec plain = JobSamples.spec(1, 3, Delivery.AT_LEAST_ONCE);
+      return new JobSpec(
+          plain.id(),
+          plain.type(),
+          plain.payload(),
+          plain.timeout(),
+          plain.labels(),
+          3,
+          plain.delivery(),
+          new Preferences(
+              new Requirements(List.of(), soft), policy, Priority.NORMAL, null, false, Set.of()),
+          null);
+    }
+
+    @Override
+    public boolean mayStartAt(KnownWorker worker, Instant at) {
+      return true;
+    }
+
+    @Override
+    public boolean hasTried(PeerId worker) {
+      return tried.contains(SchedulerFixture.number(worker));
+    }
+  }
+}

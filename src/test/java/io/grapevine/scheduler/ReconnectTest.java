@@ -1,0 +1,92 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.testing.JobSamples.START;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.job.DeclineReason;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.FailureCode;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** A lost connection is not a lost job. */
+class ReconnectTest {
+  @Test
+  void workerIsDialledAgainAndKeepsTheJob() {
+    JobFixture fixture = JobFixture.running().connectionLost(1);
+    assertThat(fixture.lines()).containsExactly("dial #1 worker 1");
+    assertThat(fixture.confirmed(1).lines()).containsExactly("payload #1");
+    assertThat(fixture.result(1, 1).outcome().attempts()).isEqualTo(1);
+  }
+
+  @Test
+  void jobWaitsForAnotherSlotIfTheWorkerDoesNotKnowIt() {
+    JobFixture fixture = JobFixture.running().connectionLost(1).declined(1, DeclineReason.NO_BID);
+    assertThat(fixture.lines()).containsExactly("ended #1 DECLINED");
+    assertThat(fixture.isWaiting()).isTrue();
+  }
+
+  @Test
+  void workerThatIsGoneDelaysTheJobByOneSecondAtMost() {
+    JobFixture fixture = JobFixture.running().connectionLost(1);
+    while (fixture.attempts.isHedging()) {
+      fixture.dialFailed(1);
+      if (fixture.attempts.isHedging()) {
+        fixture.whenDue();
+      }
+    }
+    assertThat(fixture.isWaiting()).isTrue();
+    assertThat(Duration.between(START, fixture.now)).isLessThanOrEqualTo(Duration.ofSeconds(1));
+  }
+
+  @Test
+  void searchIsNeverLongerThanTheLease() {
+    JobFixture fixture = JobFixture.running();
+    fixture.now = fixture.now.plusMillis(4_800);
+    fixture.connectionLost(1);
+    assertThat(fixture.attempts.nextDeadline()).contains(fixture.now.plusMillis(200));
+    assertThat(fixture.whenDue().lines()).contains("ended #1 CONNECTION_LOST");
+  }
+
+  /** The timer is late: the event comes when the worker should be given up already. */
+  @Test
+  void jobWaitsForAnotherSlotAtOnceAfterTheLease() {
+    JobFixture fixture = JobFixture.running();
+    fixture.now = fixture.now.plus(fixture.config.lease()).plusMillis(4);
+    assertThat(fixture.connectionLost(1).lines())
+        .containsExactly("ended #1 CONNECTION_LOST", "abandon #1");
+    assertThat(fixture.isWaiting()).isTrue();
+  }
+
+  @Test
+  void atMostOnceJobWaitsForItsWorkerDuringTheLease() {
+    JobFixture fixture = JobFixture.of(3, Delivery.AT_MOST_ONCE).award(1).confirmed(1);
+    fixture.connectionLost(1);
+    while (!fixture.attempts.isOver()) {
+      fixture.whenDue();
+    }
+    assertThat(Duration.between(START, fixture.now)).isEqualTo(fixture.config.lease());
+    assertThat(fixture.failure().code()).isEqualTo(FailureCode.POSSIBLY_STARTED);
+  }
+
+  @Test
+  void workerThatBreaksTheConnectionAgainAndAgainIsGivenUp() {
+    JobFixture fixture = JobFixture.running();
+    int restored = 0;
+    while (fixture.connectionLost(1).attempts.isHedging()) {
+      if (!fixture.lines().contains("dial #1 worker 1")) {
+        fixture.whenDue();
+      }
+      fixture.confirmed(1);
+      restored++;
+    }
+    assertThat(restored).isBetween(2, ReconnectPolicy.PER_ATTEMPT_MAX);
+    assertThat(fixture.isWaiting()).isTrue();
+  }
+
+  @Test
+  void cancellationEndsTheSearch() {
+    assertThat(JobFixture.running().connectionLost(1).cancel().lines())
+        .containsExactly("ended #1 CANCELLED", "abandon #1", "conclude CANCELLED");
+  }
+}

@@ -1,0 +1,386 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.testing.JobSamples.START;
+import static io.grapevine.testing.JobSamples.content;
+import static io.grapevine.testing.JobSamples.job;
+import static io.grapevine.testing.JobSamples.peer;
+import static io.grapevine.testing.JobSamples.receipt;
+import static io.grapevine.testing.JobSamples.reservation;
+import static io.grapevine.testing.JobSamples.spec;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.crawl.CrawlLimits;
+import io.grapevine.crawl.FoundLinks;
+import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Attributes;
+import io.grapevine.job.BatchItem;
+import io.grapevine.job.Bid;
+import io.grapevine.job.Content;
+import io.grapevine.job.DeclineReason;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.Failure;
+import io.grapevine.job.ItemResult;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.Load;
+import io.grapevine.job.Offer;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.Comparables;
+import io.grapevine.scheduler.batch.ShareResult;
+import io.grapevine.testing.Settings;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A scheduler in virtual time, with a journal that stores at once, and workers that bid, run jobs
+ * and keep each slot for the next one.
+ */
+final class SchedulerFixture {
+  static final PeerId SELF = peer(100);
+  static final Duration SECOND = Duration.ofSeconds(1);
+
+  private static final Duration LATENCY = Duration.ofMillis(1);
+  private static final Duration HELD = Duration.ofSeconds(3);
+
+  final Scheduler scheduler;
+  final Map<JobId, List<JobEvent>> journal = new LinkedHashMap<>();
+  final List<SchedulerEffect> effects = new ArrayList<>();
+  final List<Offer> offers = new ArrayList<>();
+
+  /** Each award, such as "7 at 2" for job 7 at worker 2. */
+  final List<String> awards = new ArrayList<>();
+
+  Instant now = START;
+  private final Map<PeerId, Machine> machines = new LinkedHashMap<>();
+  private final Map<AttemptId, Machine> running = new LinkedHashMap<>();
+  private final Map<AttemptId, JobSpec> specs = new LinkedHashMap<>();
+  private final PriorityQueue<Later> network =
+      new PriorityQueue<>(Comparator.comparing(Later::at).thenComparingInt(Later::order));
+  private int order;
+  private int shares = 1_000;
+
+  private record Later(Instant at, int order, Runnable event) {}
+
+  /** A simulated worker. */
+  static final class Machine {
+    final int number;
+    final int slots;
+    final Duration runTime;
+    private int used;
+    private boolean isGone;
+    private boolean isStalled;
+    private @Nullable Failure failure;
+
+    private Machine(int number, int slots, Duration runTime) {
+      this.number = number;
+      this.slots = slots;
+      this.runTime = runTime;
+    }
+
+    /** The worker fails at once what it gets. */
+    Machine failing(@Nullable Failure next) {
+      failure = next;
+      return this;
+    }
+  }
+
+  SchedulerFixture() {
+    this(Settings.scheduler(SELF));
+  }
+
+  SchedulerFixture(SchedulerConfig config) {
+    scheduler = new Scheduler(config, () -> job(shares++), _ -> 0, _ -> 0);
+  }
+
+  static Bid bid(long offer, int worker, int slots) {
+    return bid(offer, worker, slots, new Load(0, slots, slots, 0, 0));
+  }
+
+  static Bid bid(long offer, int worker, int slots, Load load) {
+    return new Bid(
+        offer,
+        peer(worker),
+        reservation(worker),
+        slots,
+        null,
+        HELD,
+        8 << 20,
+        load,
+        null,
+        Attributes.NONE);
+  }
+
+  static int number(PeerId worker) {
+    return IntStream.range(0, 1_000)
+        .filter(number -> peer(number).equals(worker))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  // What happens
+
+  Machine worker(int number, int slots, Duration runTime) {
+    Machine machine = new Machine(number, slots, runTime);
+    machines.put(peer(number), machine);
+    return machine;
+  }
+
+  /** The worker is gone, and its connections break. */
+  void lose(Machine machine) {
+    machine.isGone = true;
+    machines.remove(peer(machine.number));
+    List<AttemptId> lost =
+        running.entrySet().stream()
+            .filter(each -> each.getValue() == machine)
+            .map(Map.Entry::getKey)
+            .toList();
+    lost.forEach(running::remove);
+    lost.forEach(attempt -> news(new AttemptEvent.ConnectionLost(attempt, "reset")));
+    handle(new SchedulerEvent.Disconnected(peer(machine.number)));
+  }
+
+  /** The worker lives, and its jobs do not end. */
+  void stall(int number) {
+    Objects.requireNonNull(machines.get(peer(number))).isStalled = true;
+  }
+
+  void submit(int... numbers) {
+    for (int number : numbers) {
+      submit(spec(number, 3, Delivery.AT_LEAST_ONCE));
+    }
+  }
+
+  void submit(JobSpec spec) {
+    handle(
+        new SchedulerEvent.Submitted(new JobEvent.Submitted(spec.id(), now, spec, SELF), "client"));
+  }
+
+  void submitBatch(int number, int items) {
+    byte[] lines = "1\n".repeat(items).getBytes(StandardCharsets.UTF_8);
+    JobSpec plain = spec(number, 3, Delivery.AT_LEAST_ONCE);
+    submit(
+        new JobSpec(
+            plain.id(),
+            plain.type(),
+            Content.of(ShareFormat.ITEMS_MEDIA_TYPE, lines),
+            plain.timeout(),
+            plain.labels(),
+            3,
+            plain.delivery(),
+            plain.preferences(),
+            plain.id()));
+  }
+
+  void news(AttemptEvent event) {
+    handle(new SchedulerEvent.Attempt(event));
+  }
+
+  /** Lets this time pass, with everything that happens meanwhile. */
+  void run(Duration time) {
+    Instant end = now.plus(time);
+    int steps = 0;
+    while (true) {
+      assertThat(steps++).as("events until %s", now).isLessThan(1_000_000);
+      Instant timer = scheduler.nextDeadline().orElse(Instant.MAX);
+      Instant message = network.isEmpty() ? Instant.MAX : network.element().at();
+      Instant next = Comparables.min(timer, message);
+      if (next.isAfter(end)) {
+        now = end;
+        return;
+      }
+      now = Comparables.max(now, next);
+      if (message.isAfter(timer)) {
+        handle(new SchedulerEvent.DeadlineReached());
+      } else {
+        network.remove().event().run();
+      }
+    }
+  }
+
+  /** Handles an event, with everything that follows at once. */
+  void handle(SchedulerEvent event) {
+    Queue<SchedulerEvent> events = new ArrayDeque<>(List.of(event));
+    while (!events.isEmpty()) {
+      for (SchedulerEffect effect : scheduler.handle(events.remove(), now)) {
+        effects.add(effect);
+        carryOut(effect, events);
+      }
+    }
+  }
+
+  private void later(Duration delay, Runnable event) {
+    network.add(new Later(now.plus(delay), order++, event));
+  }
+
+  private void carryOut(SchedulerEffect effect, Queue<SchedulerEvent> events) {
+    switch (effect) {
+      case SchedulerEffect.Write(long write, JobEvent entry, Content _) -> {
+        journal.computeIfAbsent(entry.job(), _ -> new ArrayList<>()).add(entry);
+        events.add(new SchedulerEvent.Stored(entry.job(), write));
+      }
+      case SchedulerEffect.PublishOffer(Offer offer) -> {
+        offers.add(offer);
+        int count = machines.size();
+        events.add(new SchedulerEvent.OfferPublished(offer.id(), count, count));
+        machines.values().forEach(each -> later(LATENCY, () -> answer(each, offer)));
+      }
+      case SchedulerEffect.Dial dial -> dialled(dial);
+      case SchedulerEffect.SendPayload payload -> later(LATENCY, () -> work(payload.attempt()));
+      case SchedulerEffect.AbandonAttempt(AttemptId attempt, AttemptEnd _) -> free(attempt);
+      case SchedulerEffect.ReadShare(JobId share, CrawlLimits limits) ->
+          later(LATENCY, () -> readShare(share, limits));
+      default -> {}
+    }
+  }
+
+  private void answer(Machine machine, Offer offer) {
+    boolean isMeant = offer.workers().isEmpty() || offer.workers().contains(peer(machine.number));
+    if (machine.isGone || !isMeant) {
+      return;
+    }
+    int free = machine.slots - machine.used;
+    if (free > 0) {
+      Load load = new Load(machine.used, 0, machine.slots, 0, 0);
+      handle(new SchedulerEvent.BidReceived(bid(offer.id(), machine.number, free, load)));
+    } else {
+      Refusal busy = new Refusal(offer.id(), peer(machine.number), RefusalReason.BUSY, "");
+      handle(new SchedulerEvent.RefusalReceived(busy));
+    }
+  }
+
+  private void dialled(SchedulerEffect.Dial dial) {
+    int job = (int) dial.attempt().job().value().getLeastSignificantBits();
+    awards.add(job + " at " + number(dial.worker()));
+    Machine machine = machines.get(dial.worker());
+    if (machine == null) {
+      later(LATENCY, () -> news(new AttemptEvent.DialFailed(dial.attempt(), "refused")));
+    } else if (machine.used >= machine.slots) {
+      later(
+          LATENCY,
+          () ->
+              news(new AttemptEvent.AwardDeclined(dial.attempt(), DeclineReason.NO_CAPACITY, "")));
+    } else {
+      machine.used++;
+      running.put(dial.attempt(), machine);
+      specs.put(dial.attempt(), dial.job());
+      later(LATENCY, () -> news(new AttemptEvent.AwardConfirmed(dial.attempt())));
+    }
+  }
+
+  private void work(AttemptId attempt) {
+    Machine machine = running.get(attempt);
+    if (machine == null) {
+      return;
+    }
+    if (machine.failure != null) {
+      Failure failure = machine.failure;
+      free(attempt);
+      news(new AttemptEvent.WorkFailed(attempt, failure, true, HELD));
+      return;
+    }
+    JobSpec spec = Objects.requireNonNull(specs.get(attempt));
+    int items = spec.batch() == null ? 1 : ShareFormat.count(spec.payload());
+    Instant end = now.plus(machine.runTime.multipliedBy(items));
+    beat(attempt);
+    later(
+        Duration.between(now, end),
+        () -> {
+          if (running.containsKey(attempt) && !machine.isStalled) {
+            free(attempt);
+            Content result = content("result");
+            news(
+                new AttemptEvent.ResultReceived(
+                    attempt, result, receipt(attempt, SELF, peer(machine.number), result), HELD));
+          }
+        });
+  }
+
+  private void beat(AttemptId attempt) {
+    if (running.containsKey(attempt)) {
+      news(new AttemptEvent.HeartbeatReceived(attempt, null));
+      later(SECOND, () -> beat(attempt));
+    }
+  }
+
+  private void free(AttemptId attempt) {
+    Machine machine = running.remove(attempt);
+    if (machine != null) {
+      machine.used--;
+    }
+  }
+
+  /** Each item of a share that succeeded has a result. */
+  private void readShare(JobId id, CrawlLimits limits) {
+    List<JobEvent> history = journal.getOrDefault(id, List.of());
+    if (history.isEmpty() || !(history.getLast() instanceof JobEvent.Concluded end)) {
+      handle(new SchedulerEvent.ShareUnfinished(id));
+      return;
+    }
+    Outcome outcome = end.outcome();
+    List<BatchItem> items =
+        ShareFormat.decode(((JobEvent.Submitted) history.getFirst()).spec().payload());
+    List<ItemResult> results =
+        outcome.failure() == null
+            ? items.stream().map(item -> ItemResult.succeeded(item.number(), content("x"))).toList()
+            : List.of();
+    ShareResult result =
+        new ShareResult(
+            id,
+            outcome.status(),
+            items,
+            results,
+            outcome.failure(),
+            outcome.worker(),
+            history.stream().anyMatch(JobEvent.AttemptStarted.class::isInstance),
+            end.at());
+    handle(new SchedulerEvent.ShareRead(result, new FoundLinks(limits)));
+  }
+
+  // Questions
+
+  /** How many awards each worker got. */
+  Map<Integer, Long> awardsByWorker() {
+    return awards.stream()
+        .map(award -> Integer.valueOf(award.substring(award.lastIndexOf(' ') + 1)))
+        .collect(Collectors.groupingBy(worker -> worker, TreeMap::new, Collectors.counting()));
+  }
+
+  Optional<Outcome> outcome(int job) {
+    List<JobEvent> history = journal.getOrDefault(job(job), List.of());
+    return !history.isEmpty() && history.getLast() instanceof JobEvent.Concluded end
+        ? Optional.of(end.outcome())
+        : Optional.empty();
+  }
+
+  /** The number of single jobs and batches that succeeded. */
+  long succeeded() {
+    return journal.values().stream()
+        .filter(
+            history ->
+                history.getLast() instanceof JobEvent.Concluded end
+                    && end.outcome().status() == JobStatus.SUCCEEDED)
+        .count();
+  }
+}

@@ -1,0 +1,565 @@
+package io.grapevine.simulation;
+
+import static io.grapevine.testing.JobSamples.START;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.Objects.requireNonNull;
+
+import io.grapevine.coordination.journal.InMemoryJobJournal;
+import io.grapevine.coordination.journal.ShareResultReader;
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Attributes;
+import io.grapevine.job.BatchItem;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.ItemResult;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.Offer;
+import io.grapevine.job.Preferences;
+import io.grapevine.job.Receipt;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.job.Usage;
+import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.AttemptEvent;
+import io.grapevine.scheduler.Scheduler;
+import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.Randomised;
+import io.grapevine.testing.Settings;
+import io.grapevine.worker.Assignment;
+import io.grapevine.worker.Readiness;
+import io.grapevine.worker.Worker;
+import io.grapevine.worker.WorkerConfig;
+import io.grapevine.worker.WorkerEffect;
+import io.grapevine.worker.WorkerEvent;
+import java.io.ByteArrayOutputStream;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.TreeMap;
+import java.util.random.RandomGenerator;
+
+/**
+ * Machines of different speed that share their cores among their jobs, as an operating system does,
+ * and requesters that send them jobs. They run the production's {@link Scheduler} and {@link
+ * Worker} in virtual time, without faults but for machines that die. Tests compare the time until
+ * the last result with the least possible one.
+ */
+final class SpreadWorld {
+  static final WorkType COMPUTE = new WorkType("compute");
+
+  /** One way between two peers. */
+  private static final Duration TRIP = Duration.ofNanos(500_000);
+
+  /** Time for a commit of the journal. */
+  private static final Duration COMMIT = Duration.ofMillis(3);
+
+  /** A worker starts no further item of a share after this time. */
+  private static final Duration SLICE = Duration.ofMillis(500);
+
+  private static final Duration LONGEST = Duration.ofHours(2);
+
+  private final PriorityQueue<Happening> queue =
+      new PriorityQueue<>(
+          Comparator.comparing(Happening::at).thenComparingLong(Happening::sequence));
+  private final RandomGenerator random;
+  private final Map<PeerId, Machine> machines = new LinkedHashMap<>();
+  private final Map<PeerId, Requester> requesters = new LinkedHashMap<>();
+  private Instant now = START;
+  private long sequence;
+  private int peers;
+  private int jobs;
+  private int unfinished;
+
+  private record Happening(Instant at, long sequence, Runnable what) {}
+
+  SpreadWorld(long seed) {
+    random = Randomised.ofSeed(seed);
+  }
+
+  Instant now() {
+    return now;
+  }
+
+  /** Something happens after a while. */
+  void after(Duration wait, Runnable what) {
+    queue.add(new Happening(now.plus(wait), sequence++, what));
+  }
+
+  /** Runs until no job is left, and returns the time from now until then. */
+  Duration untilDone() {
+    Instant begin = now;
+    while (unfinished > 0) {
+      Happening next = queue.remove();
+      now = next.at();
+      next.what().run();
+      if (now.isAfter(begin.plus(LONGEST))) {
+        throw new AssertionError(unfinished + " jobs are not done after " + LONGEST);
+      }
+    }
+    return Duration.between(begin, now);
+  }
+
+  /** Lets time pass. */
+  void runFor(Duration time) {
+    Instant end = now.plus(time);
+    while (!queue.isEmpty() && !queue.element().at().isAfter(end)) {
+      Happening next = queue.remove();
+      now = next.at();
+      next.what().run();
+    }
+    now = end;
+  }
+
+  /** Adds a machine that does such work. */
+  Machine machine(int cores, double speed, WorkType... types) {
+    return endpoint(cores, cores, speed, types);
+  }
+
+  /** Adds a machine whose work is done elsewhere, by more or fewer cores than it has processors. */
+  Machine endpoint(int processors, int cores, double speed, WorkType... types) {
+    Machine machine = new Machine(JobSamples.peer(++peers), processors, cores, speed, types);
+    machines.put(machine.id, machine);
+    return machine;
+  }
+
+  Requester requester() {
+    Requester requester = new Requester(JobSamples.peer(++peers));
+    requesters.put(requester.id, requester);
+    return requester;
+  }
+
+  /** The timer of a peer. */
+  private final class Timer {
+    private Instant dueAt = Instant.MAX;
+
+    void set(Optional<Instant> deadline, Runnable timeUp) {
+      Instant due = deadline.orElse(Instant.MAX);
+      if (due.isBefore(dueAt)) {
+        dueAt = due;
+        after(
+            due.isAfter(now) ? Duration.between(now, due) : Duration.ZERO,
+            () -> {
+              if (dueAt.equals(due)) {
+                dueAt = Instant.MAX;
+                timeUp.run();
+              }
+            });
+      }
+    }
+  }
+
+  /** A peer that gets jobs from clients. */
+  final class Requester {
+    final PeerId id;
+    private final InMemoryJobJournal journal = new InMemoryJobJournal(100_000, 1 << 30);
+    private final Map<AttemptId, Machine> workers = new LinkedHashMap<>();
+    private final List<SchedulerEffect.Write> unwritten = new ArrayList<>();
+    private final Scheduler scheduler;
+    private final Timer timer = new Timer();
+
+    /** When each job was awarded first, and when it was over. */
+    final Map<JobId, Instant> starts = new LinkedHashMap<>();
+
+    final Map<JobId, Instant> ends = new LinkedHashMap<>();
+
+    int awards;
+    int offers;
+
+    private Requester(PeerId id) {
+      this.id = id;
+      this.scheduler =
+          new Scheduler(
+              Settings.scheduler(id), SpreadWorld.this::nextJob, _ -> 0, _ -> machines.size());
+    }
+
+    JobId submit(double seconds) {
+      return submit(COMPUTE, seconds, Preferences.NONE);
+    }
+
+    /** Submits a job that takes so long on one core of speed 1. */
+    JobId submit(WorkType type, double seconds, Preferences preferences) {
+      return submit(type, JobSamples.content(Double.toString(seconds)), preferences, false);
+    }
+
+    /** Submits a batch of such jobs. */
+    JobId submitBatch(List<Double> seconds) {
+      StringBuilder lines = new StringBuilder();
+      seconds.forEach(each -> lines.append(each).append('\n'));
+      Content items = Content.of(ShareFormat.ITEMS_MEDIA_TYPE, lines.toString().getBytes(US_ASCII));
+      return submit(COMPUTE, items, Preferences.NONE, true);
+    }
+
+    private JobId submit(WorkType type, Content payload, Preferences preferences, boolean isBatch) {
+      JobId job = nextJob();
+      JobSpec spec =
+          new JobSpec(
+              job,
+              type,
+              payload,
+              LONGEST,
+              new TreeMap<>(),
+              3,
+              Delivery.AT_LEAST_ONCE,
+              preferences,
+              isBatch ? job : null);
+      unfinished++;
+      handle(new SchedulerEvent.Submitted(new JobEvent.Submitted(job, now, spec, id), "a client"));
+      return job;
+    }
+
+    private void handle(SchedulerEvent event) {
+      scheduler.handle(event, now).forEach(this::carryOut);
+      timer.set(scheduler.nextDeadline(), () -> handle(new SchedulerEvent.DeadlineReached()));
+    }
+
+    private void carryOut(SchedulerEffect effect) {
+      switch (effect) {
+        case SchedulerEffect.Write write -> {
+          unwritten.add(write);
+          if (unwritten.size() == 1) {
+            after(COMMIT, this::commit);
+          }
+        }
+        case SchedulerEffect.Notify(JobEvent event) -> notified(event);
+        case SchedulerEffect.PublishOffer(Offer offer) -> publish(offer);
+        case SchedulerEffect.Dial dial -> {
+          Machine worker = requireNonNull(machines.get(dial.worker()));
+          workers.put(dial.attempt(), worker);
+          Assignment assignment = new Assignment(id, dial.attempt(), dial.reservation());
+          worker.tell(
+              new WorkerEvent.AwardReceived(
+                  assignment,
+                  dial.job().type(),
+                  dial.waiting(),
+                  dial.job().payload().size(),
+                  dial.job().payload().digest(),
+                  dial.timeLeft(),
+                  dial.lease()));
+          worker.assignments.put(dial.attempt(), assignment);
+        }
+        case SchedulerEffect.SendPayload(AttemptId attempt, Content payload) -> {
+          Machine worker = requireNonNull(workers.get(attempt));
+          worker.tell(
+              new WorkerEvent.PayloadReceived(
+                  requireNonNull(worker.assignments.get(attempt)), payload));
+        }
+        case SchedulerEffect.AcknowledgeResult(AttemptId attempt) -> {
+          Machine worker = requireNonNull(workers.remove(attempt));
+          worker.tell(
+              new WorkerEvent.ResultAcknowledged(
+                  requireNonNull(worker.assignments.remove(attempt))));
+        }
+        case SchedulerEffect.AbandonAttempt(AttemptId attempt, var _) -> {
+          Machine worker = requireNonNull(workers.remove(attempt));
+          worker.tell(
+              new WorkerEvent.CancelReceived(requireNonNull(worker.assignments.remove(attempt))));
+        }
+        case SchedulerEffect.ReadShare request ->
+            after(COMMIT, () -> handle(new ShareResultReader(journal).answer(request)));
+        case SchedulerEffect.Faulted(JobId job, String on, RuntimeException defect) ->
+            throw new AssertionError(job + " failed on " + on, defect);
+        default -> {}
+      }
+    }
+
+    private void commit() {
+      List<SchedulerEffect.Write> group = List.copyOf(unwritten);
+      unwritten.clear();
+      for (SchedulerEffect.Write write : group) {
+        if (write.event() instanceof JobEvent.Submitted entry) {
+          journal.admit(entry, null, false).join();
+        } else {
+          journal.append(write.event(), write.result()).join();
+        }
+        handle(new SchedulerEvent.Stored(write.event().job(), write.write()));
+      }
+    }
+
+    private void notified(JobEvent event) {
+      if (event instanceof JobEvent.Awarded) {
+        starts.putIfAbsent(event.job(), now);
+        awards++;
+
+      } else if (event instanceof JobEvent.Concluded over) {
+        ends.put(event.job(), now);
+        boolean isShare =
+            journal.find(event.job()).orElseThrow().spec().batch() != null
+                && !journal.find(event.job()).orElseThrow().spec().isBatch();
+        if (!isShare) {
+          unfinished--;
+          if (over.outcome().status() != JobStatus.SUCCEEDED) {
+            throw new AssertionError("a job did not succeed: " + over.outcome());
+          }
+        }
+      }
+    }
+
+    private void publish(Offer offer) {
+      offers++;
+      List<Machine> able =
+          machines.values().stream().filter(each -> each.isAlive && each.does(offer)).toList();
+      for (Machine machine : able) {
+        machine.tell(new WorkerEvent.OfferReceived(offer, 0, 0, Readiness.READY));
+      }
+      after(
+          TRIP,
+          () -> handle(new SchedulerEvent.OfferPublished(offer.id(), able.size(), able.size())));
+    }
+
+    /** A message of a worker arrives. */
+    private void tell(SchedulerEvent event) {
+      after(TRIP, () -> handle(event));
+    }
+  }
+
+  private JobId nextJob() {
+    return JobSamples.job(++jobs);
+  }
+
+  /** A machine with a worker. */
+  final class Machine {
+    final PeerId id;
+    final int cores;
+    private final Worker worker;
+    private final Timer timer = new Timer();
+    private final WorkerConfig config;
+    private final Map<AttemptId, Assignment> assignments = new LinkedHashMap<>();
+    private final Map<Assignment, Run> runs = new LinkedHashMap<>();
+    private double speed;
+    private Instant advancedAt = now;
+    private int epoch;
+    private boolean isAlive = true;
+
+    /** Jobs that it has done, and the most that ran at once. */
+    int done;
+
+    int mostAtOnce;
+
+    private Machine(PeerId id, int processors, int cores, double speed, WorkType... types) {
+      this.id = id;
+      this.cores = cores;
+      this.speed = speed;
+      Map<WorkType, Integer> concurrency = new LinkedHashMap<>();
+      for (WorkType type : types.length == 0 ? new WorkType[] {COMPUTE} : types) {
+        concurrency.put(type, 0);
+      }
+      this.config =
+          Settings.worker(concurrency)
+              .processors(processors)
+              .attributes(Attributes.of(Map.of("name", id.toString())))
+              .config();
+      this.worker = new Worker(id, config, Randomised.ofSeed(random.nextLong()));
+    }
+
+    double speed() {
+      return speed;
+    }
+
+    /** Work that it can do in a second. */
+    double power() {
+      return cores * speed;
+    }
+
+    private boolean does(Offer offer) {
+      return config.concurrency().containsKey(offer.type());
+    }
+
+    /** From now on the machine has this speed. */
+    void becomes(double next) {
+      advance();
+      speed = next;
+      schedule();
+    }
+
+    /** Loses power. The requesters notice that the connections are gone. */
+    void die() {
+      isAlive = false;
+      runs.clear();
+      for (Requester requester : requesters.values()) {
+        requester.tell(new SchedulerEvent.Disconnected(id));
+        List.copyOf(assignments.values()).stream()
+            .filter(each -> each.requester().equals(requester.id))
+            .forEach(
+                each ->
+                    requester.tell(
+                        new SchedulerEvent.Attempt(
+                            new AttemptEvent.ConnectionLost(each.attempt(), "reset"))));
+      }
+    }
+
+    /** A message of a requester arrives. */
+    private void tell(WorkerEvent event) {
+      after(TRIP, () -> handle(event));
+    }
+
+    private void handle(WorkerEvent event) {
+      if (isAlive) {
+        worker.handle(event, now).forEach(this::carryOut);
+        timer.set(worker.nextDeadline(), () -> handle(new WorkerEvent.DeadlineReached()));
+      }
+    }
+
+    private void carryOut(WorkerEffect effect) {
+      switch (effect) {
+        case WorkerEffect.SendBid(PeerId to, var bid) ->
+            requester(to).tell(new SchedulerEvent.BidReceived(bid));
+        case WorkerEffect.SendRefusal(PeerId to, var refusal) ->
+            requester(to).tell(new SchedulerEvent.RefusalReceived(refusal));
+        case WorkerEffect.ConfirmAward(Assignment to) ->
+            news(to, new AttemptEvent.AwardConfirmed(to.attempt()));
+        case WorkerEffect.DeclineAward(Assignment to, var reason, String detail) ->
+            news(to, new AttemptEvent.AwardDeclined(to.attempt(), reason, detail));
+        case WorkerEffect.SendHeartbeat(Assignment to, var progress) ->
+            news(to, new AttemptEvent.HeartbeatReceived(to.attempt(), progress));
+        case WorkerEffect.SendFailure(Assignment to, var failure, boolean started, var slotFor) ->
+            news(to, new AttemptEvent.WorkFailed(to.attempt(), failure, started, slotFor));
+        case WorkerEffect.SendResult(
+                Assignment to,
+                Content result,
+                Usage usage,
+                Duration slotFor) ->
+            news(
+                to,
+                new AttemptEvent.ResultReceived(
+                    to.attempt(),
+                    result,
+                    new Receipt(
+                        to.attempt(),
+                        to.requester(),
+                        id,
+                        result.digest(),
+                        usage,
+                        Bytes.wrap(new byte[0])),
+                    slotFor));
+        case WorkerEffect.StartRun start -> {
+          advance();
+          runs.put(start.assignment(), new Run(start.payload()));
+          mostAtOnce = Math.max(mostAtOnce, runs.size());
+          schedule();
+        }
+        case WorkerEffect.StopRun(Assignment assignment) -> {
+          advance();
+          runs.remove(assignment);
+          schedule();
+        }
+        default -> {}
+      }
+    }
+
+    private Requester requester(PeerId peer) {
+      return requireNonNull(requesters.get(peer));
+    }
+
+    private void news(Assignment to, AttemptEvent event) {
+      requester(to.requester()).tell(new SchedulerEvent.Attempt(event));
+    }
+
+    /** Work done in a second for each run. */
+    private double rate() {
+      return speed * Math.min(1, (double) cores / Math.max(1, runs.size()));
+    }
+
+    private void advance() {
+      double part = Duration.between(advancedAt, now).toNanos() / 1e9 * rate();
+      runs.values().forEach(run -> run.left -= part);
+      advancedAt = now;
+    }
+
+    private void schedule() {
+      int current = ++epoch;
+      double least = runs.values().stream().mapToDouble(run -> run.left).min().orElse(-1);
+      if (least >= 0 || !runs.isEmpty()) {
+        long nanos = (long) Math.ceil(Math.max(0, least) / rate() * 1e9) + 1;
+        after(
+            Duration.ofNanos(nanos),
+            () -> {
+              if (current == epoch && isAlive) {
+                complete();
+              }
+            });
+      }
+    }
+
+    private void complete() {
+      advance();
+      List<WorkerEvent.RunCompleted> ends = new ArrayList<>();
+      runs.forEach(
+          (assignment, run) -> {
+            if (run.left <= 0 && run.isOver()) {
+              done += run.done;
+              Content result = run.result();
+              Usage usage = new Usage(Duration.between(run.begun, now), 0, result.size());
+              ends.add(new WorkerEvent.RunCompleted(assignment, result, usage));
+            }
+          });
+      ends.forEach(end -> runs.remove(end.assignment()));
+      schedule();
+      ends.forEach(this::handle);
+    }
+  }
+
+  /** A job that runs, or the items of a share one after the other. */
+  private final class Run {
+    private final Instant begun = now;
+    private final Deque<BatchItem> items = new ArrayDeque<>();
+    private final boolean isShare;
+    private final ByteArrayOutputStream lines = new ByteArrayOutputStream();
+    private double left;
+    private int done;
+
+    Run(Content payload) {
+      isShare = ShareFormat.isShare(payload);
+      if (isShare) {
+        items.addAll(ShareFormat.decode(payload));
+        left = seconds(items.element().payload());
+      } else {
+        left = seconds(payload.bytes());
+      }
+    }
+
+    private static double seconds(Bytes text) {
+      return Double.parseDouble(new String(text.array(), US_ASCII));
+    }
+
+    /** Goes on with the next item of a share, if there is time. */
+    boolean isOver() {
+      done++;
+      if (!isShare) {
+        return true;
+      }
+      BatchItem item = items.remove();
+      add(ItemResult.succeeded(item.number(), Content.of(Content.JSON, item.payload().array())));
+      if (!items.isEmpty() && Duration.between(begun, now).compareTo(SLICE) < 0) {
+        left = seconds(items.element().payload());
+        return false;
+      }
+      items.forEach(each -> add(ItemResult.deferred(each.number(), Duration.ZERO)));
+      return true;
+    }
+
+    private void add(ItemResult line) {
+      lines.writeBytes(line.text().array());
+      lines.write('\n');
+    }
+
+    Content result() {
+      return isShare
+          ? Content.of(ShareFormat.RESULT_MEDIA_TYPE, lines.toByteArray())
+          : JobSamples.content("done");
+    }
+  }
+}
