@@ -338,11 +338,14 @@ final class Bidder {
     List<Demand> rivals = demands.values().stream().filter(rivalsOf(demand)).toList();
     Map<PeerId, Double> shares = new LinkedHashMap<>();
     rivals.forEach(each -> shares.merge(each.requester(), share(each), Double::sum));
+    Map<PeerId, Instant> turns = new LinkedHashMap<>();
+    rivals.forEach(each -> turns.merge(each.requester(), each.heldSince, (a, b) -> max(a, b)));
     return rivals.stream()
         .filter(Demand::wantsSlot)
         .filter(each -> each.readiness.slots() == 0 || room(each) > 0)
         .min(
             Comparator.comparingDouble((Demand each) -> shares.getOrDefault(each.requester(), 0.0))
+                .thenComparing(each -> turns.getOrDefault(each.requester(), Instant.EPOCH))
                 .thenComparingInt(
                     each ->
                         each.slots() == 0 ? Integer.MIN_VALUE : -each.offer.requirements().size())

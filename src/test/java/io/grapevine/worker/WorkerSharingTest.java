@@ -63,6 +63,17 @@ class WorkerSharingTest {
   }
 
   @Test
+  void requesterGetsNoMoreTurnsForMoreKinds() {
+    WorkerFixture fixture = WorkerFixture.withSlots(1);
+    fixture.offer(OTHER, MANY).start(OTHER, 1, ECHO, MANY);
+    fixture.offer(1);
+    Readiness ready = new Readiness(null, Attributes.of(Map.of("model", "tiny")));
+    fixture.offer(List.of(new Requirement("model", Comparison.EQUALS, "tiny")), ready);
+    fixture.after(AWARD_TIME).completed(OTHER, 1).start(2).after(AWARD_TIME);
+    assertThat(fixture.completed(2).lines()).containsExactly("result #2", "bid 1 for another");
+  }
+
+  @Test
   void kindsOfOneRequesterTakeTurns() {
     WorkerFixture fixture = new WorkerFixture(Settings.worker(Map.of(ECHO, 0, SCRAPE, 0)).config());
     fixture.offer(REQUESTER, ECHO, MANY);
