@@ -254,7 +254,9 @@ final class Attempts {
   }
 
   private void stop(Assignment assignment, LiveAttempt attempt) {
-    end(assignment);
+    live.remove(assignment);
+    bidder.stopped(attempt.award().bid());
+    context.bids.end(assignment);
     if (attempt instanceof Running) {
       context.emit(new WorkerEffect.StopRun(assignment));
       context.report(new WorkerReport.RunEnded(assignment, false));

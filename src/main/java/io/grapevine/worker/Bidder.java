@@ -450,9 +450,8 @@ final class Bidder {
    */
   Duration freed(Reservation bid) {
     forgetSilent();
+    stopped(bid);
     Demand demand = demandOf(bid);
-    demand.running--;
-    capacity.free(demand.type());
     if (demand.isRefused
         || room(demand) == 0
         || firstRival(demand) != demand
@@ -462,6 +461,13 @@ final class Bidder {
     hold(demand);
     context.bids.used(bid, context.now());
     return config.reservation();
+  }
+
+  /** The slot of an attempt is free and not kept, since no message would tell the requester. */
+  void stopped(Reservation bid) {
+    Demand demand = demandOf(bid);
+    demand.running--;
+    capacity.free(demand.type());
   }
 
   private Demand demandOf(Reservation attempt) {

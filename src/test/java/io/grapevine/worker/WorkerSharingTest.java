@@ -47,6 +47,12 @@ class WorkerSharingTest {
   }
 
   @Test
+  void slotOfACancelledAttemptIsGrantedAgainAtOnce() {
+    WorkerFixture fixture = WorkerFixture.running().offer(MANY);
+    assertThat(fixture.cancelled(1).lines()).containsExactly("stop #1", "bid 1 for 100");
+  }
+
+  @Test
   void requesterWithFewerSlotsKeepsItsSlot() {
     WorkerFixture fixture = WorkerFixture.withSlots(4).offer(OTHER, 3).offer(MANY);
     fixture.start(OTHER, 1, ECHO, MANY).start(OTHER, 2, ECHO, MANY);
