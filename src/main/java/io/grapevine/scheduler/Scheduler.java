@@ -35,6 +35,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -681,7 +682,13 @@ public final class Scheduler {
       if (ready == 0 || draining) {
         queue.leave(batch);
       } else {
-        queue.await(batch, Line.of(batches.spec(batch), Set.of()), ready);
+        JobSpec spec = batches.spec(batch);
+        Set<PeerId> failed =
+            dispatcher.pool(Kind.of(spec)).workers().stream()
+                .map(KnownWorker::id)
+                .filter(worker -> batches.hasFailedAt(batch, worker))
+                .collect(Collectors.toUnmodifiableSet());
+        queue.await(batch, Line.of(spec, failed), ready);
         dispatcher.changed();
       }
     }

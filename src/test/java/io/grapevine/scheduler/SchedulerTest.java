@@ -58,6 +58,19 @@ class SchedulerTest {
   }
 
   @Test
+  void batchThatWaitsForAnotherWorkerHoldsUpNoJob() {
+    Failure failure = Failure.transientFailure(FailureCode.WORK_FAILED, "it broke");
+    SchedulerFixture.Machine free = fixture.worker(1, 1, SECOND).failing(failure);
+    fixture.worker(2, 0, SECOND);
+    fixture.submitBatch(1, 1);
+    fixture.run(SECOND);
+    free.failing(null);
+    fixture.submit(2);
+    fixture.run(SECOND.multipliedBy(3));
+    assertThat(fixture.awards).containsExactly("1000 at 1", "2 at 1");
+  }
+
+  @Test
   void jobsOfOneKindAndPriorityStartInTheirOrder() {
     fixture.worker(1, 2, SECOND);
     fixture.submit(range(1, 9));
