@@ -75,6 +75,7 @@ final class KnownWorker {
   private long payloadSizeMax = Long.MAX_VALUE;
   private @Nullable Duration said;
   private Instant heardAt = Instant.MIN;
+  private @Nullable Instant bidAwaitedSince;
   private boolean hasRun;
   private int failures;
   private Instant restsUntil = Instant.MIN;
@@ -105,6 +106,7 @@ final class KnownWorker {
 
   void received(Bid bid, Instant now) {
     heardAt = now;
+    bidAwaitedSince = null;
     load = bid.load();
     attributes = bid.attributes();
     payloadSizeMax = bid.payloadSizeMax();
@@ -154,6 +156,14 @@ final class KnownWorker {
     return running.size() < obtainable;
   }
 
+  /** A job waits for its bid. Returns since when jobs have done so in vain. */
+  Instant awaitBid(Instant now) {
+    if (bidAwaitedSince == null) {
+      bidAwaitedSince = now;
+    }
+    return bidAwaitedSince;
+  }
+
   /** The worker did not answer an offer in time. */
   void forgetRoom() {
     obtainable = 0;
@@ -166,6 +176,7 @@ final class KnownWorker {
 
   void started(AttemptId attempt, Run run) {
     running.put(attempt, run);
+    bidAwaitedSince = null;
     hasRun = true;
     passedOver = 0;
   }

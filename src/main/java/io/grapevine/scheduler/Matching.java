@@ -119,7 +119,7 @@ final class Matching {
     }
     Option best = best(job.spec(), open);
     if (!best.isFree) {
-      Instant until = pool.awaitBid(now).plus(PATIENCE_MAX);
+      Instant until = min(pool.awaitBid(now), best.worker.awaitBid(now)).plus(PATIENCE_MAX);
       if (now.isBefore(until)) {
         return waitUntil(until);
       }

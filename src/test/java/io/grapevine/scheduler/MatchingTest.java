@@ -169,6 +169,19 @@ class MatchingTest {
   }
 
   @Test
+  void awardsInOtherLinesDoNotProlongTheWaitForABid() {
+    pool.worker(peer(1)).received(bid(1, 1, new Load(0, 1, 16, 0, 0)), now);
+    award(1);
+    worker(2, 3, null);
+    award(2);
+    assertThat(choose(1)).isEmpty();
+    now = matching.lookAgainAt();
+    worker(3, 1, null);
+    award(3);
+    assertThat(choose(99)).contains(2);
+  }
+
+  @Test
   void conversationDoesNotWaitForItsWorkerWhileAnotherIsFree() {
     soft = List.of(new Requirement("conversation", Comparison.EQUALS, "7"));
     worker(1, 1, Duration.ofSeconds(1));
