@@ -59,6 +59,11 @@ final class FairQueue {
     return new Place(priority, band(priority).nextTurn(client), order++);
   }
 
+  /** A place before the jobs whose turn it is now. */
+  Place presentPlace(Priority priority) {
+    return new Place(priority, band(priority).turn - 1, order++);
+  }
+
   /**
    * Adds a job, or moves it to another line.
    *

@@ -82,8 +82,16 @@ final class JobQueue {
     put(job, RESUMED, job.isBatch() ? batches : hasWorker ? active : waiting(job));
   }
 
+  /** Adds a share, which is active at once. If it has to wait again, it does so at the front. */
+  void addShare(JobSpec share) {
+    put(share, queue.presentPlace(share.preferences().priority()), RESUMED, active);
+  }
+
   private void put(JobSpec job, String client, Room room) {
-    FairQueue.Place place = queue.newPlace(job.preferences().priority(), client);
+    put(job, queue.newPlace(job.preferences().priority(), client), client, room);
+  }
+
+  private void put(JobSpec job, FairQueue.Place place, String client, Room room) {
     if (entries.putIfAbsent(job.id(), new Entry(job, place, client, room)) != null) {
       throw new IllegalStateException("job " + job.id() + " is here already");
     }

@@ -635,7 +635,7 @@ public final class Scheduler {
     JobSpec share = batches.cut(batch, worker.id(), slots);
     JobEvent.Submitted entry =
         new JobEvent.Submitted(share.id(), effects.now(), share, config.self());
-    queue.resume(share, true);
+    queue.addShare(share);
     admissions.put(share.id(), new Admission(entry, effects.write(entry, null)));
     return add(share, entry.at());
   }

@@ -73,6 +73,7 @@ final class SchedulerFixture {
   final List<String> awards = new ArrayList<>();
 
   Instant now = START;
+  String client = "client";
   private final Map<PeerId, Machine> machines = new LinkedHashMap<>();
   private final Map<AttemptId, Machine> running = new LinkedHashMap<>();
   private final Map<AttemptId, JobSpec> specs = new LinkedHashMap<>();
@@ -174,7 +175,7 @@ final class SchedulerFixture {
 
   void submit(JobSpec spec) {
     handle(
-        new SchedulerEvent.Submitted(new JobEvent.Submitted(spec.id(), now, spec, SELF), "client"));
+        new SchedulerEvent.Submitted(new JobEvent.Submitted(spec.id(), now, spec, SELF), client));
   }
 
   void submitBatch(int number, int items) {

@@ -45,6 +45,24 @@ class SchedulerTest {
   }
 
   @Test
+  void declinedShareKeepsThePlaceOfItsBatch() {
+    fixture.worker(1, 1, SECOND);
+    for (int batch = 1; batch <= 3; batch++) {
+      fixture.client = "client " + batch;
+      fixture.submitBatch(batch, 100);
+    }
+    fixture.run(SECOND.multipliedBy(15));
+    fixture.worker(2, 0, SECOND);
+    long offer = fixture.offers.getLast().id();
+    fixture.handle(new SchedulerEvent.BidReceived(SchedulerFixture.bid(offer, 2, 1)));
+    String declined = fixture.awards.getLast();
+    assertThat(declined).endsWith(" at 2");
+    fixture.awards.clear();
+    fixture.run(SECOND.multipliedBy(5));
+    assertThat(fixture.awards).startsWith(declined.replace(" at 2", " at 1"));
+  }
+
+  @Test
   void burstSpreadsAlthoughOneWorkerIsKnownAlready() {
     for (int worker = 1; worker <= 3; worker++) {
       fixture.worker(worker, 16, SECOND);
