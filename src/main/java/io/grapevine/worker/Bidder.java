@@ -25,6 +25,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -75,6 +76,9 @@ final class Bidder {
 
   /** The one that got a slot last comes last. */
   private final SequencedMap<Purpose, Demand> demands = new LinkedHashMap<>();
+
+  /** The demands that have slots. They are few, however many kinds of jobs requesters make up. */
+  private final Set<Demand> holders = new LinkedHashSet<>();
 
   private final BoundedMap<Kind, RunTimes> runTimes = new BoundedMap<>(DEMANDS_MAX);
   private double cpu;
@@ -142,14 +146,15 @@ final class Bidder {
       return 1;
     }
     if (room > 0 && demand.readiness.slots() > 0) {
-      room = Math.min(room, demand.readiness.slots() - sum(rivalsOf(demand), Demand::slots));
+      int used = holders.stream().filter(rivalsOf(demand)).mapToInt(Demand::slots).sum();
+      room = Math.min(room, demand.readiness.slots() - used);
     }
     return Math.clamp(Bid.SLOTS_MAX - (long) demand.slots(), 0, Math.max(0, room));
   }
 
   private boolean isBlocked(Demand demand) {
     Duration longest = max(BLOCKED_MAX, Objects.requireNonNullElse(runTime(demand), Duration.ZERO));
-    return demands.values().stream()
+    return holders.stream()
         .filter(other -> other.slots() > 0 && capacity.areShared(demand.type(), other.type()))
         .allMatch(other -> context.isPast(other.heldSince.plus(longest)));
   }
@@ -289,6 +294,7 @@ final class Bidder {
 
   /** Grants the free slots to jobs that wait, and returns the demands that got a bid. */
   Set<Demand> grantFree() {
+    holders.removeIf(each -> each.slots() == 0);
     forgetSilent();
     releaseUnused(waiting -> waiting.wantsSlot() && room(waiting) < waiting.waiting - waiting.held);
     Map<Demand, Integer> granted = new LinkedHashMap<>();
@@ -322,8 +328,12 @@ final class Bidder {
    * than is free keeps its turn, or smaller jobs would starve it.
    */
   private @Nullable Demand nextInTurn() {
+    // Without slots of a handler, all demands of a type have the same rivals.
+    Set<WorkType> seen = new LinkedHashSet<>();
     for (Demand demand : demands.values()) {
-      if (demand.wantsSlot() && room(demand) > 0) {
+      if (demand.wantsSlot()
+          && room(demand) > 0
+          && (demand.readiness.slots() > 0 || seen.add(demand.type()))) {
         Demand first = firstRival(demand);
         if (room(first) > 0) {
           return first;
@@ -360,6 +370,7 @@ final class Bidder {
 
   private void hold(Demand demand) {
     capacity.take(demand.type());
+    holders.add(demand);
     demand.held++;
     demand.heldSince = context.now();
     demands.putLast(demand.purpose, demand);
@@ -397,7 +408,7 @@ final class Bidder {
           && demands.values().stream()
               .anyMatch(
                   other ->
-                      other != holder && isInNeed.test(other) && rivalsOf(other).test(holder))) {
+                      other != holder && rivalsOf(other).test(holder) && isInNeed.test(other))) {
         release(holder);
       }
     }
