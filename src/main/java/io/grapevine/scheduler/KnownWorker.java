@@ -120,6 +120,10 @@ final class KnownWorker {
     for (int i = 0; i < free; i++) {
       add(bid.reservation(), now.plus(bid.validFor()));
     }
+    if (bid.validFor().compareTo(AWARD_TIME) <= 0) {
+      // No job waits for another bid that cannot be used.
+      forgetSlots();
+    }
   }
 
   private void add(ReservationId reservation, Instant until) {

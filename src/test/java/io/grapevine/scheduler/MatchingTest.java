@@ -192,6 +192,27 @@ class MatchingTest {
   }
 
   @Test
+  void bidThatEndsBeforeAnAwardCanComeDelaysNoJob() {
+    Load idle = new Load(0, 1, 16, 0, 0);
+    Duration moment = Duration.ofMillis(1);
+    Bid useless =
+        new Bid(
+            1,
+            peer(1),
+            JobSamples.reservation(1),
+            1,
+            0,
+            moment,
+            1 << 20,
+            idle,
+            moment,
+            Attributes.NONE);
+    pool.worker(peer(1)).received(useless, now);
+    worker(2, 1, Duration.ofSeconds(1));
+    assertThat(choose(1)).contains(2);
+  }
+
+  @Test
   void slowWorkerGetsNoJobThatFasterBusyOnesFinishSooner() {
     worker(1, 2, Duration.ofSeconds(1));
     award(1);
