@@ -7,6 +7,8 @@ import static io.grapevine.testing.JobSamples.peer;
 import static io.grapevine.testing.JobSamples.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.Attributes;
+import io.grapevine.job.Bid;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -33,6 +35,38 @@ class SchedulerTest {
   private final SchedulerFixture fixture = new SchedulerFixture();
 
   // Awards
+
+  @Test
+  void jobThatIsTooLargeForTheWorkerHoldsUpNoSmallOne() {
+    JobSpec plain = spec(1, 3, Delivery.AT_LEAST_ONCE);
+    fixture.submit(
+        new JobSpec(
+            plain.id(),
+            plain.type(),
+            content("x".repeat(100_000)),
+            plain.timeout(),
+            plain.labels(),
+            3,
+            plain.delivery(),
+            plain.preferences(),
+            null));
+    fixture.submit(2);
+    Bid any = SchedulerFixture.bid(fixture.offers.getLast().id(), 1, 1);
+    fixture.handle(
+        new SchedulerEvent.BidReceived(
+            new Bid(
+                any.offer(),
+                any.worker(),
+                any.reservation(),
+                1,
+                0,
+                SECOND,
+                64 << 10,
+                any.load(),
+                null,
+                Attributes.NONE)));
+    assertThat(fixture.awards).containsExactly("2 at 1");
+  }
 
   @Test
   void burstSpreadsOverAllWorkers() {
