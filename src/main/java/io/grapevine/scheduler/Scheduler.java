@@ -589,7 +589,16 @@ public final class Scheduler {
       return !effects.isBehind()
           && batches.ready(spec.id()) > 0
           && spec.preferences().accepts(worker.id())
-          && !(hasTried(worker.id()) && isAnotherPresent(worker, now));
+          && !(hasTried(worker.id()) && isAnotherPresent(worker, now))
+          && !hasDeclined(worker.id());
+    }
+
+    /** Whether a share waits that this worker declined a moment ago. More would only pile up. */
+    private boolean hasDeclined(PeerId worker) {
+      return batches.shares(spec.id()).stream()
+          .anyMatch(
+              share ->
+                  queue.lineOf(share).filter(line -> line.pausing().contains(worker)).isPresent());
     }
 
     private boolean isAnotherPresent(KnownWorker worker, Instant now) {

@@ -79,6 +79,18 @@ class SchedulerTest {
   }
 
   @Test
+  void batchPilesUpNoSharesAtAWorkerThatDeclines() {
+    fixture.worker(1, 0, SECOND);
+    fixture.submitBatch(1, 2_000);
+    for (int bids = 0; bids < 100; bids++) {
+      long offer = fixture.offers.getLast().id();
+      fixture.handle(new SchedulerEvent.BidReceived(SchedulerFixture.bid(offer, 1, 16)));
+      fixture.run(Duration.ofMillis(100));
+    }
+    assertThat(fixture.scheduler.load().active()).isEqualTo(16);
+  }
+
+  @Test
   void declinedShareKeepsThePlaceOfItsBatch() {
     fixture.worker(1, 1, SECOND);
     for (int batch = 1; batch <= 3; batch++) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +67,11 @@ public final class BatchScheduler {
   /** The specification of a batch that is not over. */
   public JobSpec spec(JobId batch) {
     return Objects.requireNonNull(batches.get(batch)).spec();
+  }
+
+  /** The shares of a batch that are not settled. */
+  public Set<JobId> shares(JobId batch) {
+    return Objects.requireNonNull(batches.get(batch)).shares();
   }
 
   /** Allows a batch to run. */
