@@ -23,14 +23,15 @@ export function form(schema, example) {
     field(name, member === true ? {} : member, given[name], (schema.required ?? []).includes(name)));
   // Members of the example that the schema does not describe are kept as JSON.
   const rest = Object.fromEntries(Object.entries(given).filter(([name]) => !(name in schema.properties)));
-  const further = schema.additionalProperties !== false
-    && field('', { description: 'Further members, as a JSON object.' }, rest, false);
+  const further = schema.additionalProperties === false
+    ? null
+    : field('', { description: 'Further members, as a JSON object.' }, rest, false);
   return {
-    element: h('div', { class: 'fields' }, fields.map(one => one.element), further && further.element),
+    element: h('div', { class: 'fields' }, fields.map(one => one.element), further?.element),
     text() {
       const members = fields.map(one => [one.name, one.read()]).filter(([, json]) => json !== undefined)
         .map(([name, json]) => `${JSON.stringify(name)}:${json}`);
-      const more = (further && further.read())?.trim().slice(1, -1).trim();
+      const more = further?.read()?.trim().slice(1, -1).trim();
       return `{${[...members, ...(more ? [more] : [])].join(',')}}`;
     },
     mark(pointer, text) {
@@ -74,7 +75,7 @@ function control(id, schema, value, required) {
   }
   if (type === 'boolean') {
     const box = h('input', { id, type: 'checkbox', checked: value ?? schema.default });
-    return [box, () => (box.checked || required || value !== undefined ? String(box.checked) : undefined)];
+    return [box, () => (box.checked || required || (value ?? schema.default) !== undefined ? String(box.checked) : undefined)];
   }
   if (type === 'integer' || type === 'number') {
     const input = h('input', { id, type: 'number', required, min: schema.minimum, max: schema.maximum,
@@ -89,7 +90,7 @@ function control(id, schema, value, required) {
       : h('input', { type: schema.format === 'uri' ? 'url' : 'text', ...properties });
     return [input, () => (input.value === '' && !required ? undefined : JSON.stringify(input.value))];
   }
-  const text = value === undefined || (typeof value === 'object' && !Object.keys(value).length) ? '' : JSON.stringify(value, null, 2);
+  const text = value === undefined || (!required && JSON.stringify(value) === '{}') ? '' : JSON.stringify(value, null, 2);
   const area = h('textarea', { id, class: 'json', rows: Math.min(10, text.split('\n').length + 1), spellcheck: 'false', required, value: text });
   return [area, () => (area.value.trim() === '' ? undefined : checkedJson(area.value))];
 }
