@@ -4757,8 +4757,13 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/Member"
+        privateNetwork:
+          type: boolean
+          description: Whether the network has a key. Invitations and removals need
+            one.
       required:
       - items
+      - privateNetwork
     Network:
       type: object
       description: The connections and topics of this peer.

@@ -24,15 +24,18 @@ export async function show({ element, signal, may }) {
   };
   const read = async () => {
     try {
-      const { items } = await get('network/members', {}, signal);
-      render(members, h('h2', null, 'Members'), table(items, may, read));
+      const { items, privateNetwork } = await get('network/members', {}, signal);
+      if (!invitation.hasChildNodes()) {
+        render(invitation, privateNetwork ? offer() : firstSteps());
+      }
+      render(members, h('h2', null, 'Members'), table(items, privateNetwork && may('admin'), read));
     } catch (failure) {
       if (failure.name !== 'AbortError') {
         render(members, problem(failure));
       }
     }
   };
-  render(invitation, may('admin')
+  const offer = () => (may('admin')
     ? [
       h('p', null, 'An invitation is one line. The new machine needs it once, and must reach this one.'),
       h('p', { class: 'actions' }, action('Make an invitation', invite, { class: 'button' })),
@@ -42,14 +45,25 @@ export async function show({ element, signal, may }) {
   await read();
 }
 
-function table(members, may, changed) {
+/** A network without a key has no invitations. */
+function firstSteps() {
+  return [
+    h('p', null, 'This network has no key, and so no invitations: it runs on one machine for trying things out, or is open to all.'),
+    h('p', null, 'To begin a network of your own machines, stop this peer. Build the jar and start it:'),
+    copyable('./mvnw -q package -Dmaven.test.skip=true && java -jar target/grapevine.jar'),
+    h('p', null, 'Then reload this page. It will make an invitation for the other machines.'),
+    h('p', { class: 'quiet' }, 'If you set grapevine.network.open, start the new machine with it too, and with an address of this one in grapevine.network.bootstrap.'),
+  ];
+}
+
+function table(members, mayRemove, changed) {
   return h('table', { class: 'members' },
     h('thead', null, h('tr', null, ['Machine', 'State', 'Last seen', ''].map(text => h('th', null, text)))),
     h('tbody', null, members.map(member => h('tr', { 'data-key': member.peerId },
       h('td', null, machine(member.peerId, member.name)),
       h('td', null, member.self ? 'this one' : member.connected ? 'connected' : 'not connected'),
       h('td', null, member.lastSeen && !member.self ? age(member.lastSeen) : ''),
-      h('td', { class: 'end' }, !member.self && may('admin')
+      h('td', { class: 'end' }, !member.self && mayRemove
         && action('Remove', async () => {
           await remove(member.peerId, peerName(member.name, member.peerId));
           await changed();

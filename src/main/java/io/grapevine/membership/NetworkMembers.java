@@ -5,6 +5,8 @@ import java.util.Set;
 
 /** Invites machines to the private network and removes them. */
 public interface NetworkMembers {
+  /** Whether this peer has a private network. */
+  boolean isPrivate();
 
   /**
    * An invitation for any number of machines, valid until a machine is removed.

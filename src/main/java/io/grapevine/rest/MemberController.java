@@ -87,7 +87,8 @@ final class MemberController {
                     .reversed()
                     .thenComparing(MemberView::name, Comparator.nullsLast(String::compareTo))
                     .thenComparing(MemberView::peerId))
-            .toList());
+            .toList(),
+        members.isPrivate());
   }
 
   @DeleteMapping(

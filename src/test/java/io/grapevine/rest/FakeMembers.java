@@ -24,6 +24,11 @@ final class FakeMembers implements NetworkMembers {
   }
 
   @Override
+  public boolean isPrivate() {
+    return true;
+  }
+
+  @Override
   public Invitation invite() throws MembershipException {
     requireChangeable();
     try {

@@ -163,8 +163,13 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   }
 
   @Override
+  public boolean isPrivate() {
+    return !keys().isEmpty();
+  }
+
+  @Override
   public Invitation invite() throws MembershipException {
-    if (keys().isEmpty() || hosts.isEmpty()) {
+    if (!isPrivate() || hosts.isEmpty()) {
       throw new MembershipException(whyFixed);
     }
     if (history().openKey().isEmpty()) {

@@ -27,7 +27,10 @@ public final class Page {
       List<WorkerView> items, @Schema(description = CURSOR) @Nullable String nextCursor) {}
 
   @Schema(name = "MemberPage", description = "Members, this peer first, then the connected ones.")
-  public record Members(List<MemberView> items) {}
+  public record Members(
+      List<MemberView> items,
+      @Schema(description = "Whether the network has a key. Invitations and removals need one.")
+          boolean privateNetwork) {}
 
   @Schema(name = "OutcomePage", description = "Outcomes, the latest first.")
   public record Outcomes(
