@@ -2374,6 +2374,117 @@ paths:
       security:
       - key:
         - read
+  /api/v1/jobs/{id}/payload:
+    get:
+      tags:
+      - jobs
+      summary: Fetch the payload
+      description: "The bytes as they were submitted. Only the client that submitted\
+        \ the job gets them, and only from the peer that stores the job. No client\
+        \ gets the payload of a live job or a batch."
+      operationId: getJobPayload
+      parameters:
+      - name: id
+        in: path
+        required: true
+        schema:
+          type: string
+          format: uuid
+      responses:
+        "200":
+          description: The payload.
+          headers:
+            ETag:
+              description: SHA-256 of the bytes.
+              style: simple
+              schema:
+                type: string
+          content:
+            '*/*':
+              schema:
+                type: string
+                format: binary
+            application/json:
+              schema: {}
+        "400":
+          description: Invalid request.
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+              examples:
+                invalid-request:
+                  $ref: "#/components/examples/invalid-request"
+        "401":
+          description: Key needed.
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+              examples:
+                unauthenticated:
+                  $ref: "#/components/examples/unauthenticated"
+        "403":
+          description: Payload is private. Right is missing. Foreign request.
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+              examples:
+                payload-private:
+                  $ref: "#/components/examples/payload-private"
+                right-missing:
+                  $ref: "#/components/examples/right-missing"
+                foreign-request:
+                  $ref: "#/components/examples/foreign-request"
+        "404":
+          description: Job not found.
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+              examples:
+                job-not-found:
+                  $ref: "#/components/examples/job-not-found"
+        "406":
+          description: Not acceptable.
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+              examples:
+                not-acceptable:
+                  $ref: "#/components/examples/not-acceptable"
+        "500":
+          description: Internal error.
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+              examples:
+                internal:
+                  $ref: "#/components/examples/internal"
+        "503":
+          description: Overloaded. Requester cannot be reached. Issuer is unreachable.
+          headers:
+            Retry-After:
+              description: Seconds until the client should retry.
+              schema:
+                type: integer
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+              examples:
+                overloaded:
+                  $ref: "#/components/examples/overloaded"
+                requester-unreachable:
+                  $ref: "#/components/examples/requester-unreachable"
+                issuer-unreachable:
+                  $ref: "#/components/examples/issuer-unreachable"
+      security:
+      - key:
+        - read
   /api/v1/jobs/{id}/result:
     get:
       tags:
@@ -5380,6 +5491,14 @@ components:
         detail: "Other machines can reach this peer, so calls need a key: Authorization:\
           \ Bearer KEY. The peer logs the address of its page with a key when it starts.\
           \ Its operator can make more keys."
+    payload-private:
+      summary: Payload is private
+      value:
+        type: /problems/payload-private
+        title: Payload is private
+        status: 403
+        detail: "Only the client that submitted a job reads its payload, at the peer\
+          \ that stores the job."
     right-missing:
       summary: Right is missing
       value:

@@ -54,6 +54,9 @@ public interface CoordinationService {
    */
   Optional<ContentRange> result(JobId id, int from, int most);
 
+  /** Part of the payload, with the same parameters; empty if there is no such job. */
+  Optional<ContentRange> payload(JobId id, int from, int most);
+
   /** The history so far, the oldest first; empty if there is no such job. */
   List<JobEvent> history(JobId id);
 

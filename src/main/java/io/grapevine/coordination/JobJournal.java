@@ -65,6 +65,11 @@ public interface JobJournal extends AutoCloseable {
   /** The payload of a job, also when it is over; empty if there is no such job. */
   Optional<Content> payload(JobId id);
 
+  /** Part of the payload, as {@link #result(JobId, int, int)} gives part of the result. */
+  default Optional<ContentRange> payload(JobId id, int from, int most) {
+    return payload(id).map(whole -> ContentRange.of(whole, from, most));
+  }
+
   /** The result; empty if there is none. */
   Optional<Content> result(JobId id);
 

@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param preferences the client's preferences for the worker
  * @param batch the batch whose share this job is, or its own id if it is the batch as a whole;
  *     absent for a single job
+ * @param client name of the client that submitted the job; absent for a share. It is not sent to
+ *     other peers.
  */
 public record JobSpec(
     JobId id,
@@ -31,7 +33,8 @@ public record JobSpec(
     int maxAttempts,
     Delivery delivery,
     Preferences preferences,
-    @Nullable JobId batch) {
+    @Nullable JobId batch,
+    @Nullable String client) {
 
   /**
    * @throws IllegalArgumentException if the timeout is not positive or no attempt is allowed
@@ -44,6 +47,20 @@ public record JobSpec(
       throw new IllegalArgumentException("a job needs at least one attempt");
     }
     labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
+  }
+
+  /** A job without a client. */
+  public JobSpec(
+      JobId id,
+      WorkType type,
+      Content payload,
+      Duration timeout,
+      SortedMap<String, String> labels,
+      int maxAttempts,
+      Delivery delivery,
+      Preferences preferences,
+      @Nullable JobId batch) {
+    this(id, type, payload, timeout, labels, maxAttempts, delivery, preferences, batch, null);
   }
 
   /** A single job without preferences. */
@@ -83,11 +100,13 @@ public record JobSpec(
             preferences.attemptTimeout(),
             preferences.hedged(),
             preferences.workers());
-    return new JobSpec(id, type, payload, timeout, labels, maxAttempts, delivery, changed, batch);
+    return new JobSpec(
+        id, type, payload, timeout, labels, maxAttempts, delivery, changed, batch, client);
   }
 
   /** The same job with another payload. */
   public JobSpec withPayload(Content bytes) {
-    return new JobSpec(id, type, bytes, timeout, labels, maxAttempts, delivery, preferences, batch);
+    return new JobSpec(
+        id, type, bytes, timeout, labels, maxAttempts, delivery, preferences, batch, client);
   }
 }

@@ -2,8 +2,11 @@ package io.grapevine.rest;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.job.ContentRange;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.rest.access.Access;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.Problems;
@@ -29,8 +32,9 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * Serves the result of a job with the media type that the worker gave it. The worker may be
- * hostile, so a browser must not guess the type or run anything, and saves other types as a file.
+ * Serves the payload of a job, and its result with the media type that the worker gave it. The
+ * worker may be hostile, so a browser must not guess the type or run anything, and saves other
+ * types as a file.
  */
 @RestController
 @Tag(name = "jobs")
@@ -43,10 +47,13 @@ final class JobResultController {
           "application/json", "text/plain", "image/png", "image/jpeg", "image/gif", "image/webp");
 
   private final CoordinationService service;
+  private final Submissions submissions;
   private final Semaphore readers;
 
-  JobResultController(CoordinationService service, RestProperties properties) {
+  JobResultController(
+      CoordinationService service, Submissions submissions, RestProperties properties) {
     this.service = service;
+    this.submissions = submissions;
     this.readers = new Semaphore(properties.eventStreamsMax(), true);
   }
 
@@ -75,7 +82,55 @@ final class JobResultController {
     JobId jobId = Parameters.jobId(id);
     Job job = service.find(jobId).orElseThrow(() -> Parameters.jobNotFound(id));
     ContentRange content = service.result(jobId, 0, 0).orElseThrow(() -> noResult(job));
-    Resource bytes = new ResultResource(service, jobId, content.size(), readers);
+    return send(jobId, content, service::result, request);
+  }
+
+  @GetMapping(JobController.PATH + "/{id}/payload")
+  @Operation(
+      operationId = "getJobPayload",
+      summary = "Fetch the payload",
+      description =
+          "The bytes as they were submitted. Only the client that submitted the job gets them, and"
+              + " only from the peer that stores the job. No client gets the payload of a live job"
+              + " or a batch.",
+      responses =
+          @ApiResponse(
+              responseCode = "200",
+              description = "The payload.",
+              headers = @Header(name = "ETag", description = "SHA-256 of the bytes."),
+              content =
+                  @io.swagger.v3.oas.annotations.media.Content(
+                      mediaType = "*/*",
+                      schema = @Schema(type = "string", format = "binary"))))
+  @Problems({
+    ProblemType.JOB_NOT_FOUND,
+    ProblemType.PAYLOAD_PRIVATE,
+    ProblemType.OVERLOADED,
+    ProblemType.REQUESTER_UNREACHABLE
+  })
+  ResponseEntity<Resource> payload(
+      @PathVariable @Schema(format = "uuid") String id, HttpServletRequest request) {
+    JobId jobId = Parameters.jobId(id);
+    JobSpec job = service.find(jobId).orElseThrow(() -> Parameters.jobNotFound(id)).spec();
+    if (job.delivery() == Delivery.LIVE || job.batch() != null) {
+      throw ProblemException.of(
+          ProblemType.PAYLOAD_PRIVATE, "The input of a live job or a batch is not shown.");
+    }
+    // A member that forwards a call could name any client.
+    if (Access.isForwarded(request) || !submissions.client(request).equals(job.client())) {
+      throw ProblemException.of(
+          ProblemType.PAYLOAD_PRIVATE,
+          "Only the client that submitted the job sees its input, and only at %s."
+              .formatted(service.names().label(service.names().self())));
+    }
+    ContentRange content =
+        service.payload(jobId, 0, 0).orElseThrow(() -> Parameters.jobNotFound(id));
+    return send(jobId, content, service::payload, request);
+  }
+
+  private ResponseEntity<Resource> send(
+      JobId id, ContentRange content, ContentResource.Source source, HttpServletRequest request) {
+    Resource bytes = new ContentResource(source, id, content.size(), readers);
     String range = request.getHeader(HttpHeaders.RANGE);
     if (range != null && !canSend(range, bytes)) {
       return ResponseEntity.status(HttpStatus.REQUESTED_RANGE_NOT_SATISFIABLE)

@@ -81,7 +81,7 @@ class JobResultTest extends RestTest {
   @Test
   void largeResultIsReadInParts() throws Exception {
     Job job = service.given("echo", "1", Map.of());
-    String large = "0123456789".repeat(ResultResource.PART_SIZE / 4);
+    String large = "0123456789".repeat(ContentResource.PART_SIZE / 4);
     JobStories.succeed(service, job, "text/plain", large);
     String path = "/api/v1/jobs/" + job.id() + "/result";
 
@@ -111,7 +111,7 @@ class JobResultTest extends RestTest {
   void deletedResultBreaksTheAnswerOff() throws Exception {
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(
-        service, job, "application/json", "x".repeat(128 * ResultResource.PART_SIZE));
+        service, job, "application/json", "x".repeat(128 * ContentResource.PART_SIZE));
     HttpRequest request = to("/api/v1/jobs/" + job.id() + "/result").build();
 
     try (InputStream body = CLIENT.send(request, BodyHandlers.ofInputStream()).body()) {

@@ -59,6 +59,7 @@ class OpenApiContractTest extends RestTest {
             "/api/v1/jobs/{id}",
             "/api/v1/jobs/{id}/cancel",
             "/api/v1/jobs/{id}/events",
+            "/api/v1/jobs/{id}/payload",
             "/api/v1/jobs/{id}/result",
             "/api/v1/network",
             "/api/v1/network/invitations",

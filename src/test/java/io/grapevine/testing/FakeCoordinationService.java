@@ -226,7 +226,8 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
             request.maxAttempts() == null ? 3 : request.maxAttempts(),
             request.delivery(),
             request.preferences(),
-            isBatch ? id : null);
+            isBatch ? id : null,
+            request.client());
     return given(
         new JobEvent.Submitted(
             spec.id(), Instant.ofEpochSecond(1_700_000_000L + ids), spec, Peers.SELF));
@@ -291,6 +292,11 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
   @Override
   public Optional<ContentRange> result(JobId id, int from, int most) {
     return result(id).map(whole -> ContentRange.of(whole, from, most));
+  }
+
+  @Override
+  public Optional<ContentRange> payload(JobId id, int from, int most) {
+    return find(id).map(job -> ContentRange.of(job.spec().payload(), from, most));
   }
 
   @Override

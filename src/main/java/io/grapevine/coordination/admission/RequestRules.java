@@ -94,7 +94,8 @@ public final class RequestRules {
         attempts == null ? config.defaultAttempts() : attempts,
         request.delivery(),
         request.preferences(),
-        isBatch(request) ? id : null);
+        isBatch(request) ? id : null,
+        request.client());
   }
 
   /** A batch has the longest timeout, because its duration is unknown. */

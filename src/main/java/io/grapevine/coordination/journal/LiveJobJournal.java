@@ -76,6 +76,11 @@ public final class LiveJobJournal implements JobJournal {
   }
 
   @Override
+  public Optional<ContentRange> payload(JobId id, int from, int most) {
+    return of(id).payload(id, from, most);
+  }
+
+  @Override
   public Optional<Content> result(JobId id) {
     return of(id).result(id);
   }

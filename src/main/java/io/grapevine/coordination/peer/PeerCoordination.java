@@ -212,6 +212,11 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   @Override
+  public Optional<ContentRange> payload(JobId id, int from, int most) {
+    return components.journal().payload(id, from, most);
+  }
+
+  @Override
   public Optional<Content> result(JobId id) {
     return components.journal().result(id);
   }

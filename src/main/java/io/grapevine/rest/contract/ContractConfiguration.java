@@ -70,7 +70,7 @@ class ContractConfiguration {
       Paths sorted = new Paths();
       new TreeMap<>(contract.getPaths()).forEach(sorted::addPathItem);
       contract.setPaths(sorted);
-      addJsonResult(contract);
+      addJsonContent(contract);
       addRights(contract);
       nameCrawls(contract);
     };
@@ -125,10 +125,12 @@ class ContractConfiguration {
                         }));
   }
 
-  /** A JSON result is any value, which annotations cannot say. */
-  private static void addJsonResult(OpenAPI contract) {
-    PathItem path = requireNonNull(contract.getPaths().get("/api/v1/jobs/{id}/result"));
-    ApiResponse result = requireNonNull(path.getGet().getResponses().get("200"));
-    result.getContent().addMediaType("application/json", new MediaType().schema(new JsonSchema()));
+  /** A JSON payload or result is any value, which annotations cannot say. */
+  private static void addJsonContent(OpenAPI contract) {
+    for (String name : List.of("payload", "result")) {
+      PathItem path = requireNonNull(contract.getPaths().get("/api/v1/jobs/{id}/" + name));
+      ApiResponse body = requireNonNull(path.getGet().getResponses().get("200"));
+      body.getContent().addMediaType("application/json", new MediaType().schema(new JsonSchema()));
+    }
   }
 }

@@ -32,6 +32,10 @@ public enum ProblemType {
       "Other machines can reach this peer, so calls need a key: Authorization: Bearer KEY. The peer"
           + " logs the address of its page with a key when it starts. Its operator can make more"
           + " keys."),
+  PAYLOAD_PRIVATE(
+      403,
+      "Payload is private",
+      "Only the client that submitted a job reads its payload, at the peer that stores the job."),
   RIGHT_MISSING(
       403,
       "Right is missing",

@@ -234,12 +234,12 @@ final class JobTables {
         .optional();
   }
 
-  Optional<ContentRange> resultPart(JobId id, int from, int most) {
+  Optional<ContentRange> part(JobId id, int kind, int from, int most) {
     return reads
         .sql(
             "SELECT media_type, length(content), digest, substr(content, ?, ?) FROM job_contents"
                 + " WHERE job = ? AND kind = ?")
-        .params(from + 1, most, Columns.id(id), RESULT)
+        .params(from + 1, most, Columns.id(id), kind)
         .query(
             (row, number) ->
                 new ContentRange(

@@ -277,6 +277,13 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   @Override
+  public Optional<ContentRange> payload(JobId id, int from, int most) {
+    return stored(id)
+        .map(job -> ContentRange.of(job.payload(), from, most))
+        .or(() -> read(() -> tables.part(id, JobTables.PAYLOAD, from, most)));
+  }
+
+  @Override
   public Optional<Content> result(JobId id) {
     if (stored(id).isPresent()) {
       return Optional.empty();
@@ -296,7 +303,7 @@ public final class SqlJobJournal implements JobJournal {
         .find(id)
         .map(FinishedJobs.Finished::result)
         .map(whole -> ContentRange.of(whole, from, most))
-        .or(() -> read(() -> tables.resultPart(id, from, most)));
+        .or(() -> read(() -> tables.part(id, JobTables.RESULT, from, most)));
   }
 
   @Override

@@ -106,6 +106,8 @@ public abstract class JobJournalContract {
     assertThat(journal.result(job(1))).contains(result);
     assertThat(journal.result(job(1), 1, 2)).contains(ContentRange.of(result, 1, 2));
     assertThat(journal.payload(job(1))).contains(submitted(1).spec().payload());
+    assertThat(journal.payload(job(1), 1, 2))
+        .contains(ContentRange.of(submitted(1).spec().payload(), 1, 2));
   }
 
   @Test

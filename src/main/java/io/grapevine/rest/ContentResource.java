@@ -1,6 +1,5 @@
 package io.grapevine.rest;
 
-import io.grapevine.coordination.CoordinationService;
 import io.grapevine.job.ContentRange;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.problem.ProblemException;
@@ -9,30 +8,36 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.springframework.core.io.AbstractResource;
 
 /**
- * The body of a response with a result. It is read from the journal in parts while the client
- * reads, so a slow client keeps only one part in memory.
+ * The body of a response with a payload or a result. It is read from the journal in parts while the
+ * client reads, so a slow client keeps only one part in memory.
  */
-final class ResultResource extends AbstractResource {
+final class ContentResource extends AbstractResource {
   /** Most bytes that are read at once. */
   static final int PART_SIZE = 128 * 1024;
 
   private static final Duration WAIT_MAX = Duration.ofSeconds(10);
 
-  private final CoordinationService service;
+  /** Reads a part from the journal. */
+  interface Source {
+    Optional<ContentRange> read(JobId job, int from, int most);
+  }
+
+  private final Source source;
   private final JobId job;
   private final int size;
   private final Semaphore readers;
 
   /**
-   * @param readers a permit for each result that is being read
+   * @param readers a permit for each body that is being read
    */
-  ResultResource(CoordinationService service, JobId job, int size, Semaphore readers) {
-    this.service = service;
+  ContentResource(Source source, JobId job, int size, Semaphore readers) {
+    this.source = source;
     this.job = job;
     this.size = size;
     this.readers = readers;
@@ -45,7 +50,7 @@ final class ResultResource extends AbstractResource {
 
   @Override
   public String getDescription() {
-    return "result of job " + job;
+    return "content of job " + job;
   }
 
   /**
@@ -82,10 +87,10 @@ final class ResultResource extends AbstractResource {
     public int read(byte[] target, int offset, int length) throws IOException {
       if (part.available() == 0 && next < size) {
         byte[] bytes =
-            service
-                .result(job, next, PART_SIZE)
+            source
+                .read(job, next, PART_SIZE)
                 .map(ContentRange::bytes)
-                .orElseThrow(() -> new IOException("the result was deleted while it was read"))
+                .orElseThrow(() -> new IOException("the job was deleted while it was read"))
                 .array();
         next += bytes.length;
         part = new ByteArrayInputStream(bytes);
