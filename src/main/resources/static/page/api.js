@@ -26,7 +26,8 @@ export function address(path, parameters = {}) {
   return ROOT + path + (query.size ? '?' + query : '');
 }
 
-export async function call(method, path, { parameters, body, headers, signal } = {}) {
+/** The response to a call that succeeds, with its body unread. */
+export async function send(method, path, { parameters, body, headers, signal } = {}) {
   let response;
   try {
     response = await fetch(address(path, parameters), {
@@ -43,14 +44,24 @@ export async function call(method, path, { parameters, body, headers, signal } =
   }
   const lead = Date.parse(response.headers.get('Date')) - Date.now();
   clockLead = Math.abs(lead) > 2000 ? lead : 0;
-  const answer = response.status === 204 ? null : await response.json().catch(() => ({}));
   if (!response.ok) {
     if (response.status === 401) {
       dispatchEvent(new Event('unauthorized'));
     }
-    throw new Problem(response.status, answer ?? {});
+    throw new Problem(response.status, await response.json().catch(() => ({})));
   }
-  return answer;
+  return response;
+}
+
+export async function call(method, path, options) {
+  const response = await send(method, path, options);
+  return response.status === 204 ? null : response.json().catch(() => ({}));
+}
+
+/** A payload or a result as text; with a size, only its first bytes. */
+export async function getText(path, signal, size) {
+  const response = await send('GET', path, { signal, headers: { Accept: '*/*', ...(size && { Range: `bytes=0-${size - 1}` }) } });
+  return response.text();
 }
 
 export const get = (path, parameters, signal) => call('GET', path, { parameters, signal });

@@ -67,21 +67,22 @@ export const peerName = (name, id) => name || (id ? '…' + id.slice(-8) : '');
 
 /**
  * JSON with line breaks. The tokens stay as they are: parsing would change numbers that are longer than the browser's.
+ * The text may be cut off, or no JSON at all.
  */
 export function indentedJson(text) {
-  const tokens = text.match(/"(?:[^"\\]|\\.)*"|[[\]{},:]|[^\s[\]{},:"]+/g) ?? [];
+  const tokens = text.match(/"(?:[^"\\]|\\.)*"?|[[\]{},:]|[^\s[\]{},:"]+/g) ?? [];
   let depth = 0;
   let result = '';
+  const line = () => '\n' + '  '.repeat(Math.max(0, Math.min(depth, 20)));
   tokens.forEach((token, place) => {
-    const line = '\n' + '  '.repeat(depth);
     if (token === '{' || token === '[') {
       depth++;
-      result += token + ('}]'.includes(tokens[place + 1]) ? '' : line + '  ');
+      result += token + ('}]'.includes(tokens[place + 1]) ? '' : line());
     } else if (token === '}' || token === ']') {
       depth--;
-      result += ('{['.includes(tokens[place - 1]) ? '' : '\n' + '  '.repeat(depth)) + token;
+      result += ('{['.includes(tokens[place - 1]) ? '' : line()) + token;
     } else {
-      result += token === ',' ? ',' + line : token === ':' ? ': ' : token;
+      result += token === ',' ? ',' + line() : token === ':' ? ': ' : token;
     }
   });
   return result;
