@@ -3,6 +3,7 @@
 import { get, now } from './api.js';
 import { h, render } from './dom.js';
 import { count, milliseconds, plural, span } from './format.js';
+import { jobName } from './job-name.js';
 import { emptyJobs, jobRow } from './jobs.js';
 import { every, live, paced } from './live.js';
 import { network } from './network.js';
@@ -124,7 +125,7 @@ function card(one, running) {
     one.load ? load(one, jobs.length) : h('p', { class: 'quiet' }, 'Accepts jobs, does no work itself'),
     h('ul', { class: 'doing' },
       jobs.slice(0, SHOWN_PER_MACHINE).map(job => h('li', null,
-        h('a', { href: link('jobs/' + job.id) }, job.type), ' ', duration(job.attempts.at(-1)?.startedAt ?? job.submittedAt))),
+        h('a', { href: link('jobs/' + job.id) }, jobName(job)), ' ', duration(job.attempts.at(-1)?.startedAt ?? job.submittedAt))),
       jobs.length > SHOWN_PER_MACHINE && h('li', null,
         h('a', { href: link('jobs', { status: 'RUNNING', worker: one.peerId }) }, `${count(jobs.length - SHOWN_PER_MACHINE)} more`))),
     now() - Date.parse(one.lastSeen) > 60000 && h('p', { class: 'quiet' }, 'Last seen ', age(one.lastSeen)));

@@ -3,6 +3,7 @@
 import { call, get } from './api.js';
 import { h, render } from './dom.js';
 import { peerName, plural } from './format.js';
+import { jobName } from './job-name.js';
 import { live, paced } from './live.js';
 import { network } from './network.js';
 import { action, age, choice, duration, heading, problem, status, STATUS_TEXT, STATUSES } from './parts.js';
@@ -21,7 +22,7 @@ export function jobRow(job) {
   const tries = job.attempts?.length ?? 0;
   return h('a', { class: 'row job', href: link('jobs/' + job.id) },
     status(job.status),
-    h('span', { class: 'type' }, job.type),
+    h('span', { class: 'type' }, jobName(job)),
     h('span', { class: 'where' }, worker, tries > 1 && h('span', { class: 'tries' }, `${tries} tries`)),
     h('span', { class: 'labels' }, Object.entries(job.labels ?? {}).map(([name, value]) =>
       h('span', { class: 'label' }, `${name}=${value}`))),

@@ -149,7 +149,7 @@ abstract class PageFixture {
             null,
             Delivery.AT_LEAST_ONCE,
             new Preferences(Requirements.NONE, null, Priority.NORMAL, null, false, workers),
-            "test",
+            InetAddress.getLoopbackAddress().getHostAddress(), // The same client as the browser.
             null);
     Submission answer = peer("laptop").getBean(Peer.class).coordination().submit(request);
     assertThat(answer).isInstanceOf(Submission.Accepted.class);

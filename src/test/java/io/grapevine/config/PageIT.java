@@ -99,7 +99,7 @@ class PageIT extends PageFixture {
     browser.see("slots busy");
     browser.see("4 running jobs");
     photograph("machines", 1200, 660);
-    browser.click("summarise");
+    browser.click("summarise episode-12.mp3");
     browser.see("works on it");
     gate.countDown();
     browser.see("Succeeded after");

@@ -1,0 +1,66 @@
+// Names of jobs. Every reader gets the list of jobs, so the list tells nothing of their payloads. The page asks for the
+// beginning of each payload that it shows, and gets those of its own client.
+
+import { getText } from './api.js';
+import { h } from './dom.js';
+import { paced } from './live.js';
+
+const BEGINNING = 2048;
+const LENGTH_MAX = 80;
+const REMEMBERED_MAX = 2000;
+
+/** Limits the calls while new jobs rush through a list. */
+const READ_AT_ONCE = 5;
+const PAUSE = 200;
+
+/** Members whose text names a job, the best first. */
+const TELLING = ['name', 'title', 'prompt', 'content', 'input', 'file', 'path', 'url', 'query', 'text'];
+
+/** By the id of the job; empty for a payload that is private. */
+const names = new Map();
+
+/** The label "name", else a text of the payload, else the model; empty if there is none. */
+export function nameOf(job, payload = '') {
+  return job.labels?.name || excerpt(payload) || names.get(job.id)
+    || job.requirements?.hard.find(one => one.attribute === 'model')?.value || '';
+}
+
+/** The type and the name for a list. The end of the id stands in for a missing name. */
+export function jobName(job) {
+  const isUnread = !job.labels?.name && job.delivery !== 'LIVE' && !names.has(job.id);
+  if (isUnread) {
+    readSoon();
+  }
+  return [job.type, ' ', h('span', { class: 'job-name', 'data-unread': isUnread && job.id }, nameOf(job) || '…' + job.id.slice(-6))];
+}
+
+function excerpt(payload) {
+  const beginning = payload.slice(0, BEGINNING);
+  const member = TELLING.map(name => new RegExp(String.raw`"${name}"\s*:\s*("(?:[^"\\]|\\[^u]|\\u.{4})+)`).exec(beginning)).find(Boolean);
+  const text = (member ? JSON.parse(member[1] + '"') : beginning.replace(/["{}]/g, '')).replace(/\s+/g, ' ').trim();
+  return text.length > LENGTH_MAX ? text.slice(0, LENGTH_MAX) + '…' : text;
+}
+
+let isReading = false;
+
+const readSoon = paced(async () => {
+  const ids = new Set([...document.querySelectorAll('[data-unread]')].map(one => one.dataset.unread));
+  if (ids.size && !isReading) {
+    isReading = true;
+    await Promise.all([...ids].slice(0, READ_AT_ONCE).map(read));
+    isReading = false;
+    readSoon();
+  }
+}, PAUSE, new AbortController().signal);
+
+async function read(id) {
+  const name = await getText(`jobs/${encodeURIComponent(id)}/payload`, null, BEGINNING).then(excerpt).catch(() => '');
+  names.set(id, name);
+  if (names.size > REMEMBERED_MAX) {
+    names.delete(names.keys().next().value);
+  }
+  for (const element of document.querySelectorAll(`[data-unread="${CSS.escape(id)}"]`)) {
+    delete element.dataset.unread;
+    element.textContent = name || element.textContent;
+  }
+}
