@@ -1,41 +1,53 @@
 // A new job: the payload by a form or as JSON, and the options that few jobs need.
 
-import { call, uniqueKey } from './api.js';
+import { call, get, getText, uniqueKey } from './api.js';
 import { h, render } from './dom.js';
-import { indentedJson } from './format.js';
+import { indentedJson, milliseconds } from './format.js';
+import { liveOutput } from './live-output.js';
+import { INFERENCE, streamed, withKnownModel } from './models.js';
 import { network } from './network.js';
 import { heading, problem } from './parts.js';
+import { curlButton, optionsOf, requestBody } from './request.js';
 import { link, replace } from './router.js';
 import { checkedJson, form, hasForm } from './schema-form.js';
 
-export async function show({ element, parameters, may }) {
+export async function show({ element, parameters, signal, may }) {
   if (!may('submit')) {
     render(element, heading('New job'), h('p', { class: 'note warn' }, 'Your key lets you read jobs, but not submit them.'));
     return;
   }
   await network.whenRead();
   const names = network.typeNames();
-  const name = parameters.type || (names.includes('echo') ? 'echo' : names[0]) || 'echo';
+  const earlier = parameters.from ? await earlierJob(parameters.from, signal) : null;
+  const name = earlier?.type || parameters.type || (names.includes('echo') ? 'echo' : names[0]) || 'echo';
   const type = network.types.find(one => one.name === name);
-  const payload = editor(type);
-  const options = optionFields();
+  const isModel = name === INFERENCE;
+  const payload = editor(type?.payloadSchema, isModel ? withKnownModel(type?.example) : type?.example, earlier?.payload);
+  const options = optionFields(earlier?.options ?? {});
+  const output = liveOutput(signal);
   const failure = h('div');
   // The same key for each try, so that a job is submitted once even if its answer was lost.
   const key = uniqueKey();
 
+  const body = (text = payload.text()) => requestBody(name, text, options.read());
+  const stored = h('button', { type: 'submit', class: isModel ? 'button quiet' : 'button' }, 'Submit');
+  const live = h('button', { type: 'submit', class: isModel ? 'button' : 'button quiet' }, 'Run live');
+
   async function submit(event) {
     event.preventDefault();
-    const button = event.target.querySelector('[type=submit]');
-    button.disabled = true;
+    stored.disabled = live.disabled = true;
     render(failure);
     try {
-      const body = `{"type":${JSON.stringify(name)},"payload":${payload.text()}${options.text()}}`;
-      const job = await call('POST', 'jobs', { body, headers: { 'Idempotency-Key': key + hash(body) } });
-      location.hash = link('jobs/' + job.id);
+      if (event.submitter === live) {
+        await output.run(isModel ? body(streamed(payload.text())) : body());
+      } else {
+        const job = await call('POST', 'jobs', { body: body(), headers: { 'Idempotency-Key': key + hash(body()) } });
+        location.hash = link('jobs/' + job.id);
+      }
     } catch (wrong) {
       render(failure, complaint(wrong, payload));
-      button.disabled = false;
     }
+    stored.disabled = live.disabled = false;
   }
 
   element.replaceChildren(
@@ -49,12 +61,26 @@ export async function show({ element, parameters, may }) {
       payload.element,
       options.element,
       failure,
-      h('div', { class: 'actions' }, h('button', { type: 'submit', class: 'button' }, 'Submit'))));
+      h('div', { class: 'actions' }, isModel ? [live, stored] : [stored, live]),
+      h('p', { class: 'hint' }, 'Submit stores the job and its result. Run live shows the output as it is written, stores nothing, and stops if you leave.'),
+      curlButton(body),
+      output.element));
+}
+
+/** A job that is to run again with changes. */
+async function earlierJob(id, signal) {
+  const path = 'jobs/' + encodeURIComponent(id);
+  const [job, payload] = await Promise.all([get(path, {}, signal), getText(path + '/payload', signal)]);
+  if (job.type === INFERENCE && job.requirements) {
+    // The peer adds this requirement from the payload, which may now name another model.
+    job.requirements.hard = job.requirements.hard.filter(one => one.attribute !== 'model');
+  }
+  return { type: job.type, payload, options: optionsOf(job) };
 }
 
 function complaint(wrong, payload) {
   if (wrong instanceof SyntaxError) {
-    return h('p', { class: 'note bad', role: 'alert' }, `The payload is not JSON: ${wrong.message}`);
+    return h('p', { class: 'note bad', role: 'alert' }, `A field is not JSON: ${wrong.message}`);
   }
   const unmarked = (wrong.errors ?? []).filter(error => !payload.mark(error.pointer ?? '', error.detail));
   return [
@@ -72,22 +98,31 @@ function hash(text) {
   return (value >>> 0).toString(16);
 }
 
-/** The payload as a form where the schema allows one, and always as JSON. */
-function editor(type) {
-  const example = JSON.stringify(type?.example ?? {}, null, 2);
-  const area = h('textarea', { id: 'payload', class: 'json', rows: Math.min(16, example.split('\n').length + 2), spellcheck: 'false', value: example });
+/** Whether two JSON texts differ only in their spacing and the order of their members. */
+function isSameJson(one, other) {
+  const lines = text => indentedJson(text).split(/,?\n/).sort().join('\n');
+  return lines(one) === lines(other);
+}
+
+/**
+ * The payload as a form where the schema allows one, and always as JSON. It begins with the payload of an earlier job, or
+ * else with the example. An earlier payload that the form would change, such as a long number, begins as JSON.
+ */
+function editor(schema, example, earlier) {
+  const first = indentedJson(earlier ?? JSON.stringify(example ?? {}));
+  const area = h('textarea', { id: 'payload', class: 'json', rows: Math.min(16, first.split('\n').length + 2), spellcheck: 'false', value: first });
   const raw = h('div', { class: 'field' }, h('label', { for: 'payload' }, 'Payload'), area);
-  if (!hasForm(type?.payloadSchema)) {
+  if (!hasForm(schema)) {
     return { element: raw, text: () => checkedJson(area.value), mark: () => false };
   }
-  let fields = form(type.payloadSchema, type.example);
-  let isRaw = false;
-  const place = h('div', null, fields.element);
-  const toggle = h('button', { type: 'button', class: 'link', onclick: swap }, 'Edit as JSON');
+  let fields = form(schema, JSON.parse(first));
+  let isRaw = earlier !== undefined && !isSameJson(earlier, fields.text());
+  const place = h('div', null, isRaw ? raw : fields.element);
+  const toggle = h('button', { type: 'button', class: 'link', onclick: swap }, isRaw ? 'Edit as a form' : 'Edit as JSON');
   function swap() {
     try {
       if (isRaw) {
-        fields = form(type.payloadSchema, JSON.parse(area.value));
+        fields = form(schema, JSON.parse(area.value));
         place.replaceChildren(fields.element);
       } else {
         area.value = indentedJson(fields.text());
@@ -106,37 +141,43 @@ function editor(type) {
   };
 }
 
-function optionFields() {
-  const input = (id, label, hint, properties) => {
-    const control = h('input', { id, ...properties });
-    return { control, element: h('div', { class: 'field' }, h('label', { for: id }, label), control, h('span', { class: 'hint' }, hint)) };
-  };
-  const choose = (id, label, options) => {
-    const control = h('select', { id }, options.map(([value, text]) => h('option', { value }, text)));
-    return { control, element: h('div', { class: 'field' }, h('label', { for: id }, label), control) };
-  };
-  const fields = {
-    timeout: input('timeout', 'Time limit in seconds', 'For the whole job, waiting and retries included.', { type: 'number', min: 1, placeholder: 60 }),
-    maxAttempts: input('attempts', 'Attempts at most', 'How often the job may be started.', { type: 'number', min: 1, placeholder: 3 }),
-    labels: input('labels', 'Labels', 'Your own names and values, such as team=search, with commas between them.', { type: 'text' }),
-    worker: choose('worker', 'Machine', [['', 'any free machine'], ...network.workerChoices()]),
-    priority: choose('priority', 'Priority', [['', 'normal'], ['HIGH', 'high'], ['LOW', 'low']]),
-    delivery: choose('delivery', 'If a worker is lost', [['', 'run the job elsewhere'], ['AT_MOST_ONCE', 'fail, never run it twice']]),
-  };
-  const read = () => {
-    const value = name => fields[name].control.value.trim();
-    const labels = value('labels').split(',').map(one => one.trim()).filter(Boolean).map(one => one.split(/=(.*)/s));
+/** The fields for the options. Given options stay exactly as they are until their field is changed. */
+function optionFields(given) {
+  const field = (label, hint, control, value, parse = text => text) => {
+    control.value = value ?? '';
+    const first = control.value;
     return {
-      timeout: value('timeout') && `PT${value('timeout')}S`,
-      maxAttempts: Number(value('maxAttempts')),
-      labels: labels.length > 0 && Object.fromEntries(labels.map(([name, text]) => [name, text ?? ''])),
-      workers: value('worker') && [value('worker')],
-      priority: value('priority'),
-      delivery: value('delivery'),
+      element: h('div', { class: 'field' }, h('label', { for: control.id }, label), control, h('span', { class: 'hint' }, hint)),
+      isChanged: () => control.value !== first,
+      read: () => control.value.trim() && parse(control.value.trim()),
     };
   };
-  return {
-    element: h('details', null, h('summary', null, 'Options'), h('div', { class: 'grid' }, Object.values(fields).map(field => field.element))),
-    text: () => Object.entries(read()).filter(([, value]) => value).map(([name, value]) => `,${JSON.stringify(name)}:${JSON.stringify(value)}`).join(''),
+  const select = (id, options) => h('select', { id }, options.map(([value, text]) => h('option', { value }, text)));
+  const fields = {
+    timeout: field('Time limit in seconds', 'For the whole job, waiting and retries included.',
+      h('input', { id: 'timeout', type: 'number', min: 0, step: 'any', placeholder: 60 }),
+      given.timeout && milliseconds(given.timeout) / 1000, text => `PT${text}S`),
+    maxAttempts: field('Attempts at most', 'How often the job may be started.',
+      h('input', { id: 'attempts', type: 'number', min: 1, placeholder: 3 }), given.maxAttempts, Number),
+    labels: field('Labels', 'Such as team=search, with commas between them. The label name names the job.',
+      h('input', { id: 'labels' }), Object.entries(given.labels ?? {}).map(pair => pair.join('=')).join(', '), parseLabels),
+    workers: field('Machine', '', select('worker', [['', 'any free machine'], ...network.workerChoices(given.workers?.[0])]),
+      given.workers?.[0], id => [id]),
+    priority: field('Priority', '', select('priority', [['', 'normal'], ['HIGH', 'high'], ['LOW', 'low']]), given.priority),
+    delivery: field('If a worker is lost', '',
+      select('delivery', [['', 'run the job elsewhere'], ['AT_MOST_ONCE', 'fail, never run it twice']]), given.delivery),
+    requirements: field('Requirements', 'On the machine, as JSON.', h('textarea', { id: 'requirements', class: 'json', spellcheck: 'false' }),
+      JSON.stringify(given.requirements), JSON.parse),
   };
+  const changes = () => Object.entries(fields).filter(([, one]) => one.isChanged()).map(([name, one]) => [name, one.read()]);
+  return {
+    element: h('details', { open: Boolean(given.requirements?.hard.length || given.workers) },
+      h('summary', null, 'Options'), h('div', { class: 'grid' }, Object.values(fields).map(one => one.element))),
+    read: () => ({ ...given, ...Object.fromEntries(changes()) }),
+  };
+}
+
+function parseLabels(text) {
+  const pairs = text.split(',').map(one => one.trim()).filter(Boolean).map(one => one.split(/=(.*)/s));
+  return Object.fromEntries(pairs.map(([name, value]) => [name, value ?? '']));
 }

@@ -1,0 +1,117 @@
+// A live job: the page holds its connection and shows its output as it is written.
+
+import { send } from './api.js';
+import { content, isText, piecesOf, SHOWN_MAX, suffix } from './content.js';
+import { announce, h, render } from './dom.js';
+import { bytes } from './format.js';
+import { paced } from './live.js';
+import { markdown } from './markdown.js';
+import { answerText, thoughtText } from './models.js';
+import { link } from './router.js';
+
+/** Output may be endless. Beyond this many bytes, only its end is shown. */
+const KEPT_MAX = 16000000;
+
+/** The section for the output, and what runs a job in it. The signal cancels the job. */
+export function liveOutput(signal) {
+  const element = h('section', { hidden: true });
+
+  async function run(body) {
+    const stopping = new AbortController();
+    const stop = h('button', { type: 'button', class: 'button quiet danger', onclick: () => stopping.abort() }, 'Stop');
+    const state = h('p', { class: 'quiet' });
+    const place = h('div', { class: 'output' });
+    let job = '';
+    // Leaving this page would cancel the job.
+    const say = text => render(state, text, ' ', h('a', { href: link('jobs/' + job), target: '_blank' }, job ? 'Show the job' : 'Show the jobs'));
+    element.replaceChildren(h('div', { class: 'heading' }, h('h2', null, 'Output'), stop), state, place);
+    element.hidden = false;
+    say('Waiting for the first output.');
+    stop.focus();
+    element.scrollIntoView({ block: 'nearest' });
+    try {
+      const response = await send('POST', 'jobs/live', { body, headers: { Accept: '*/*' }, signal: AbortSignal.any([signal, stopping.signal]) });
+      const worker = response.headers.get('Grapevine-Worker') ?? 'The worker';
+      job = response.headers.get('Grapevine-Job');
+      say(`${worker} is writing.`);
+      say(`${worker} wrote ${bytes(await follow(response, place))}.`);
+    } catch (failure) {
+      if (!job && failure.name !== 'AbortError') {
+        element.hidden = true;
+        throw failure;
+      }
+      say(failure.name === 'AbortError' ? 'Stopped.' : 'The output broke off.');
+    }
+    stop.remove();
+    announce(state.firstChild.data);
+  }
+
+  return { element, run };
+}
+
+/** Shows the body while it comes, and then like a stored result. Returns its size, and throws if it breaks off. */
+async function follow(response, place) {
+  const type = response.headers.get('Content-Type');
+  const reader = response.body.getReader();
+  const tail = tailView();
+  const kept = [];
+  let size = 0;
+  render(place, isText(type) && tail.box);
+  try {
+    for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
+      size += piece.value.length;
+      tail.add(piece.value);
+      if (size <= KEPT_MAX) {
+        kept.push(piece.value);
+      }
+    }
+  } finally {
+    if (size <= KEPT_MAX) {
+      const whole = new Blob(kept, { type: 'application/octet-stream' });
+      const { scrollTop } = tail.box;
+      place.replaceChildren(isText(type) ? content(await whole.text(), type) : '',
+        h('p', null, h('button', { type: 'button', class: 'link', onclick: () => save(whole, 'output' + suffix(type)) }, 'Download')));
+      place.querySelector('.result')?.scrollTo(0, scrollTop);
+    }
+  }
+  if (tail.endsWithError()) {
+    throw new Error('The job failed.');
+  }
+  return size;
+}
+
+/** The end of a growing text. Of a language model it shows the thoughts, and then the answer. */
+function tailView() {
+  const box = h('div', { class: 'result', tabindex: 0 });
+  const decoder = new TextDecoder();
+  const end = text => text.slice(-SHOWN_MAX);
+  let source = '';
+  let thought = '';
+  let answer = '';
+  const draw = paced(() => {
+    const isAtEnd = box.scrollTop + box.clientHeight >= box.scrollHeight - 10;
+    render(box, answer ? markdown(answer) : thought ? h('p', { class: 'quiet' }, thought) : h('pre', null, source));
+    if (isAtEnd) {
+      box.scrollTop = box.scrollHeight;
+    }
+  }, 100, new AbortController().signal);
+  return {
+    box,
+    add(piece) {
+      const text = source + decoder.decode(piece, { stream: true });
+      const values = piecesOf(text.slice(source.lastIndexOf('\n') + 1, text.lastIndexOf('\n') + 1));
+      source = end(text);
+      thought = end(thought + values.map(thoughtText).join(''));
+      answer = end(answer + values.map(answerText).join(''));
+      draw();
+    },
+    endsWithError: () => /\nevent: error\ndata: .*\n\n$/.test(source),
+  };
+}
+
+function save(blob, name) {
+  const anchor = h('a', { download: name });
+  anchor.href = URL.createObjectURL(blob);
+  anchor.click();
+  URL.revokeObjectURL(anchor.href);
+}

@@ -1,0 +1,39 @@
+// The request that submits a job, for the peer and for a terminal.
+
+import { address, get } from './api.js';
+import { h } from './dom.js';
+import { action, copyable } from './parts.js';
+
+const OPTIONS = ['timeout', 'maxAttempts', 'attemptTimeout', 'labels', 'workers', 'requirements', 'policy', 'priority', 'hedged', 'delivery'];
+
+/** Values that mean the same as no option, as JSON. */
+const DEFAULTS = ['null', 'false', '[]', '{}', '"NORMAL"', '"AT_LEAST_ONCE"'];
+
+/** The options that make a new job equal to this one. */
+export function optionsOf(job) {
+  return Object.fromEntries(OPTIONS.map(name => [name, job[name]]).filter(([, value]) => !DEFAULTS.includes(JSON.stringify(value))));
+}
+
+/** The payload is JSON text and stays as it is. Empty options are left out. */
+export function requestBody(type, payload, options) {
+  const members = Object.entries(options).filter(([, value]) => value).map(([name, value]) => `,"${name}":${JSON.stringify(value)}`);
+  return `{"type":${JSON.stringify(type)},"payload":${payload}${members.join('')}}`;
+}
+
+/** A button that shows and copies the command for a POSIX shell. The command has a variable in place of the key. */
+export function curlButton(body) {
+  const shown = h('div');
+  const copy = async () => {
+    const { name } = await get('session');
+    shown.replaceChildren(copyable([
+      `curl ${quoted(new URL(address('jobs'), document.baseURI).href)}`,
+      name !== 'everyone' && '-H "Authorization: Bearer $KEY"',
+      "-H 'Content-Type: application/json' -H 'Prefer: wait=20'",
+      `-d ${quoted(body())}`,
+    ].filter(Boolean).join(' \\\n  ')));
+    shown.querySelector('button').click();
+  };
+  return h('div', { class: 'curl' }, action('Copy as curl', copy, { class: 'link' }), shown);
+}
+
+const quoted = text => `'${text.replaceAll("'", "'\\''")}'`;
