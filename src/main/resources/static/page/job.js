@@ -1,14 +1,17 @@
-// One job: its result, and what happened to it.
+// One job: its input, its result, and what happened to it.
 
-import { address, call, get } from './api.js';
+import { address, call, get, getText } from './api.js';
+import { content, storedResult } from './content.js';
 import { announce, h, render } from './dom.js';
-import { bytes, indentedJson, milliseconds, span, words } from './format.js';
-import { paced } from './live.js';
-import { action, age, duration, facts, heading, isOpen, labels, machine, problem, status, STATUS_TEXT } from './parts.js';
+import { milliseconds, span, words } from './format.js';
+import { nameOf } from './job-name.js';
+import { every, paced } from './live.js';
+import { action, age, duration, errorText, facts, heading, isOpen, labels, machine, problem, status, STATUS_TEXT } from './parts.js';
+import { curlButton, optionsOf, requestBody } from './request.js';
+import { link } from './router.js';
+import { checkedJson } from './schema-form.js';
 import { lanes, steps } from './timeline.js';
 
-const SHOWN_MAX = 200000;
-const IMAGES = ['image/png', 'image/jpeg', 'image/gif', 'image/webp'];
 const RETRY = 1500;
 
 /** What a job waits for changes without an entry in its history. */
@@ -17,43 +20,59 @@ const RECHECK = 3000;
 export async function show({ element, id, signal, may }) {
   const path = 'jobs/' + encodeURIComponent(id);
   const events = [];
+  const top = h('div');
+  const story = h('section', { class: 'story', 'aria-label': 'What happened' });
+  const result = h('section', { hidden: true });
+  const input = h('section', { hidden: true });
+  const options = h('section');
   let job = null;
-  let result = null;
+  let payload = '';
   let source = null;
-  let recheck = 0;
+  element.append(top, h('div', { class: 'columns' }, story, h('div', { class: 'side' }, result, input, options)));
 
-  const draw = () => job && render(element,
-    heading(job.type,
-      isOpen(job) && may('submit') && action('Cancel', cancel, { class: 'button quiet danger' })),
-    h('p', { class: 'summary' }, status(job.status),
-      job.finishedAt
-        ? [' after ', duration(job.submittedAt, job.finishedAt), ', ', age(job.finishedAt)]
-        : [' for ', duration(job.submittedAt)],
-      labels(job.labels)),
-    job.failure && h('p', { class: 'note bad' }, withNames(job.failure.detail, job), h('span', { class: 'advice' },
-      job.failure.retryable ? 'The same job may succeed later.' : 'The same job would fail again.')),
-    job.outcomeOnly && h('p', { class: 'note warn' }, machine(job.requester, job.requesterName),
-      ' accepted the job and cannot be reached. The outcome told all machines this much.'),
-    h('div', { class: 'columns' },
-      h('section', { class: 'story', 'aria-label': 'What happened' }, lanes(job), h('ol', { class: 'steps' }, steps(job, events))),
-      job.result && h('section', null, h('h2', null, 'Result'), result(), h('p', { class: 'quiet' },
-        h('a', { href: address(path + '/result'), download: `result-${job.id}${suffix(job.result.mediaType)}` }, 'Download'),
-        ` ${bytes(job.result.size)}, ${job.result.mediaType ?? 'unknown type'}`)),
-      h('section', { class: 'settings' }, h('h2', null, 'Job'), settings(job))));
+  const body = () => requestBody(job.type, payload, optionsOf(job));
+  const runAgain = async () => {
+    location.hash = link('jobs/' + (await call('POST', 'jobs', { body: body() })).id);
+  };
+
+  const draw = () => {
+    render(top,
+      heading([job.type, nameOf(job, payload)].filter(Boolean).join(': '), may('submit') && [
+        payload !== '' && [
+          action('Run again', runAgain, { class: 'button quiet' }),
+          h('a', { class: 'button quiet', href: link('new', { from: id }) }, 'Change and run'),
+        ],
+        isOpen(job) && action('Cancel', cancel, { class: 'button quiet danger', 'data-key': 'cancel' }),
+      ]),
+      summary(job));
+    render(story, lanes(job), h('ol', { class: 'steps' }, steps(job, events)));
+    render(options, h('h2', null, 'Job'), settings(job));
+  };
 
   const readJob = async () => {
-    const before = job?.status;
-    job = await get(path, {}, signal);
-    if (before && before !== job.status) {
-      announce(`The job is now: ${STATUS_TEXT[job.status]}`);
+    const next = await get(path, {}, signal);
+    // Answers may overtake each other.
+    if (job?.finishedAt && isOpen(next)) {
+      return;
     }
-    if (job.result && !result) {
-      result = await preview(job, path, signal);
+    if (job && job.status !== next.status) {
+      announce(`The job is now: ${STATUS_TEXT[next.status]}`);
     }
+    job = next;
     draw();
-    clearTimeout(recheck);
-    recheck = job.waitsFor ? setTimeout(() => signal.aborted || readJob().catch(() => {}), RECHECK) : 0;
+    await Promise.all([
+      job.result && fillOnce(result, 'Result', () => storedResult(job, signal)),
+      !job.outcomeOnly && fillOnce(input, 'Input', readInput),
+    ]);
   };
+  const refresh = paced(() => readJob().catch(() => {}), 150, signal);
+  every(RECHECK, signal, () => job && isOpen(job) && refresh());
+
+  async function readInput() {
+    payload = checkedJson(await getText(path + '/payload', signal));
+    draw();
+    return [content(payload, 'application/json', { isSourceFirst: true }), curlButton(body)];
+  }
 
   async function cancel() {
     job = await call('POST', path + '/cancel');
@@ -65,7 +84,6 @@ export async function show({ element, id, signal, may }) {
     await readJob();
     if (isOpen(job)) {
       source = new EventSource(address(path + '/events'));
-      const refresh = paced(() => readJob().catch(() => {}), 150, signal);
       KINDS.forEach(kind => source.addEventListener(kind, event => {
         const entry = JSON.parse(event.data);
         events[entry.sequence - 1] = entry;
@@ -82,7 +100,7 @@ export async function show({ element, id, signal, may }) {
   }
 
   const retry = failure => {
-    if (!signal.aborted && (failure.status === 0 || failure.status >= 500)) {
+    if (!signal.aborted && isTemporary(failure)) {
       setTimeout(() => signal.aborted || read().catch(retry), RETRY);
     }
   };
@@ -92,7 +110,7 @@ export async function show({ element, id, signal, may }) {
     await read();
   } catch (failure) {
     if (!job) {
-      render(element, heading('Job'), problem(failure));
+      render(top, heading('Job'), problem(failure));
     }
     retry(failure);
   }
@@ -101,33 +119,43 @@ export async function show({ element, id, signal, may }) {
 const KINDS = ['SUBMITTED', 'RESUMED', 'OFFER_ANNOUNCED', 'BID_REFUSED', 'AWARDED', 'ATTEMPT_STARTED',
   'PROGRESS_REPORTED', 'ATTEMPT_ENDED', 'CONCLUDED'];
 
-/** What makes the element that shows a result. Text and pictures are shown; what could run in a browser is text here, or only saved. */
-async function preview(job, path, signal) {
-  const type = (job.result.mediaType ?? '').split(';')[0].trim().toLowerCase();
-  if (IMAGES.includes(type)) {
-    return () => h('img', { class: 'result', src: address(path + '/result'), alt: 'The result' });
+const isTemporary = failure => failure.status === 0 || failure.status >= 500;
+
+/** Fills a hidden section with what never changes, so that it keeps its view and its scroll position. */
+async function fillOnce(section, title, read) {
+  if (section.hidden) {
+    section.hidden = false;
+    render(section, h('h2', null, title), await read().catch(failure => {
+      if (isTemporary(failure)) {
+        section.hidden = true;
+        throw failure;
+      }
+      return h('p', { class: 'quiet' }, failure.message);
+    }));
   }
-  const isJson = type === 'application/json' || type.endsWith('+json');
-  if ((!isJson && !type.startsWith('text/')) || job.result.size > SHOWN_MAX) {
-    return () => null;
-  }
-  const response = await fetch(address(path + '/result'), { signal });
-  if (!response.ok) {
-    return () => null;
-  }
-  const text = await response.text();
-  return () => h('pre', { class: 'result', tabindex: 0 }, isJson ? indentedJson(text) : text);
+}
+
+/** The status, and why the job waits or has failed. */
+function summary(job) {
+  return [
+    h('p', { class: 'summary' }, status(job.status),
+      job.finishedAt
+        ? [' after ', duration(job.submittedAt, job.finishedAt), ', ', age(job.finishedAt)]
+        : [' for ', duration(job.submittedAt)],
+      labels(job.labels)),
+    job.waitsFor && h('p', { class: 'note warn', role: 'status' }, job.waitsFor),
+    job.failure && h('div', { class: 'note bad' }, errorText(withNames(job.failure.detail, job)),
+      job.status !== 'CANCELLED' && h('span', { class: 'advice' },
+        job.failure.retryable ? 'The same job may succeed later.' : 'The same job would fail again.')),
+    job.outcomeOnly && h('p', { class: 'note warn' }, machine(job.requester, job.requesterName),
+      ' accepted the job and cannot be reached. The outcome told all machines this much.'),
+  ];
 }
 
 /** Texts of peers name workers by the end of their ids. */
 function withNames(text, job) {
   return job.attempts.reduce((known, attempt) =>
     (attempt.workerName ? known.replaceAll('…' + attempt.worker.slice(-6), attempt.workerName) : known), text);
-}
-
-function suffix(mediaType) {
-  const known = { 'application/json': '.json', 'text/plain': '.txt', 'text/html': '.html', 'image/png': '.png', 'image/jpeg': '.jpg' };
-  return known[(mediaType ?? '').split(';')[0]] ?? '';
 }
 
 function settings(job) {

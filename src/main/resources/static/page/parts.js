@@ -62,7 +62,12 @@ export function labels(all) {
 
 /** What went wrong, and what to do. */
 export function problem(failure) {
-  return h('div', { class: 'note bad', role: 'alert' }, failure.message);
+  return h('div', { class: 'note bad', role: 'alert' }, errorText(failure.message));
+}
+
+/** An error with its line breaks, such as a stack trace. */
+export function errorText(text) {
+  return text.includes('\n') ? h('pre', { class: 'trace' }, text) : text;
 }
 
 /** A heading of a view, with what can be done there. */

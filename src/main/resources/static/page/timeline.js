@@ -3,7 +3,7 @@
 import { h } from './dom.js';
 import { now } from './api.js';
 import { clock, peerName, plural, span, words } from './format.js';
-import { duration, machine, STATUS_TEXT } from './parts.js';
+import { duration, errorText, machine, STATUS_TEXT } from './parts.js';
 
 const END_TEXT = {
   SUCCEEDED: 'delivered the result',
@@ -31,9 +31,10 @@ const VERDICT_TEXT = {
 const EQUAL_FACTOR = 1.25;
 const EQUAL_SECONDS = 0.02;
 
-/** The history as steps, the oldest first. What an attempt reports is part of the attempt. */
+/** The history as steps, the oldest first. What an attempt reports is part of the attempt, and each wait has one offer. */
 export function steps(job, events) {
   const shown = [];
+  let isOffered = false;
   const refusals = events.filter(event => event?.kind === 'BID_REFUSED');
   for (const event of events.filter(Boolean)) {
     if (event.kind === 'SUBMITTED') {
@@ -41,24 +42,22 @@ export function steps(job, events) {
     } else if (event.kind === 'RESUMED') {
       shown.push(step(job, event, [machine(event.requester, event.requesterName), ' resumed the job']));
     } else if (event.kind === 'OFFER_ANNOUNCED') {
-      shown.push(step(job, event, event.recipients ? `Offered to ${plural(event.recipients, 'machine')}` : 'No machine could be reached yet'));
+      if (event.recipients && !isOffered) {
+        isOffered = true;
+        shown.push(step(job, event, `Offered to ${plural(event.recipients, 'machine')}`));
+      }
     } else if (event === refusals[0]) {
       shown.push(step(job, event, `${plural(refusals.length, 'machine')} refused`, {
         body: h('ul', null, refusals.map(one => h('li', null, machine(one.worker, one.workerName), `: ${one.detail || words(one.reason)}`))),
       }));
     } else if (event.kind === 'AWARDED') {
+      isOffered = false;
       shown.push(attempt(job, event));
     } else if (event.kind === 'CONCLUDED') {
       shown.push(outcome(job, event));
     }
   }
-  return job.waitsFor ? [...shown, wait(job)] : shown;
-}
-
-function wait(job) {
-  return h('li', { 'data-tone': 'now', 'data-key': 'wait' },
-    h('div', { class: 'title' }, h('span', null, 'Waits for a machine')),
-    h('p', null, job.waitsFor));
+  return shown;
 }
 
 /** The first step has the time of day, the others their distance from it. */
@@ -98,11 +97,19 @@ function attempt(job, event) {
       h('p', null, event.attempt > 1 && h('strong', null, 'Fail-over. '), why(job, bids),
         made && [' ', isOver ? 'It had the job for ' : 'It has had the job for ', duration(made.awardedAt, made.endedAt), '.']),
       bids.length > 1 && considered(bids),
-      isOver && made.end !== 'SUCCEEDED' && made.detail && h('p', { class: 'quiet' }, made.detail),
+      isOver && made.end !== 'SUCCEEDED' && made.detail && folded(made.detail),
       !isOver && progress && h('p', { class: 'progress' },
         h('progress', { max: 100, value: progress.percent, 'aria-label': 'Progress' }), ` ${progress.percent}\u2009%`, progress.message && ` ${progress.message}`),
     ],
   });
+}
+
+/** Of an error with several lines, the last one usually has the cause. */
+function folded(detail) {
+  const lines = detail.trim().split('\n');
+  return lines.length === 1
+    ? h('p', { class: 'quiet' }, detail)
+    : h('details', null, h('summary', null, lines.at(-1)), errorText(detail));
 }
 
 /** What spoke for the machine, as the requester saw it then. */

@@ -1,0 +1,359 @@
+package io.grapevine.config;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpServer;
+import io.grapevine.coordination.PeerHttp;
+import io.grapevine.job.Content;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** The form for a new job and the page of one job, in a real browser. */
+class JobPageIT extends PageFixture {
+  private static HttpServer server;
+
+  /** The gpu-box has a model, an endpoint that streams, and one that fails. */
+  @BeforeAll
+  static void startGpuBox() throws IOException {
+    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
+    String token = "data: {\"choices\":[{\"delta\":{\"content\":\"%s\"}}]}\n\n";
+    serve("/v1/models", 200, Content.JSON, "{\"data\":[{\"id\":\"tiny\"}]}", "");
+    serve(
+        "/v1/chat/completions",
+        200,
+        "text/event-stream",
+        token.formatted("Prune **in") + token.formatted(" winter**"),
+        token.formatted(", not in May.") + "data: [DONE]\n\n");
+    serve("/count", 200, "application/x-ndjson", "{\"step\":\"one\"}\n", "{\"step\":\"two\"}\n");
+    serve("/train", 400, "text/plain", "Traceback:\n  File train.py\nCUDA out of memory", "");
+    server.start();
+    String url = "http://127.0.0.1:" + server.getAddress().getPort();
+    start(
+        "gpu-box",
+        0,
+        "requester,worker",
+        "--grapevine.inference.servers=" + url,
+        "--grapevine.http.endpoints.count=" + url + "/count",
+        "--grapevine.http.endpoints.train=" + url + "/train");
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () ->
+                laptop().coordination().workers().stream()
+                    .anyMatch(known -> !known.announcement().models().isEmpty()));
+  }
+
+  @AfterAll
+  static void stopServer() {
+    if (server != null) {
+      server.stop(0);
+    }
+  }
+
+  @Test
+  void everyFormSubmitsItsExample() {
+    openForm("echo");
+    String names =
+        browser.script(
+            "return [...document.querySelectorAll('#type option')].map(o => o.value).join()");
+    List<String> types = List.of(names.split(",", -1));
+    assertThat(types).contains("echo", "web-scrape", "inference", "transcribe");
+
+    for (String type : types) {
+      openForm(type);
+      browser.click("Options");
+      // No worker may fetch the example's address.
+      browser.fill("Requirements", requirement("moon"));
+      browser.click("Submit");
+
+      browser.see("Submitted to laptop");
+      assertThat(shownJob().type().name()).isEqualTo(type);
+      browser.click("Cancel");
+      browser.see("Cancelled after");
+    }
+  }
+
+  @Test
+  void networkWithoutAKeyExplainsHowToAddAMachine() {
+    start("playground", 0, "requester", "--grapevine.network.open=true");
+    browser.open(page("playground") + "#/add");
+
+    browser.see("java -jar target/grapevine.jar");
+    assertThat(browser.text()).doesNotContain("Make an invitation");
+
+    peer("playground").close();
+    PEERS.remove("playground");
+  }
+
+  @Test
+  void waitReasonIsOnTopAndStaysCurrent() {
+    openForm("late");
+    browser.click("Options");
+    browser.fill("Time limit", "600");
+    browser.fill("Requirements", requirement("gpu"));
+    browser.click("Submit");
+    assertThat(browser.textOf(".summary + .note")).contains("late");
+
+    start(
+        "newcomer",
+        0,
+        "worker",
+        "--grapevine.http.endpoints.late=http://127.0.0.1:" + server.getAddress().getPort());
+
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() -> assertThat(browser.textOf(".summary + .note")).contains("gpu"));
+    assertThat(
+            Integer.parseInt(
+                browser.script("return document.querySelector('.steps').children.length")))
+        .isLessThanOrEqualTo(2);
+    peer("newcomer").close();
+    PEERS.remove("newcomer");
+  }
+
+  @Test
+  void errorKeepsItsLines() {
+    openForm("train");
+    browser.click("Submit");
+
+    assertThat(browser.textOf(".note.bad")).contains("\n  File train.py\nCUDA out of memory");
+  }
+
+  @Test
+  void jobRunsAgainChangedOrNot() {
+    openForm("echo");
+    browser.fill("More", "{\"title\":\"first\",\"seed\":12345678901234567890}");
+    browser.click("Options");
+    browser.fill("Labels", "team=search");
+    browser.fill("Attempts", "7");
+    browser.click("Submit");
+    browser.see("echo: first");
+    JobSpec first = shownJob();
+
+    browser.click("Run again");
+    await().atMost(PATIENCE).until(() -> !shownJob().id().equals(first.id()));
+    assertThat(shownJob()).usingRecursiveComparison().ignoringFields("id").isEqualTo(first);
+
+    browser.click("Change and run");
+    browser.see("Edit as a form");
+    String payload = browser.script("return document.getElementById('payload').value");
+    browser.fill("Payload", payload.replace("first", "second"));
+    browser.click("Submit");
+    browser.see("echo: second");
+    browser.see("12345678901234567890");
+    assertThat(shownJob())
+        .usingRecursiveComparison()
+        .ignoringFields("id", "payload")
+        .isEqualTo(first);
+
+    browser.click("Jobs");
+    browser.see("echo first");
+    browser.see("echo second");
+  }
+
+  @Test
+  void curlCommandSubmitsTheSameJob() throws Exception {
+    browser.open(page("garage-pc") + "#key=" + KEY);
+    browser.click("New job");
+    String member = "\"text\":\"it's $HOME `id` \\\\\"";
+    browser.fill("More", "{" + member + "}");
+    browser.click("Submit");
+    browser.see("Succeeded after");
+
+    browser.click("Copy as curl");
+
+    String command = browser.textOf(".curl code");
+    assertThat(command).doesNotContain(KEY);
+    ProcessBuilder shell = new ProcessBuilder("sh", "-c", command);
+    shell.environment().put("KEY", KEY);
+    assertThat(shell.start().getInputStream()).asString(UTF_8).contains("SUCCEEDED", member);
+  }
+
+  @Test
+  void inputIsHiddenFromOtherMembers() throws IOException {
+    JobId job = submit("transcribe");
+    browser.open(page("laptop") + "#/jobs/" + job);
+    browser.see("\"file\": \"episode-12.mp3\"");
+
+    browser.open(page("studio") + "#/jobs/" + job);
+
+    browser.see("and only at laptop");
+    assertThat(browser.text()).doesNotContain("episode-12", "Run again");
+    Map<String, String> forged = Map.of("X-Client-Id", String.valueOf(shownJob().client()));
+    PeerHttp member = peer("studio").getBean(PeerHttp.class);
+    try (PeerHttp.Response answer =
+        member.call(
+            laptop().peerId(), "GET", "/api/v1/jobs/" + job + "/payload", forged, PATIENCE)) {
+      assertThat(answer.status()).isEqualTo(403);
+    }
+  }
+
+  @Test
+  void modelAnswerIsShownAsItIsWrittenAndItsPromptIsPrivate() {
+    gate = new CountDownLatch(1);
+    openForm("inference");
+
+    browser.click("Run live");
+
+    browser.see("Prune in winter");
+    browser.see("gpu-box is writing");
+    gate.countDown();
+    browser.see("gpu-box wrote");
+    browser.see("Prune in winter, not in May.");
+    openLiveJob();
+    browser.see("The input of a live job");
+    assertThat(browser.text()).contains("inference: tiny").doesNotContain("Hello!");
+    assertThat(shownJob().payload().bytes().array()).asString(UTF_8).contains("\"stream\":true");
+  }
+
+  @Test
+  void stopCancelsALiveJobAndKeepsItsOutput() {
+    gate = new CountDownLatch(1);
+    openForm("count");
+    browser.click("Run live");
+    browser.see("{\"step\":\"one\"}");
+
+    browser.click("Stop");
+
+    browser.see("Stopped.");
+    assertThat(browser.textOf(".result td")).isEqualTo("one");
+    openLiveJob();
+    browser.see("Cancelled after");
+  }
+
+  @Test
+  void markdownIsFormattedAndLoadsNothing() {
+    openResult(
+        "text/markdown",
+        """
+        # Vines
+        Cut *old* wood with `shears`, see [this](https://example.com/a_(b)).
+        1. first
+           - **inner**
+        2. second
+
+        | Grape | Year |
+        |---|---|
+        | Riesling | 2019 |
+
+        > quoted
+        ```
+        # code
+        ```
+        [script](javascript:alert(1)) [peer](api/v1/jobs) ![spy](https://example.com/spy.png)
+        """
+            + HOSTILE);
+
+    assertThat(texts(".prose :is(h3, em, code, ol ul strong, td, blockquote, pre)"))
+        .isEqualTo("Vines|old|shears|inner|Riesling|2019|quoted|# code");
+    assertThat(texts(".prose :is(a, img)")).isEqualTo("this|spy");
+    browser.see(HOSTILE);
+    browser.click("Source");
+    browser.see("# Vines");
+  }
+
+  @Test
+  void csvAndRecordsAreTables() {
+    openResult("text/csv", "a,b\r\n\"x,\n\"\"y\"\"\",\r\n1,2\r\n");
+    assertThat(texts(".result :is(th, td)")).isEqualTo("a|b|x,\n\"y\"||1|2");
+
+    openResult(Content.JSON, "[{\"a\":12345678901234567890},{\"b\":[1]}]");
+    assertThat(texts(".result :is(th, td)")).isEqualTo("a|b|12345678901234567890|||[1]");
+  }
+
+  @Test
+  void pictureIsShown() {
+    openResult("image/svg+xml", "<svg xmlns='http://www.w3.org/2000/svg' width='7' height='7'/>");
+
+    assertThat(
+            browser.script(
+                "const p = document.querySelector('img.result'); return p.decode().then(() =>"
+                    + " p.naturalWidth)"))
+        .isEqualTo("7");
+  }
+
+  @Test
+  void largeAndMalformedResultsHaveAPreview() {
+    openResult(Content.JSON, "{\"first\":1,\"rest\":\"" + "long text ".repeat(300_000) + "\"}");
+    browser.see("Only the beginning is shown. { \"first\": 1, \"rest\": \"long text");
+
+    for (String type : List.of(Content.JSON, "text/markdown")) {
+      for (String piece : List.of("[", "]", "> ", "**a")) {
+        openResult(type, piece.repeat(60_000));
+        browser.see("Only the beginning is shown.");
+      }
+    }
+  }
+
+  private static void openForm(String type) {
+    browser.open("about:blank");
+    browser.open(page("laptop") + "#/new?type=" + type);
+    browser.see("Work type");
+  }
+
+  private static void openLiveJob() {
+    browser.open(browser.script("return document.querySelector('form a').href"));
+  }
+
+  private static void openResult(String mediaType, String text) {
+    JobId job = end("report", Map.of(), Content.of(mediaType, text.getBytes(UTF_8)), Instant.now());
+    browser.open(page("laptop") + "#/jobs/" + job);
+    browser.see(job.toString());
+    browser.see("Download");
+  }
+
+  private static String texts(String selector) {
+    return browser.script(
+        "return [...document.querySelectorAll('%s')].map(one => one.textContent).join('|')"
+            .formatted(selector));
+  }
+
+  private static String requirement(String attribute) {
+    return "{\"hard\":[{\"attribute\":\"%s\",\"is\":\"EQUALS\",\"value\":\"yes\"}]}"
+        .formatted(attribute);
+  }
+
+  private static JobSpec shownJob() {
+    JobId id = JobId.parse(browser.address().replaceFirst(".*/", "")).orElseThrow();
+    return laptop().coordination().find(id).orElseThrow().spec();
+  }
+
+  private static Peer laptop() {
+    return peer("laptop").getBean(Peer.class);
+  }
+
+  /** Answers with the beginning at once, and with the rest when the gate is open. */
+  private static void serve(String path, int status, String type, String beginning, String rest) {
+    server.createContext(
+        path,
+        exchange -> {
+          try (exchange) {
+            exchange.getRequestBody().readAllBytes();
+            exchange.getResponseHeaders().set("Content-Type", type);
+            exchange.sendResponseHeaders(status, 0);
+            exchange.getResponseBody().write(beginning.getBytes(UTF_8));
+            exchange.getResponseBody().flush();
+            if (!rest.isEmpty()) {
+              gate.await();
+              exchange.getResponseBody().write(rest.getBytes(UTF_8));
+            }
+          } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+          }
+        });
+  }
+}
