@@ -28,13 +28,15 @@ export function span(time) {
   return hours < 48 ? `${hours} h ${minutes % 60} min` : `${Math.floor(hours / 24)} d`;
 }
 
-/** How long ago something was: now, 12 s ago, 3 min ago. */
-export function ago(time) {
-  const seconds = Math.floor((now() - Date.parse(time)) / 1000);
-  const units = [[86400, 'd'], [3600, 'h'], [60, 'min'], [1, 's']];
-  const unit = units.find(([size]) => seconds >= size);
-  return unit && seconds > 1 ? `${Math.floor(seconds / unit[0])} ${unit[1]} ago` : 'now';
+/** The time since a moment, roughly: 12 s, 3 min. */
+export function elapsed(time) {
+  const seconds = Math.max(0, now() - Date.parse(time)) / 1000;
+  const [size, unit] = [[86400, 'd'], [3600, 'h'], [60, 'min']].find(([least]) => seconds >= least) ?? [1, 's'];
+  return `${Math.floor(seconds / size)} ${unit}`;
 }
+
+/** How long ago something was: now, 12 s ago, 3 min ago. */
+export const ago = time => (now() - Date.parse(time) >= 2000 ? `${elapsed(time)} ago` : 'now');
 
 /** A time of day, with the date if it is not of today. */
 export function clock(time) {

@@ -2,17 +2,18 @@
 
 import { get, now } from './api.js';
 import { h, render } from './dom.js';
-import { count, milliseconds, plural, span } from './format.js';
+import { count, elapsed, milliseconds, plural, span } from './format.js';
 import { jobName } from './job-name.js';
 import { emptyJobs, jobRow } from './jobs.js';
 import { every, live, paced } from './live.js';
 import { network } from './network.js';
-import { age, duration, heading, machine } from './parts.js';
+import { duration, heading, machine } from './parts.js';
 import { link } from './router.js';
 
 const RUNNING_MAX = 100;
 const LATEST = 6;
 const SHOWN_PER_MACHINE = 3;
+const OFF_MAX = 24;
 const DAY = 86400000;
 const EXAMINATION_PAUSE = 120000;
 /** While something needs attention, so that it disappears soon after it was corrected. */
@@ -111,8 +112,8 @@ function machines(running, may) {
     return null;
   }
   return [
-    h('ul', { class: 'machines', 'aria-label': 'Machines' }, all.map(one => card(one, running))),
-    all.every(one => one.self) && h('div', { class: 'empty' },
+    h('ul', { class: 'machines', 'aria-label': 'Machines' }, all.map(one => card(one, running)), network.off.slice(0, OFF_MAX).map(offCard)),
+    all.every(one => one.self) && !network.off.length && h('div', { class: 'empty' },
       h('p', null, 'This is the only machine. Add others, and each job goes to a free one.'),
       may('admin') && h('a', { class: 'button', href: link('add') }, 'Add a machine')),
   ];
@@ -127,8 +128,13 @@ function card(one, running) {
       jobs.slice(0, SHOWN_PER_MACHINE).map(job => h('li', null,
         h('a', { href: link('jobs/' + job.id) }, jobName(job)), ' ', duration(job.attempts.at(-1)?.startedAt ?? job.submittedAt))),
       jobs.length > SHOWN_PER_MACHINE && h('li', null,
-        h('a', { href: link('jobs', { status: 'RUNNING', worker: one.peerId }) }, `${count(jobs.length - SHOWN_PER_MACHINE)} more`))),
-    now() - Date.parse(one.lastSeen) > 60000 && h('p', { class: 'quiet' }, 'Last seen ', age(one.lastSeen)));
+        h('a', { href: link('jobs', { status: 'RUNNING', worker: one.peerId }) }, `${count(jobs.length - SHOWN_PER_MACHINE)} more`))));
+}
+
+function offCard(one) {
+  return h('li', { class: 'card off', 'data-key': one.peerId },
+    h('h2', null, machine(one.peerId, one.name)),
+    h('p', null, one.lastSeen ? `off for ${elapsed(one.lastSeen)}` : 'off'));
 }
 
 /**

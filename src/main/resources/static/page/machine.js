@@ -18,14 +18,15 @@ export async function show({ element, id, signal, may }) {
   let seen = { jobs: [], totals: [], connections: [] };
   const draw = () => {
     const one = network.machines.find(machine => machine.peerId === id);
+    const known = one ?? network.off.find(machine => machine.peerId === id);
     const connection = seen.connections.find(other => other.peerId === id);
-    render(body, heading(peerName(one?.name ?? connection?.name, id)),
+    render(body, heading(peerName(known?.name ?? connection?.name, id)),
       one?.load && h('div', { class: 'card wide' }, load(one)),
       !one && h('p', { class: 'note warn' }, 'This machine is off, or cannot be reached.'),
       facts([
         ['Models', one?.models.join(', ') || null],
         ['Work types', one?.workTypes.length > 0 && one.workTypes.map(type => h('a', { class: 'label', href: link('new', { type }) }, type))],
-        ['Last seen', one && (one.self ? 'this peer answers' : age(one.lastSeen))],
+        ['Last seen', known?.lastSeen && (known.self ? 'this peer answers' : age(known.lastSeen))],
         ['Connected', one?.self ? null : connection ? `yes, at ${connection.address}` : 'not directly'],
         ['Version', one?.version],
         ['Peer id', h('code', null, id)],
@@ -36,8 +37,8 @@ export async function show({ element, id, signal, may }) {
         h('div', { class: 'heading' }, h('h2', null, 'Its latest jobs from here'), h('a', { href: link('jobs', { worker: id }) }, 'All')),
         h('ul', { class: 'rows short' }, seen.jobs.map(job => h('li', { 'data-key': job.id }, jobRow(job)))),
       ],
-      one && !one.self && may('admin') && seen.isMember && h('p', { class: 'actions' },
-        action('Remove from the network', () => remove(id, peerName(one.name, id)), { class: 'button quiet danger' })));
+      known && !known.self && may('admin') && seen.isMember && h('p', { class: 'actions' },
+        action('Remove from the network', () => remove(id, peerName(known.name, id)), { class: 'button quiet danger' })));
   };
   const read = paced(async () => {
     try {

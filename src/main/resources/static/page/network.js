@@ -6,6 +6,8 @@ import { every, live, paced } from './live.js';
 
 class Network extends EventTarget {
   machines = [];
+  /** Members that are off, the one that was seen last first. */
+  off = [];
   types = [];
   isRead = false;
   #started = false;
@@ -26,9 +28,14 @@ class Network extends EventTarget {
 
   async #read() {
     try {
-      const [machines, types] = await Promise.all([get('workers', { limit: 1000 }), get('work-types')]);
+      const [machines, members, types] = await Promise.all([
+        get('workers', { limit: 1000 }), get('network/members'), get('work-types')]);
       this.machines = machines.items.sort((one, other) =>
         other.self - one.self || peerName(one.name, one.peerId).localeCompare(peerName(other.name, other.peerId), 'en', { numeric: true }));
+      const on = new Set(this.machines.map(one => one.peerId));
+      // A member that has just connected is on, although its first announcement is still to come.
+      this.off = members.items.filter(one => !one.self && !on.has(one.peerId) && (one.lastSeen || !one.connected))
+        .sort((one, other) => (other.lastSeen ?? '').localeCompare(one.lastSeen ?? ''));
       this.types = types.items;
       this.isRead = true;
       const self = this.machines.find(one => one.self);

@@ -7,7 +7,9 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.OutcomeRecords;
+import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -90,6 +92,9 @@ public interface CoordinationService {
 
   /** The known peers, this one included, in the order of their ids. */
   List<KnownPeer> workers();
+
+  /** When a peer, on or off, last announced itself; empty if not since this one started. */
+  Optional<Instant> lastSeen(PeerId peer);
 
   /** The connections of this peer. */
   NetworkSnapshot network();

@@ -1,7 +1,6 @@
 package io.grapevine.rest;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
@@ -16,11 +15,8 @@ import io.grapevine.rest.problem.Problems;
 import io.swagger.v3.oas.annotations.Operation;
 import io.swagger.v3.oas.annotations.Parameter;
 import io.swagger.v3.oas.annotations.tags.Tag;
-import java.time.Instant;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.springframework.http.HttpStatus;
@@ -66,10 +62,6 @@ final class MemberController {
       description = "Includes members that are off, if this peer knows them.")
   Page.Members list() {
     PeerId self = service.names().self();
-    Map<PeerId, Instant> lastSeen = new LinkedHashMap<>();
-    for (KnownPeer known : service.workers()) {
-      lastSeen.put(known.announcement().peer(), known.lastSeen());
-    }
     Set<PeerId> connected = connected();
     return new Page.Members(
         known().stream()
@@ -80,7 +72,7 @@ final class MemberController {
                         service.names().find(peer).orElse(null),
                         peer.equals(self),
                         connected.contains(peer),
-                        lastSeen.get(peer)))
+                        service.lastSeen(peer).orElse(null)))
             .sorted(
                 Comparator.comparing(MemberView::self)
                     .thenComparing(MemberView::connected)

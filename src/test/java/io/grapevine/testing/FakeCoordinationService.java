@@ -362,6 +362,14 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
   }
 
   @Override
+  public Optional<Instant> lastSeen(PeerId peer) {
+    return workers().stream()
+        .filter(known -> known.announcement().peer().equals(peer))
+        .map(KnownPeer::lastSeen)
+        .findAny();
+  }
+
+  @Override
   public synchronized PeerNames names() {
     return names;
   }

@@ -38,6 +38,7 @@ import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerLoad;
 import io.grapevine.worker.Readiness;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -274,6 +275,11 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   @Override
   public List<KnownPeer> workers() {
     return directory.all(clock.instant());
+  }
+
+  @Override
+  public Optional<Instant> lastSeen(PeerId peer) {
+    return directory.lastSeen(peer);
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.BoundedMap;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The peers that have announced themselves recently, without those that have disconnected since.
@@ -34,6 +36,9 @@ final class PeerDirectory {
   /** When the connections of these known peers ended, and no later sign of them came. */
   private final Map<PeerId, Instant> disconnected = new HashMap<>();
 
+  /** Times of the latest announcements, also of peers that are not listed any more. */
+  private final BoundedMap<PeerId, Instant> lastSeen;
+
   /**
    * @param names keep the name of a peer after it is removed here
    * @param sizeMax most peers that are kept; the one that has been silent longest is removed first,
@@ -45,12 +50,14 @@ final class PeerDirectory {
     this.self = self;
     this.sizeMax = sizeMax;
     this.timeToLive = timeToLive;
+    this.lastSeen = new BoundedMap<>(sizeMax);
   }
 
   /** Adds or updates a peer; true if it was not listed. */
   synchronized boolean heard(Announcement announcement, Instant now) {
     PeerId peer = announcement.peer();
     names.heard(peer, announcement.name());
+    lastSeen.putLast(peer, now);
     forgetSilent(now);
     boolean isNew = !isListed(peer, now);
     if (isNew) {
@@ -100,6 +107,10 @@ final class PeerDirectory {
     all.removeIf(known -> !isListed(known.announcement().peer(), now));
     all.sort(Comparator.comparing(known -> known.announcement().peer()));
     return all;
+  }
+
+  synchronized Optional<Instant> lastSeen(PeerId peer) {
+    return Optional.ofNullable(lastSeen.get(peer));
   }
 
   /** The number of peers that announce each work type. */
