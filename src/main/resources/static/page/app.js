@@ -115,7 +115,7 @@ async function start() {
     await call('DELETE', 'session');
     location.reload();
   };
-  setInterval(tick, 1000);
+  setInterval(() => live.isOnline && tick(), 1000);
   if (location.hash.startsWith('#key=')) {
     route();
     return;

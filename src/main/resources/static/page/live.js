@@ -5,8 +5,12 @@ import { get, address } from './api.js';
 
 const RETRY_FIRST = 1000;
 const RETRY_MAX = 10000;
+const PROBE_PAUSE = 3000;
+const PROBE_LIMIT = 5000;
 
 class Live extends EventTarget {
+  /** Whether the peer answers. "online" and "offline" announce a change. */
+  isOnline = true;
   #source = null;
   #timer = 0;
   #pause = RETRY_FIRST;
@@ -23,6 +27,7 @@ class Live extends EventTarget {
     addEventListener('pagehide', () => this.#close());
     addEventListener('pageshow', () => this.#open());
     this.#open();
+    this.#watch();
   }
 
   #open() {
@@ -34,7 +39,7 @@ class Live extends EventTarget {
     this.#source = source;
     source.addEventListener('reload', () => {
       this.#pause = RETRY_FIRST;
-      this.#tell('online');
+      this.#setOnline(true);
       this.#tell('reload');
     });
     source.addEventListener('job', event => this.#tell('job', JSON.parse(event.data)));
@@ -47,15 +52,31 @@ class Live extends EventTarget {
 
   /** A broken stream does not say why: the peer may be gone, or the login may have ended. */
   async #check() {
-    try {
-      await get('work-types');
-    } catch (problem) {
-      if (problem.status === 401) {
-        return;
-      }
-      this.#tell('offline');
+    if (await this.#probe() !== 401) {
+      this.#open();
     }
-    this.#open();
+  }
+
+  /** A peer that is frozen, asleep or cut off breaks no connection: its stream only seems quiet. */
+  async #watch() {
+    if (this.#source) {
+      await this.#probe();
+    }
+    setTimeout(() => this.#watch(), PROBE_PAUSE);
+  }
+
+  /** Finds out whether the peer answers, and gives the status of the answer. */
+  async #probe() {
+    const status = await get('session', {}, AbortSignal.timeout(PROBE_LIMIT)).then(() => 200, problem => problem.status);
+    this.#setOnline(status === 200 || status === 401);
+    return status;
+  }
+
+  #setOnline(isOnline) {
+    if (isOnline !== this.isOnline) {
+      this.isOnline = isOnline;
+      this.#tell(isOnline ? 'online' : 'offline');
+    }
   }
 
   #close() {
@@ -87,8 +108,8 @@ export function paced(action, pause, signal) {
   };
 }
 
-/** Runs an action again and again until the signal ends it; not while the page is hidden. */
+/** Runs an action again and again until the signal ends it; not while the page is hidden or the peer is gone. */
 export function every(pause, signal, action) {
-  const timer = setInterval(() => document.hidden || action(), pause);
+  const timer = setInterval(() => document.hidden || !live.isOnline || action(), pause);
   signal.addEventListener('abort', () => clearInterval(timer));
 }
