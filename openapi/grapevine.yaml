@@ -23,6 +23,85 @@ tags:
 - name: problems
   description: The types of problems.
 paths:
+  /api/v1/activity:
+    get:
+      tags:
+      - network
+      summary: "Show queue depth, throughput and waiting time of the last hour"
+      description: "Of the jobs that were submitted to this peer, for each minute\
+        \ since its start."
+      operationId: getActivity
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ActivityPage"
+        "400":
+          description: Invalid request.
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+              examples:
+                invalid-request:
+                  $ref: "#/components/examples/invalid-request"
+        "401":
+          description: Key needed.
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+              examples:
+                unauthenticated:
+                  $ref: "#/components/examples/unauthenticated"
+        "403":
+          description: Right is missing. Foreign request.
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+              examples:
+                right-missing:
+                  $ref: "#/components/examples/right-missing"
+                foreign-request:
+                  $ref: "#/components/examples/foreign-request"
+        "406":
+          description: Not acceptable.
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+              examples:
+                not-acceptable:
+                  $ref: "#/components/examples/not-acceptable"
+        "500":
+          description: Internal error.
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+              examples:
+                internal:
+                  $ref: "#/components/examples/internal"
+        "503":
+          description: Issuer is unreachable.
+          headers:
+            Retry-After:
+              description: Seconds until the client should retry.
+              schema:
+                type: integer
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+              examples:
+                issuer-unreachable:
+                  $ref: "#/components/examples/issuer-unreachable"
+      security:
+      - key:
+        - read
   /api/v1/batches:
     get:
       tags:
@@ -3866,6 +3945,46 @@ paths:
         - read
 components:
   schemas:
+    Activity:
+      type: object
+      description: What happened to the jobs of this peer in one minute.
+      properties:
+        minute:
+          type: string
+          format: date-time
+          description: Beginning of the minute.
+        waiting:
+          type: integer
+          format: int32
+          description: Most jobs and items of batches that waited at once.
+        finished:
+          type: integer
+          format: int32
+          description: "Jobs and items that ended, with any outcome."
+        started:
+          type: integer
+          format: int32
+          description: Single jobs that got their first worker.
+        waited:
+          type: string
+          description: "How long these had waited, together."
+          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$"
+      required:
+      - finished
+      - minute
+      - started
+      - waited
+      - waiting
+    ActivityPage:
+      type: object
+      description: "Minutes, the oldest first."
+      properties:
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/Activity"
+      required:
+      - items
     Attempt:
       type: object
       description: One try at one worker.

@@ -1,5 +1,6 @@
 // The machines, what they do now, and what needs attention.
 
+import { showActivity } from './activity.js';
 import { get, now } from './api.js';
 import { h, render } from './dom.js';
 import { count, elapsed, milliseconds, plural, span } from './format.js';
@@ -24,7 +25,7 @@ let examined = { at: 0, findings: [] };
 
 export async function show(view) {
   const { element, signal, may } = view;
-  const parts = Object.fromEntries(['findings', 'figures', 'machines', 'latest'].map(name => [name, h('div')]));
+  const parts = Object.fromEntries(['findings', 'figures', 'machines', 'activity', 'latest'].map(name => [name, h('div')]));
   render(element, heading('Machines',
     may('admin') && h('a', { class: 'button quiet', href: link('add') }, 'Add a machine'),
     may('submit') && h('a', { class: 'button', href: link('new') }, 'New job')));
@@ -74,6 +75,7 @@ export async function show(view) {
   live.addEventListener('job', readTotals, { signal });
   network.addEventListener('change', () => (seen.isRead ? draw() : readJobs()), { signal });
   every(REEXAMINATION_PAUSE, signal, examine);
+  showActivity(parts.activity, signal);
   readJobs();
   readTotals();
   examine();

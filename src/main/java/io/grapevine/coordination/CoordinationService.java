@@ -87,6 +87,9 @@ public interface CoordinationService {
    */
   Optional<Job> await(JobId id, Duration limit) throws InterruptedException;
 
+  /** The minutes of the last hour in which this process ran, the oldest first. */
+  List<Activity> activity();
+
   /** The work types that this peer knows. */
   WorkCatalog catalog();
 

@@ -7,6 +7,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters.PageCursor;
 import io.grapevine.rest.Parameters.PageLimit;
+import io.grapevine.rest.model.ActivityView;
 import io.grapevine.rest.model.NetworkView;
 import io.grapevine.rest.model.Page;
 import io.grapevine.rest.model.WorkTypeView;
@@ -99,6 +100,16 @@ final class NetworkController {
             .map(WorkTypeView::of)
             .toList(),
         null);
+  }
+
+  @GetMapping("/activity")
+  @Operation(
+      operationId = "getActivity",
+      summary = "Show queue depth, throughput and waiting time of the last hour",
+      description =
+          "Of the jobs that were submitted to this peer, for each minute since its start.")
+  Page.Minutes activity() {
+    return new Page.Minutes(service.activity().stream().map(ActivityView::of).toList());
   }
 
   @GetMapping("/doctor")

@@ -72,6 +72,15 @@ class NetworkResourcesTest extends RestTest {
   }
 
   @Test
+  void activityHasAnEntryForEachMinute() throws Exception {
+    assertThat(json(get("/api/v1/activity")).path("items").toString())
+        .isEqualTo(
+            """
+            [{"minute":"1970-01-01T00:00:00Z","waiting":3,"finished":5,"started":2,"waited":"PT1S"}]\
+            """);
+  }
+
+  @Test
   void networkHasConnectionsAndTopics() throws Exception {
     String address = "/ip4/127.0.0.1/tcp/4001/p2p/" + Peers.SELF;
     service.connect(

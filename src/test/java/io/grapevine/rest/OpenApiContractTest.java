@@ -44,6 +44,7 @@ class OpenApiContractTest extends RestTest {
 
     assertThat(new TreeSet<>(paths.propertyNames()))
         .containsExactly(
+            "/api/v1/activity",
             "/api/v1/batches",
             "/api/v1/batches/{id}",
             "/api/v1/batches/{id}/cancel",

@@ -3,6 +3,7 @@ package io.grapevine.testing;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
+import io.grapevine.coordination.Activity;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
@@ -367,6 +368,11 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
         .filter(known -> known.announcement().peer().equals(peer))
         .map(KnownPeer::lastSeen)
         .findAny();
+  }
+
+  @Override
+  public List<Activity> activity() {
+    return List.of(new Activity(Instant.EPOCH, 3, 5, 2, Duration.ofSeconds(1)));
   }
 
   @Override

@@ -26,6 +26,7 @@ final class BatchRegistry implements BatchService {
   private static final int CLOSED_MAX = 50;
 
   private final JobJournal journal;
+  private final RecentActivity activity;
   private final Map<JobId, Active> active = new ConcurrentHashMap<>();
 
   /** The shares of batches that were closed last, for clients that continue to read. */
@@ -34,14 +35,25 @@ final class BatchRegistry implements BatchService {
 
   private record Active(BatchProgress progress, FinishedShares shares) {}
 
-  BatchRegistry(JobJournal journal) {
+  BatchRegistry(JobJournal journal, RecentActivity activity) {
     this.journal = journal;
+    this.activity = activity;
   }
 
   void progressed(JobId batch, BatchProgress progress) {
-    active.compute(
-        batch,
-        (_, known) -> new Active(progress, known == null ? new FinishedShares() : known.shares()));
+    Active known = active.get(batch);
+    active.put(batch, new Active(progress, known == null ? new FinishedShares() : known.shares()));
+    if (known != null) {
+      BatchProgress before = known.progress();
+      int ended = progress.succeeded() + progress.failed() - before.succeeded() - before.failed();
+      // The counts also jump when a batch is restored or cancelled; those items did not run now.
+      activity.recordFinished(Math.clamp(ended, 0, before.running()));
+    }
+  }
+
+  /** The waiting items but the first of each batch, since the queue counts a batch as one job. */
+  int furtherWaitingItems() {
+    return active.values().stream().mapToInt(one -> Math.max(0, one.progress().queued() - 1)).sum();
   }
 
   void shareFinished(JobId batch, JobId share, boolean again) {

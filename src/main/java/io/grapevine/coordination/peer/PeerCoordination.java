@@ -1,5 +1,6 @@
 package io.grapevine.coordination.peer;
 
+import io.grapevine.coordination.Activity;
 import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.CoordinationService;
@@ -50,6 +51,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,6 +76,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   private final PeerComponents components;
   private final MonotonicClock clock;
+  private final RecentActivity activity;
   private final Listeners listener;
   private final EventLoop loop;
   private final SchedulerDriver scheduler;
@@ -94,7 +97,9 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private PeerCoordination(PeerComponents components) {
     this.components = components;
     this.clock = components.clock();
-    this.listener = new Listeners(components.listeners());
+    this.activity = new RecentActivity(clock, this::queueDepth);
+    this.listener =
+        new Listeners(Stream.concat(components.listeners().stream(), Stream.of(activity)).toList());
     CoordinationConfig bounds = components.bounds();
     PeerId self = components.network().self();
     this.recentWork = new RecentWork(self, WORK_HALF_LIFE, WorkTotals.PEERS_MAX, clock);
@@ -106,7 +111,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     this.loop =
         new EventLoop(
             "grapevine-" + self.toShortString(), bounds.mailboxCapacity(), clock, listener);
-    this.batches = new BatchRegistry(components.journal());
+    this.batches = new BatchRegistry(components.journal(), activity);
     JobIds ids = new JobIds(self, clock, components.random());
     this.scheduler =
         new SchedulerDriver(
@@ -141,6 +146,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     loop.afterEach(this::afterEach);
     loop.add(scheduler);
     loop.add(worker);
+    loop.add(activity);
     Announcer announcer =
         new Announcer(this::announcement, this::announce, ANNOUNCE_INTERVAL, clock.instant());
     loop.add(announcer);
@@ -265,6 +271,16 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   /** The service for batches. */
   public BatchService batches() {
     return batches;
+  }
+
+  @Override
+  public List<Activity> activity() {
+    return activity.minutes();
+  }
+
+  private int queueDepth() {
+    return scheduler.load().waiting().values().stream().mapToInt(Integer::intValue).sum()
+        + batches.furtherWaitingItems();
   }
 
   @Override

@@ -32,6 +32,9 @@ public final class Page {
       @Schema(description = "Whether the network has a key. Invitations and removals need one.")
           boolean privateNetwork) {}
 
+  @Schema(name = "ActivityPage", description = "Minutes, the oldest first.")
+  public record Minutes(List<ActivityView> items) {}
+
   @Schema(name = "OutcomePage", description = "Outcomes, the latest first.")
   public record Outcomes(
       List<OutcomeView> items, @Schema(description = CURSOR) @Nullable String nextCursor) {}

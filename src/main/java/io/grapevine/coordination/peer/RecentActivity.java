@@ -1,0 +1,99 @@
+package io.grapevine.coordination.peer;
+
+import static java.time.Duration.ZERO;
+import static java.time.temporal.ChronoUnit.MINUTES;
+
+import io.grapevine.coordination.Activity;
+import io.grapevine.coordination.CoordinationListener;
+import io.grapevine.coordination.loop.DeadlineListener;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.limits.BoundedMap;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.IntSupplier;
+
+/** The activity of the last hour, in memory. The loop thread records; any thread may read. */
+final class RecentActivity implements CoordinationListener, DeadlineListener {
+  private static final Duration KEPT = Duration.ofHours(1);
+  private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(1);
+  private static final int BATCH_JOBS_MAX = 100_000;
+
+  private final InstantSource clock;
+  private final IntSupplier queueDepth;
+  private final NavigableMap<Instant, Activity> minutes = new TreeMap<>();
+
+  /** Unfinished batches and shares. Their items count in their place. */
+  private final Set<JobId> batchJobs = Collections.newSetFromMap(new BoundedMap<>(BATCH_JOBS_MAX));
+
+  private Instant nextSample;
+
+  RecentActivity(InstantSource clock, IntSupplier queueDepth) {
+    this.clock = clock;
+    this.queueDepth = queueDepth;
+    this.nextSample = clock.instant();
+  }
+
+  @Override
+  public void jobResumed(List<JobEvent> history) {
+    jobEvent(history.getFirst());
+  }
+
+  @Override
+  public void jobEvent(JobEvent event) {
+    JobId job = event.job();
+    if (event instanceof JobEvent.Submitted submitted && submitted.spec().batch() != null) {
+      batchJobs.add(job);
+    } else if (event instanceof JobEvent.Awarded award
+        && award.attempt().number() == 1
+        && !batchJobs.contains(job)) {
+      long waited = Math.max(0, award.at().toEpochMilli() - job.epochMillis());
+      record(0, 0, 1, Duration.ofMillis(waited));
+    } else if (event instanceof JobEvent.Concluded && !batchJobs.remove(job)) {
+      recordFinished(1);
+    }
+  }
+
+  @Override
+  public Optional<Instant> nextDeadline() {
+    return Optional.of(nextSample);
+  }
+
+  @Override
+  public void deadlineReached(Instant now) {
+    nextSample = now.plus(SAMPLE_INTERVAL);
+    record(queueDepth.getAsInt(), 0, 0, ZERO);
+  }
+
+  void recordFinished(int count) {
+    record(0, count, 0, ZERO);
+  }
+
+  private synchronized void record(int waiting, int finished, int started, Duration waited) {
+    Instant minute = clock.instant().truncatedTo(MINUTES);
+    Activity before = minutes.get(minute);
+    if (before == null) {
+      before = new Activity(minute, 0, 0, 0, ZERO);
+      minutes.headMap(minute.minus(KEPT), true).clear();
+    }
+    minutes.put(
+        minute,
+        new Activity(
+            minute,
+            Math.max(before.waiting(), waiting),
+            before.finished() + finished,
+            before.started() + started,
+            before.waited().plus(waited)));
+  }
+
+  synchronized List<Activity> minutes() {
+    return List.copyOf(minutes.values());
+  }
+}
