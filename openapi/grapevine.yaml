@@ -691,6 +691,13 @@ paths:
         schema:
           type: boolean
           default: false
+      - name: failed
+        in: query
+        description: "true: only the items that failed."
+        required: false
+        schema:
+          type: boolean
+          default: false
       - name: after
         in: query
         description: "Item of the last line that the client has, to get only the lines\
@@ -1274,6 +1281,13 @@ paths:
       - name: follow
         in: query
         description: "true: continue until the end, with an empty line now and then."
+        required: false
+        schema:
+          type: boolean
+          default: false
+      - name: failed
+        in: query
+        description: "true: only the items that failed."
         required: false
         schema:
           type: boolean
@@ -2460,7 +2474,7 @@ paths:
       summary: Fetch the payload
       description: "The bytes as they were submitted. Only the client that submitted\
         \ the job gets them, and only from the peer that stores the job. No client\
-        \ gets the payload of a live job or a batch."
+        \ gets the payload of a live job."
       operationId: getJobPayload
       parameters:
       - name: id
@@ -4063,6 +4077,9 @@ components:
         type:
           type: string
           example: echo
+        crawl:
+          type: boolean
+          description: "Whether it is a crawl, whose items are pages."
         status:
           type: string
           description: "RUNNING from the first share on. SUCCEEDED if every item has\
@@ -4133,6 +4150,7 @@ components:
           $ref: "#/components/schemas/Failure"
           description: Why not every item has a result.
       required:
+      - crawl
       - failed
       - id
       - items

@@ -3,6 +3,8 @@
 import { call, get } from './api.js';
 import { h, render } from './dom.js';
 import * as add from './add.js';
+import * as batch from './batch.js';
+import * as batches from './batches.js';
 import * as home from './home.js';
 import * as job from './job.js';
 import * as jobs from './jobs.js';
@@ -16,9 +18,9 @@ import { current, link } from './router.js';
 import * as submit from './submit.js';
 
 /** By the first part of the address; those of one thing have its id as the second. */
-const VIEWS = new Map(Object.entries({ jobs, new: submit, outcomes, add }));
-const VIEWS_OF_ONE = new Map(Object.entries({ jobs: job, machines: machine }));
-const PAGES = [['', 'Machines'], ['jobs', 'Jobs'], ['outcomes', 'Outcomes']];
+const VIEWS = new Map(Object.entries({ jobs, batches, new: submit, outcomes, add }));
+const VIEWS_OF_ONE = new Map(Object.entries({ jobs: job, batches: batch, machines: machine }));
+const PAGES = [['', 'Machines'], ['jobs', 'Jobs'], ['batches', 'Batches'], ['outcomes', 'Outcomes']];
 
 const main = document.getElementById('main');
 let session = { rights: [] };

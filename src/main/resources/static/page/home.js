@@ -2,6 +2,7 @@
 
 import { showActivity } from './activity.js';
 import { get, now } from './api.js';
+import { showLatestBatches } from './batches.js';
 import { h, render } from './dom.js';
 import { count, elapsed, milliseconds, plural, span } from './format.js';
 import { jobName } from './job-name.js';
@@ -25,7 +26,7 @@ let examined = { at: 0, findings: [] };
 
 export async function show(view) {
   const { element, signal, may } = view;
-  const parts = Object.fromEntries(['findings', 'figures', 'machines', 'activity', 'latest'].map(name => [name, h('div')]));
+  const parts = Object.fromEntries(['findings', 'figures', 'machines', 'activity', 'batches', 'latest'].map(name => [name, h('div')]));
   render(element, heading('Machines',
     may('admin') && h('a', { class: 'button quiet', href: link('add') }, 'Add a machine'),
     may('submit') && h('a', { class: 'button', href: link('new') }, 'New job')));
@@ -76,6 +77,7 @@ export async function show(view) {
   network.addEventListener('change', () => (seen.isRead ? draw() : readJobs()), { signal });
   every(REEXAMINATION_PAUSE, signal, examine);
   showActivity(parts.activity, signal);
+  showLatestBatches(parts.batches, signal);
   readJobs();
   readTotals();
   examine();

@@ -84,6 +84,10 @@ final class BatchResultsController {
           @Schema(type = "boolean", defaultValue = "false")
           @RequestParam(defaultValue = "false")
           boolean follow,
+      @Parameter(description = "true: only the items that failed.")
+          @Schema(type = "boolean", defaultValue = "false")
+          @RequestParam(defaultValue = "false")
+          boolean failed,
       @Parameter(
               description =
                   "Item of the last line that the client has, to get only the lines after it. All"
@@ -99,6 +103,7 @@ final class BatchResultsController {
     send(
         JobId.parse(id)
             .flatMap(batch -> batches.results(batch, last))
+            .map(all -> failed ? new FailedItems(all) : all)
             .orElseThrow(() -> Parameters.batchNotFound(id)),
         // Nothing is written to such a client, so its stream would not notice that it has left.
         follow && !request.getMethod().equals(HttpMethod.HEAD.name()),

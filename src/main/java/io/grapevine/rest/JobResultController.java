@@ -91,8 +91,8 @@ final class JobResultController {
       summary = "Fetch the payload",
       description =
           "The bytes as they were submitted. Only the client that submitted the job gets them, and"
-              + " only from the peer that stores the job. No client gets the payload of a live job"
-              + " or a batch.",
+              + " only from the peer that stores the job. No client gets the payload of a live"
+              + " job.",
       responses =
           @ApiResponse(
               responseCode = "200",
@@ -112,9 +112,9 @@ final class JobResultController {
       @PathVariable @Schema(format = "uuid") String id, HttpServletRequest request) {
     JobId jobId = Parameters.jobId(id);
     JobSpec job = service.find(jobId).orElseThrow(() -> Parameters.jobNotFound(id)).spec();
-    if (job.delivery() == Delivery.LIVE || job.batch() != null) {
+    if (job.delivery() == Delivery.LIVE) {
       throw ProblemException.of(
-          ProblemType.PAYLOAD_PRIVATE, "The input of a live job or a batch is not shown.");
+          ProblemType.PAYLOAD_PRIVATE, "The input of a live job is not shown.");
     }
     // A member that forwards a call could name any client.
     if (Access.isForwarded(request) || !submissions.client(request).equals(job.client())) {

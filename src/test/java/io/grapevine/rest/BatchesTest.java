@@ -306,6 +306,21 @@ class BatchesTest extends RestTest {
   }
 
   @Test
+  void resultsCanBeLimitedToFailures() throws Exception {
+    String failures =
+        """
+        {"item":2,"failure":{}}
+        {"item":3,"url":"http://example.com/","failure":{}}
+        """;
+    batches.say(
+        new BatchProgress(3, 0, 1, 2, 2, 1),
+        "{\"item\":1,\"result\":{\"item\":1,\"failure\":{}}}\n",
+        failures);
+
+    assertThat(get("/api/v1/batches/" + ID + "/results?failed=true").body()).isEqualTo(failures);
+  }
+
+  @Test
   void unknownBatchIsNotFound() throws Exception {
     problem(get("/api/v1/batches/" + ID), 404, "batch-not-found", "Batch not found");
     problem(get("/api/v1/batches/x"), 404, "batch-not-found", "Batch not found");

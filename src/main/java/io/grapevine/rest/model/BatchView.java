@@ -2,6 +2,7 @@ package io.grapevine.rest.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.crawl.CrawlLimits;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobStatus;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public record BatchView(
     @Schema(format = "uuid") String id,
     @Schema(example = "echo") String type,
+    @Schema(description = "Whether it is a crawl, whose items are pages.") boolean crawl,
     @Schema(
             description =
                 "RUNNING from the first share on. SUCCEEDED if every item has a result, FAILED if"
@@ -61,6 +63,7 @@ public record BatchView(
     return new BatchView(
         batch.id().toString(),
         batch.spec().type().name(),
+        CrawlLimits.isCrawl(batch.spec().payload()),
         begun ? JobStatus.RUNNING : batch.status(),
         batch.spec().labels(),
         batch.submittedAt(),

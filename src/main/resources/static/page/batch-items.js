@@ -1,0 +1,51 @@
+// The items of a batch: reads their lines, and submits those that failed again.
+
+import { call, send } from './api.js';
+
+/** The lines of the items that failed, or of the others. Stops reading when it has enough: a crawl may have gigabytes. */
+export async function readItems(id, { failed, most = Infinity, signal }) {
+  const response = await send('GET', `batches/${encodeURIComponent(id)}/results`, { parameters: { failed }, headers: { Accept: '*/*' }, signal });
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  let items = [];
+  let rest = '';
+  while (items.length < most) {
+    const { value, done } = await reader.read();
+    if (done) {
+      break;
+    }
+    const lines = (rest + value).split('\n');
+    rest = lines.pop();
+    items = items.concat(lines.filter(Boolean).map(line => JSON.parse(line, exactly)).filter(item => Boolean(item.failure) === failed));
+  }
+  await reader.cancel();
+  return items.slice(0, most);
+}
+
+/** Keeps the digits of long numbers, in browsers that tell them. */
+const exactly = (_, value, context) => (typeof value === 'number' && context?.source.length > 15 ? JSON.rawJSON(context.source) : value);
+
+/** Submits the failed items as a new batch with the same options, and gives that batch. */
+export async function retry(batch) {
+  const payload = await send('GET', `jobs/${encodeURIComponent(batch.id)}/payload`, { headers: { Accept: '*/*' } });
+  const inputs = (await payload.text()).split('\n').filter(Boolean);
+  const failed = (await readItems(batch.id, { failed: true })).sort((one, other) => one.item - other.item);
+  if (!batch.crawl) {
+    const body = failed.map(({ item }) => inputs[item - 1]).join('\n');
+    return call('POST', `batches?${options(batch, 'type', 'delivery', 'policy')}`, { body, headers: { 'Content-Type': 'application/x-ndjson' } });
+  }
+  // A crawl that ran to its end lacks only single pages. Any other begins again, since it has not found all its pages.
+  const [, depth, maxPages, scope] = /depth=(\d+);\s*pages=(\d+);\s*scope=(\w+)/.exec(payload.headers.get('Content-Type'));
+  const crawl = batch.status === 'SUCCEEDED'
+    ? { urls: failed.map(({ url }) => url), depth: 0 }
+    : { urls: inputs.map(input => JSON.parse(input).url), depth: Number(depth), maxPages: Number(maxPages), scope };
+  return call('POST', `crawls?${options(batch)}`, { body: JSON.stringify({ ...crawl, page: { ...JSON.parse(inputs[0]), url: undefined } }) });
+}
+
+function options(batch, ...more) {
+  return new URLSearchParams([
+    ...['timeout', 'maxAttempts', 'priority', ...more].map(name => [name, batch[name]]),
+    ...Object.entries(batch.labels).map(label => ['label', label.join('=')]),
+    ...batch.workers.map(worker => ['worker', worker]),
+    ['requirements', batch.requirements && JSON.stringify(batch.requirements)],
+  ].filter(([, value]) => value));
+}

@@ -1,0 +1,118 @@
+// One batch or crawl: its progress, why items failed, and its first results.
+
+import { address, call, get } from './api.js';
+import { readItems, retry } from './batch-items.js';
+import { progress } from './batches.js';
+import { h, render } from './dom.js';
+import { count, plural } from './format.js';
+import { action, age, duration, errorText, heading, isOpen, labels, problem, status } from './parts.js';
+import { link } from './router.js';
+import { recordRows, table } from './table.js';
+
+const PAUSE = 1000;
+const RESULTS_MAX = 200;
+const REASONS_MAX = 20;
+const EXAMPLES_MAX = 20;
+
+export async function show({ element, id, signal, may }) {
+  const path = 'batches/' + encodeURIComponent(id);
+  const parts = { head: h('div'), failures: h('section'), results: h('section') };
+  let batch;
+
+  async function readBatch() {
+    // As a job, a batch has its options and says what it waits for.
+    const [counts, job] = await Promise.all([get(path, {}, signal), get('jobs/' + encodeURIComponent(id), {}, signal)]);
+    batch = { ...job, ...counts, workers: job.workers };
+    return head(batch, may('submit') && (isOpen(batch)
+      ? action('Cancel', () => call('POST', path + '/cancel'), { class: 'button quiet danger', 'data-key': 'cancel' })
+      : batch.failed > 0 && action(batch.crawl && batch.status !== 'SUCCEEDED' ? 'Crawl again' : 'Retry the failed ones', async () => {
+        location.hash = link('batches/' + (await retry(batch)).id);
+      }, { class: 'button' })));
+  }
+
+  /** Reads a part again whenever its version has changed. Large batches take long to read, so they get longer pauses. */
+  async function follow(part, version, read) {
+    let drawn = 0;
+    while (!signal.aborted) {
+      const began = performance.now();
+      const latest = version();
+      if (latest !== drawn && !document.hidden) {
+        try {
+          render(part, await read());
+          drawn = latest;
+        } catch (failure) {
+          if (failure.status) {
+            render(part, problem(failure));
+          }
+        }
+      }
+      await new Promise(resolve => setTimeout(resolve, PAUSE + Math.min(3 * (performance.now() - began), 10 * PAUSE)));
+    }
+  }
+
+  render(parts.head, await readBatch());
+  element.append(...Object.values(parts));
+  follow(parts.head, () => (isOpen(batch) ? performance.now() : 0), readBatch);
+  // Items that no worker had get their lines only with the outcome.
+  follow(parts.failures, () => batch.failed && `${batch.failed} ${batch.status}`,
+    async () => failures(path, await readItems(id, { failed: true, signal })));
+  follow(parts.results, () => Math.min(batch.succeeded, RESULTS_MAX),
+    async () => results(path, batch, await readItems(id, { failed: false, most: RESULTS_MAX, signal })));
+}
+
+function head(batch, button) {
+  const counts = { succeeded: batch.succeeded, failed: batch.failed, running: batch.running, waiting: batch.queued };
+  return [
+    heading(batch.labels.name ?? (batch.crawl ? 'Crawl' : `Batch of ${batch.type}`), button),
+    h('p', { class: 'summary' }, status(batch.status), batch.finishedAt ? ' after ' : ' for ',
+      duration(batch.submittedAt, batch.finishedAt), batch.finishedAt && [', ', age(batch.finishedAt)], labels(batch.labels)),
+    batch.waitsFor && h('p', { class: 'note plain' }, batch.waitsFor),
+    progress(batch),
+    h('p', null, plural(batch.items, batch.crawl ? 'page' : 'item'), batch.crawl && isOpen(batch) && ' so far', ': ',
+      Object.entries(counts).filter(([, number]) => number).map(([name, number]) => `${count(number)} ${name}`).join(', ')),
+  ];
+}
+
+/** Failures have the same reason if they differ only in addresses and numbers. A status of HTTP does make a difference. */
+const reasonOf = ({ failure }) => failure.code + String(failure.detail)
+  .replace(/https?:\S+/g, '').replace(/((?:status|HTTP|answered) \d{3})|\d+/g, '$1');
+
+function failures(path, lines) {
+  const reasons = [...Map.groupBy(lines, reasonOf)].sort(([, one], [, other]) => other.length - one.length);
+  return lines.length > 0 && [
+    section('Failures by reason', address(path + '/results', { failed: true }), 'failures.ndjson'),
+    reasons.slice(0, REASONS_MAX).map(([reason, all]) => h('details', { class: 'reason', 'data-key': reason },
+      // The last line of a stack trace has its cause.
+      h('summary', null, h('strong', null, `${count(all.length)} × `), String(all[0].failure.detail).trim().split('\n').at(-1)),
+      h('ul', null, all.slice(0, EXAMPLES_MAX).map(line =>
+        h('li', null, h('span', { class: 'quiet' }, line.url ?? `Item ${line.item}`, ': '), errorText(String(line.failure.detail)))),
+      all.length > EXAMPLES_MAX && h('li', null, `and ${count(all.length - EXAMPLES_MAX)} more`)))),
+    reasons.length > REASONS_MAX && h('p', { class: 'quiet' }, `The download has ${plural(reasons.length - REASONS_MAX, 'more reason')}.`),
+  ];
+}
+
+function results(path, batch, lines) {
+  const records = lines.sort((one, other) => one.item - other.item).map(line => columns(batch.type, line));
+  return lines.length > 0 && [
+    section('Results', address(path + '/results'), 'results.ndjson'),
+    lines.length === RESULTS_MAX && h('p', { class: 'quiet' }, `These are the first ${RESULTS_MAX}. The download has all.`),
+    h('div', { class: 'result items', tabindex: 0, role: 'group', 'aria-label': 'Results' },
+      table(recordRows(records).map((cells, place) => [place ? String(lines[place - 1].item) : 'Item', ...cells]), text => h('span', { title: text }, text))),
+  ];
+}
+
+function columns(type, { result, mediaType, base64 }) {
+  if (mediaType) {
+    const text = () => new TextDecoder().decode(Uint8Array.from(atob(base64.slice(0, 4000)), letter => letter.charCodeAt(0)));
+    return { result: mediaType.startsWith('text/') ? text() : mediaType };
+  }
+  if (type === 'web-scrape') {
+    return { url: result?.url, status: result?.statusCode, title: result?.title ?? '', text: result?.text ?? '' };
+  }
+  const answer = result?.choices?.[0]?.message?.content;
+  return answer ? { answer } : recordRows([result]) ? result : { result };
+}
+
+function section(title, href, download) {
+  return h('div', { class: 'heading' }, h('h2', null, title), h('a', { href, download }, 'Download'));
+}
