@@ -1533,6 +1533,15 @@ paths:
         schema:
           type: string
           format: date-time
+      - name: search
+        in: query
+        description: "Words that a job must all have, in any case: in its id, type,\
+          \ status, labels, required values, worker or failure, or in the first 2\
+          \ KiB of a payload that this client may read. With it, limit counts the\
+          \ jobs that are searched, so a page may be empty and still have a nextCursor."
+        required: false
+        schema:
+          type: string
       - name: limit
         in: query
         description: Most items in the page.

@@ -86,6 +86,9 @@ function merge(present, wanted) {
       present.setAttribute(name, value);
     }
   }
+  if (wanted.type === 'checkbox') {
+    present.checked = wanted.checked;
+  }
   present.onclick = wanted.onclick;
   present.onsubmit = wanted.onsubmit;
   present.onchange = wanted.onchange;

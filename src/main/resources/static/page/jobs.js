@@ -3,11 +3,13 @@
 import { call, get } from './api.js';
 import { h, render } from './dom.js';
 import { peerName, plural } from './format.js';
+import { queryOf, searchField, timeFilter } from './job-filters.js';
 import { jobName } from './job-name.js';
 import { live, paced } from './live.js';
 import { network } from './network.js';
 import { action, age, choice, duration, heading, problem, status, STATUS_TEXT, STATUSES } from './parts.js';
 import { link, replace } from './router.js';
+import { Selection } from './selection.js';
 import { VirtualList } from './virtual-list.js';
 
 /** The first jobs come soon, and those behind them in few parts. */
@@ -36,41 +38,74 @@ function matches(job, filters) {
   return (!filters.status || job.status === filters.status)
     && (!filters.type || job.type === filters.type)
     && (!filters.worker || job.worker === filters.worker || job.workerName === filters.worker)
+    && (!filters.submittedAfter || new Date(job.submittedAt) > new Date(filters.submittedAfter))
+    && (!filters.submittedBefore || new Date(job.submittedAt) < new Date(filters.submittedBefore))
     && (!filters.label || job.labels[name] === value.join('='));
 }
 
 export function show(view) {
   const { parameters: filters, signal } = view;
-  const key = JSON.stringify(filters);
-  const isReturn = remembered.filters === key && view.isReturn;
-  let { items, cursor } = isReturn ? remembered : { items: [], cursor: null };
-  let isRead = isReturn;
-  let isReading = false;
-  let waiting = [];
-
-  const note = h('div');
-  const list = new VirtualList('Jobs', jobRow, () => cursor && more(), signal);
+  const found = h('div');
+  let listing = null;
+  const list = isReturn => {
+    listing?.abort();
+    listing = new AbortController();
+    showList({ ...view, element: found, isReturn, signal: AbortSignal.any([signal, listing.signal]) });
+  };
+  /** Replaces the list alone, so that the field keeps the focus. */
+  const search = text => {
+    filters.search = text;
+    history.replaceState(history.state, '', link('jobs', filters));
+    list(false);
+  };
   const change = name => value => replace('jobs', { ...filters, [name]: value });
   const choices = h('div', { class: 'filters' });
   const drawChoices = () => render(choices,
+    searchField(filters.search, search),
     choice('Status', filters.status, STATUSES.map(name => [name, STATUS_TEXT[name]]), change('status')),
     choice('Type', filters.type, network.typeChoices(filters.type), change('type')),
     choice('Machine', filters.worker, network.workerChoices(filters.worker), change('worker')),
+    timeFilter(filters),
     filters.label && h('span', { class: 'filter' }, h('span', null, 'Label'),
       h('a', { class: 'label removable', href: link('jobs', { ...filters, label: '' }), title: 'Show all labels' }, filters.label)));
   network.addEventListener('change', drawChoices, { signal });
   drawChoices();
   render(view.element,
     heading('Jobs', view.may('submit') && h('a', { class: 'button', href: link('new', { type: filters.type }) }, 'New job')));
-  view.element.append(choices, note, list.element);
+  view.element.append(choices, found);
+  list(view.isReturn);
+}
+
+function showList(view) {
+  const { parameters: filters, signal } = view;
+  const query = queryOf(filters);
+  const key = link('jobs', filters);
+  const isReturn = remembered.filters === key && view.isReturn;
+  let { items, cursor } = isReturn ? remembered : { items: [], cursor: null };
+  let isRead = isReturn;
+  let reading = null;
+  let waiting = [];
+
+  const note = h('div');
+  const row = view.may('submit') ? job => [selection.checkbox(job), jobRow(job)] : jobRow;
+  const list = new VirtualList('Jobs', row, () => cursor && more().catch(fail), signal);
+  const selection = new Selection(list, async () => {
+    while (cursor) {
+      await more();
+    }
+  });
+  selection.element.hidden = !view.may('submit');
+  view.element.replaceChildren(selection.element, note, list.element);
 
   function draw() {
     remembered = { filters: key, items, cursor };
     list.items = items;
+    selection.draw();
     const isFiltered = Object.values(filters).some(Boolean);
     render(note,
       waiting.length > 0 && h('button', { type: 'button', class: 'news', onclick: showWaiting }, `${plural(waiting.length, 'new job')}, show`),
-      isRead && !items.length && (isFiltered
+      cursor && !items.length && h('p', { class: 'empty' }, 'Searching older jobs…'),
+      isRead && !cursor && !items.length && (isFiltered
         ? h('p', { class: 'empty' }, 'No job matches these filters. ', h('a', { href: link('jobs') }, 'Show all jobs'))
         : emptyJobs(view.may)));
   }
@@ -85,10 +120,10 @@ export function show(view) {
   /** Reads the first page again and keeps what was read behind it. */
   async function refresh() {
     try {
-      const page = await get('jobs', { ...filters, limit: FIRST }, signal);
-      const last = page.items.at(-1)?.id;
-      const older = page.nextCursor ? items.filter(job => job.id < last) : [];
-      cursor = older.length ? cursor : page.nextCursor;
+      const page = await get('jobs', { ...query, limit: query.search ? FURTHER : FIRST }, signal);
+      // The cursor is the last job that was looked at, which a search need not have found.
+      const older = page.nextCursor ? items.filter(job => job.id < page.nextCursor) : [];
+      cursor = older.length || (query.search && isRead) ? cursor : page.nextCursor;
       items = [...page.items, ...older];
       waiting = [];
       isRead = true;
@@ -98,20 +133,13 @@ export function show(view) {
     }
   }
 
-  async function more() {
-    if (isReading) {
-      return;
-    }
-    isReading = true;
-    try {
-      const page = await get('jobs', { ...filters, limit: FURTHER, cursor }, signal);
+  function more() {
+    reading ??= get('jobs', { ...query, limit: FURTHER, cursor }, signal).then(page => {
       cursor = page.nextCursor;
       items = [...items, ...page.items];
       draw();
-    } catch (failure) {
-      fail(failure);
-    }
-    isReading = false;
+    }).finally(() => (reading = null));
+    return reading;
   }
 
   function fail(failure) {
@@ -122,9 +150,11 @@ export function show(view) {
 
   function changed(job) {
     const place = items.findIndex(one => one.id === job.id);
-    const isWanted = matches(job, filters);
+    const isWanted = matches(job, query);
     if (place >= 0) {
       items = isWanted ? items.with(place, job) : items.toSpliced(place, 1);
+    } else if (isWanted && query.search) {
+      searchAgain();
     } else if (isWanted && waiting.some(one => one.id === job.id)) {
       waiting = waiting.map(one => (one.id === job.id ? job : one));
     } else if (isWanted && (!items.length || job.id > items[0].id)) {
@@ -132,6 +162,8 @@ export function show(view) {
     }
   }
 
+  /** Only the peer can tell whether a job has the words. */
+  const searchAgain = paced(refresh, 3000, signal);
   /** New jobs are not pushed in above what someone reads. */
   const drawChanges = paced(() => (scrollY > 200 || !waiting.length ? draw() : showWaiting()), 100, signal);
   live.addEventListener('reload', refresh, { signal });

@@ -14,7 +14,7 @@ export class VirtualList {
 
   /**
    * @param label says what is listed
-   * @param row makes the link of an item, which has an id
+   * @param row makes the link of an item, which has an id; or a check box and the link
    * @param reachedEnd is called when the last rows come into view
    */
   constructor(label, row, reachedEnd, signal) {
@@ -66,8 +66,8 @@ export class VirtualList {
   }
 
   #listItem(place, height) {
-    const link = this.#row(this.#items[place]);
-    link.setAttribute('tabindex', place === this.#active ? 0 : -1);
+    const controls = [this.#row(this.#items[place])].flat();
+    controls.forEach(control => control.setAttribute('tabindex', place === this.#active ? 0 : -1));
     return h('div', {
       role: 'listitem',
       'data-key': this.#items[place].id,
@@ -75,7 +75,7 @@ export class VirtualList {
       'aria-posinset': place + 1,
       'aria-setsize': this.#items.length,
       style: { transform: `translateY(${place * height}px)` },
-    }, link);
+    }, controls);
   }
 
   /** Phones have higher rows. */
@@ -107,6 +107,6 @@ export class VirtualList {
       scrollBy(0, top - (top > bottom ? bottom : height * 2));
     }
     this.drawNow();
-    this.element.querySelector(`[data-place="${this.#active}"] a`).focus({ preventScroll: true });
+    this.element.querySelector(`[data-place="${this.#active}"] ${event.target.localName}`).focus({ preventScroll: true });
   }
 }

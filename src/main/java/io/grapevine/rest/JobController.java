@@ -28,6 +28,7 @@ import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springdoc.core.annotations.ParameterObject;
 import org.springframework.http.HttpStatus;
@@ -153,6 +154,14 @@ final class JobController {
           @Nullable String submittedAfter,
       @Parameter(description = "Only earlier jobs.") @Schema(format = "date-time") @RequestParam
           @Nullable String submittedBefore,
+      @Parameter(
+              description =
+                  "Words that a job must all have, in any case: in its id, type, status, labels,"
+                      + " required values, worker or failure, or in the first 2 KiB of a payload"
+                      + " that this client may read. With it, limit counts the jobs that are"
+                      + " searched, so a page may be empty and still have a nextCursor.")
+          @RequestParam
+          @Nullable String search,
       @PageLimit @RequestParam @Nullable String limit,
       @PageCursor @RequestParam @Nullable String cursor,
       HttpServletRequest request) {
@@ -166,11 +175,16 @@ final class JobController {
             Parameters.jobId("cursor", cursor),
             Parameters.limit(limit),
             shares == null ? new JobQuery.Scope.Jobs() : new JobQuery.Scope.SharesOf(shares));
+    Predicate<Job> isFound =
+        search == null ? _ -> true : new JobSearch(service, submissions.client(request), search);
     pages.acquireUninterruptibly();
     try {
       JobPage page = service.list(query);
       return new Page.Jobs(
-          page.jobs().stream().map(job -> JobView.summary(job, service.names())).toList(),
+          page.jobs().stream()
+              .filter(isFound)
+              .map(job -> JobView.summary(job, service.names()))
+              .toList(),
           Views.text(page.next()));
     } finally {
       pages.release();
