@@ -70,7 +70,7 @@ abstract class PageFixture {
       KeyHistory.founded(PreSharedKey.generate(new SecureRandom()));
   static final Map<String, ConfigurableApplicationContext> PEERS = new LinkedHashMap<>();
   @TempDir private static Path data;
-  private static HttpServer work;
+  static HttpServer work;
   static Browser browser;
 
   /** Work ends when this is open. */

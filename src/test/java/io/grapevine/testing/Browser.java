@@ -100,6 +100,11 @@ public final class Browser implements AutoCloseable {
         .untilAsserted(() -> assertThat(text()).contains(text));
   }
 
+  /** Waits until this text is not seen. */
+  public void seeNo(String text) {
+    await(text).atMost(PATIENCE).untilAsserted(() -> assertThat(text()).doesNotContain(text));
+  }
+
   /** All that is seen, in one line. */
   public String text() {
     return script("return document.body.innerText").replaceAll("\\s+", " ");

@@ -1,0 +1,257 @@
+package io.grapevine.config;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.job.Content;
+import io.grapevine.testing.TcpRelay;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.openqa.selenium.Keys;
+import tools.jackson.databind.json.JsonMapper;
+
+/** The views of many things in a browser: machines, the last hour, jobs and batches. */
+class PageListsIT extends PageFixture {
+  private static final Content RESULT = Content.of("text/plain", new byte[1]);
+
+  @Test
+  void machineThatIsOffStaysButIsNoWorker() {
+    start("cellar", 0, "requester,worker");
+    browser.open(page("laptop"));
+    browser.see("cellar Idle");
+
+    switchOff("cellar");
+
+    browser.see("cellar off for");
+    browser.reload();
+    browser.see("cellar off for");
+    assertThat(browser.script("return fetch('api/v1/workers').then(answer => answer.text())"))
+        .contains("laptop")
+        .doesNotContain("cellar");
+  }
+
+  @Test
+  void pageSaysThatItsPeerIsFrozenAndContinuesAfterwards() throws IOException {
+    try (TcpRelay relay = new TcpRelay(Duration.ZERO)) {
+      relay.connectTo(port("laptop"));
+      browser.open("http://localhost:" + relay.port() + "/");
+      browser.see("this one");
+
+      relay.cut();
+      browser.see("This peer does not answer");
+      relay.heal();
+
+      browser.seeNo("This peer does not answer");
+      browser.open("about:blank");
+    }
+  }
+
+  @Test
+  void lastHourHasWhatHappenedBeforeThePageWasOpened() throws Exception {
+    post("studio", "jobs", "{'type':'echo','payload':1}", "Prefer", "wait=20");
+    post("studio", "batches", "{'type':'echo','items':[1,2,3,4]}", "Prefer", "wait=20");
+    post("studio", "jobs", "{'type':'unknown','payload':1,'timeout':'PT10M'}");
+    post("studio", "batches", "{'type':'unknown','items':[1,2,3,4,5,6]}");
+
+    browser.open(page("studio"));
+
+    browser.see("Queue depth at most 7 Throughput 5 in the last hour");
+    browser.see("on average");
+  }
+
+  @Test
+  void batchShowsFailuresAndResultsAndRetriesOnlyTheFailedItems() throws Exception {
+    String batch =
+        post(
+            "attic-nas",
+            "batches?label=show=vine",
+            """
+            {'type':'echo','items':[{'n':12345678901234567890,'word':'<b>one</b>'},
+              {'failure':'permanent'},{'n':3},{'failure':'permanent'}]}\
+            """);
+    browser.open(page("attic-nas"));
+    browser.see("2 of 4 2 failed");
+    browser.see("No job has been submitted");
+    browser.open(page("attic-nas") + "#/batches/" + batch);
+
+    browser.see("4 items: 2 succeeded, 2 failed");
+    browser.see("2 × the payload asks for a final failure");
+    browser.see("Item n word 1 12345678901234567890 <b>one</b> 3 3");
+    browser.click("Retry the failed ones");
+
+    browser.see("2 items: 2 failed");
+    browser.see("show=vine");
+    browser.click("Batches");
+    browser.see("0 of 2 2 failed");
+  }
+
+  @Test
+  void batchSaysWhatItWaitsForAndCanBeCancelled() throws Exception {
+    String batch = post("laptop", "batches", "{'type':'ehco','items':[1,2]}");
+    browser.open(page("laptop") + "#/batches/" + batch);
+    browser.see("2 items: 2 waiting");
+    browser.see("No machine");
+
+    browser.click("Cancel");
+
+    browser.see("Cancelled after");
+    browser.see("2 × cancelled by the client");
+  }
+
+  @Test
+  void crawlGroupsItsFailedPagesAndFetchesThemAgain() throws Exception {
+    AtomicBoolean isMended = new AtomicBoolean();
+    work.createContext(
+        "/site/",
+        exchange -> {
+          try (exchange) {
+            boolean works = isMended.get() || exchange.getRequestURI().getPath().endsWith("/");
+            exchange.getResponseHeaders().set("Content-Type", "text/html");
+            exchange.sendResponseHeaders(works ? 200 : 403, 0);
+            exchange
+                .getResponseBody()
+                .write(
+                    "<title>Vines</title><a href=red>Red</a> <a href=white>White</a>"
+                        .getBytes(UTF_8));
+          }
+        });
+    start(
+        "spider",
+        0,
+        "requester,worker",
+        "--grapevine.web-scrape.allowed-networks=127.0.0.1/32",
+        "--grapevine.web-scrape.interval=0");
+    String site = "http://127.0.0.1:" + work.getAddress().getPort() + "/site/";
+    String call = "crawls?maxAttempts=1&worker=" + peer("spider").getBean(Peer.class).peerId();
+    browser.open(page("laptop") + "#/batches/" + post("laptop", call, "{'urls':['" + site + "']}"));
+    browser.see("3 pages: 1 succeeded, 2 failed");
+    browser.see("2 × ");
+
+    isMended.set(true);
+    browser.click("Retry the failed ones");
+
+    browser.see("2 pages: 2 succeeded");
+    browser.see(site + "white 200 Vines");
+    switchOff("spider");
+  }
+
+  @Test
+  void cancelledCrawlBeginsAgain() throws Exception {
+    String call = "crawls?worker=" + peer("laptop").getBean(Peer.class).peerId();
+    browser.open(
+        page("laptop") + "#/batches/" + post("laptop", call, "{'urls':['http://127.0.0.1/']}"));
+    browser.click("Cancel");
+
+    browser.click("Crawl again");
+
+    browser.see("1 page so far: 1 waiting");
+  }
+
+  @Test
+  void searchFindsNamesButNotThePayloadsOfOtherClients() throws Exception {
+    String job = "{'type':'echo','payload':{'file':'M\\u00fcller.mp3'},'labels':{'by':'%s'}}";
+    post("laptop", "jobs", job.formatted("stranger"), "X-Client-Id", "stranger");
+    post("laptop", "jobs", job.formatted("me"));
+    browser.open(page("laptop") + "#/jobs");
+    browser.see("by=stranger");
+
+    browser.fill("Search", "ECHO müller");
+
+    browser.seeNo("by=stranger");
+    browser.see("by=me");
+    post("laptop", "jobs", job.formatted("later"));
+    browser.see("by=later");
+    assertThat(browser.text()).doesNotContain("by=stranger");
+    assertThat(browser.script("return document.activeElement.id")).isEqualTo("search");
+  }
+
+  @Test
+  void searchAndSelectionReachBeyondTheFirstPages() {
+    Instant past = Instant.now().minus(Duration.ofDays(1));
+    for (int number = 0; number < 2_500; number++) {
+      end("counted", Map.of("number", "" + number), RESULT, past.plusSeconds(number));
+    }
+    browser.open(page("laptop") + "#/jobs?type=counted");
+
+    browser.click("Select all");
+    browser.see("Run 2\u2009500 jobs again");
+    browser.fill("Search", "number=0");
+
+    browser.see("number=0");
+  }
+
+  @Test
+  void timeFilterLeavesOutOtherJobs() {
+    end("dated", Map.of("age", "old"), RESULT, Instant.parse("2020-06-15T12:00:00Z"));
+    end("dated", Map.of("age", "new"), RESULT, Instant.now());
+
+    browser.open(page("laptop") + "#/jobs?type=dated&period=60");
+    browser.see("age=new");
+    assertThat(browser.text()).doesNotContain("age=old");
+
+    browser.open(page("laptop") + "#/jobs?type=dated&period=range&from=2020-06-01T00:00");
+    browser.see("age=old");
+    browser.script("document.querySelector('[name=to]').value = '2020-07-01T00:00'");
+    browser.click("Apply");
+    browser.seeNo("age=new");
+    browser.see("age=old");
+    assertThat(browser.text()).doesNotContain("age=new");
+  }
+
+  @Test
+  void selectedJobsAreCancelledAndRunAgain() throws Exception {
+    for (int number = 0; number < 3; number++) {
+      post("laptop", "jobs", "{'type':'stuck','payload':1,'timeout':'PT10M'}");
+    }
+    browser.open(page("laptop") + "#/jobs?type=stuck");
+    browser.click("Select all");
+    browser.textOf(".rows input:checked");
+    browser.tabTo("Cancel 3 jobs");
+    browser.press(Keys.TAB);
+    browser.press(Keys.ARROW_DOWN);
+    browser.press(Keys.SPACE);
+
+    browser.click("Cancel 2 jobs");
+    browser.confirm();
+    browser.see("Cancelled 2 of 2 jobs.");
+    browser.click("Select all");
+    browser.click("Run 2 jobs again");
+    browser.confirm();
+
+    browser.see("Submitted 2 of 2 jobs.");
+    browser.reload();
+    browser.click("Select all");
+    browser.see("Cancel 3 jobs Run 2 jobs again");
+  }
+
+  private static void switchOff(String name) {
+    peer(name).close();
+    PEERS.remove(name);
+  }
+
+  /** Submits JSON that is written with single quotes, and gives the id. */
+  private static String post(String peer, String path, String json, String... headers)
+      throws IOException, InterruptedException {
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(URI.create(page(peer) + "api/v1/" + path))
+            .header("Content-Type", "application/json")
+            .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')));
+    if (headers.length > 0) {
+      request.headers(headers);
+    }
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      HttpResponse<String> answer =
+          client.send(request.build(), HttpResponse.BodyHandlers.ofString());
+      assertThat(answer.statusCode()).as(answer.body()).isIn(200, 202);
+      return JsonMapper.shared().readTree(answer.body()).path("id").asString();
+    }
+  }
+}
