@@ -98,7 +98,9 @@ class PageIT extends PageFixture {
 
     browser.see("slots busy");
     browser.see("4 running jobs");
-    photograph("machines", 1200, 660);
+    browser.see("summarise episode-12.mp3");
+    browser.see("on average");
+    photograph("machines", 1200, 680);
     browser.click("summarise episode-12.mp3");
     browser.see("works on it");
     gate.countDown();
