@@ -14,7 +14,7 @@ const READ_AT_ONCE = 5;
 const PAUSE = 200;
 
 /** Members whose text names a job, the best first. */
-const TELLING = ['name', 'title', 'prompt', 'content', 'input', 'file', 'path', 'url', 'query', 'text'];
+const TELLING = ['name', 'title', 'prompt', 'content', 'input', 'file', 'path', 'url', 'query', 'text', 'message'];
 
 /** By the id of the job; empty for a payload that is private. */
 const names = new Map();

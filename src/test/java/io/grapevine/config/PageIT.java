@@ -56,6 +56,7 @@ class PageIT extends PageFixture {
   void failOverIsShownLive() {
     gate = new CountDownLatch(1);
     browser.open(page("laptop") + "#/new?type=transcribe");
+    browser.fill("Payload", "{\"file\": \"episode-12.mp3\"}");
     browser.click("Submit");
     browser.see("works on it");
     String first = browser.textOf(".steps > [data-tone=now] a");
