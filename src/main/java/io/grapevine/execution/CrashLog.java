@@ -31,7 +31,7 @@ final class CrashLog {
   }
 
   /** Class and message of an exception in one line. */
-  static String line(Throwable crash) {
+  private static String line(Throwable crash) {
     String message = Optional.ofNullable(crash.getMessage()).orElse("");
     return crash.getClass().getName()
         + message.lines().findFirst().map(line -> ": " + line).orElse("");

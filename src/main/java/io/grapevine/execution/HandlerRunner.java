@@ -262,7 +262,8 @@ public final class HandlerRunner implements JobRunner {
 
   private RunResult crash(HandlerRun run, WorkType type, Throwable crash) {
     crashes.write(type, run.assignment(), crash);
-    String detail = "the handler crashed: " + CrashLog.line(crash);
+    // The stack is for the worker's log only, also if the message quotes it.
+    String detail = "the handler crashed: " + crash.toString().replaceAll("\\R\tat .*", "");
     return new RunResult.Failed(Failure.transientFailure(FailureCode.WORK_FAILED, detail));
   }
 

@@ -13,6 +13,7 @@ import com.networknt.schema.path.PathType;
 import com.networknt.schema.resource.SchemaLoader;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.Content;
+import io.grapevine.job.WellFormedText;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -156,7 +157,7 @@ public final class JsonSchema {
   }
 
   private static String shortened(String text) {
-    return text.length() <= DETAIL_LENGTH_MAX ? text : text.substring(0, DETAIL_LENGTH_MAX) + "…";
+    return WellFormedText.shortened(text, DETAIL_LENGTH_MAX);
   }
 
   private static List<PayloadError> whole(String detail) {

@@ -28,19 +28,24 @@ public final class WellFormedText {
   }
 
   /**
-   * The same text, well formed and shortened to a limit. An ellipsis marks what was cut off.
+   * The same text, well formed and shortened to a limit. An ellipsis replaces the middle, since an
+   * error often has its cause at the end.
    *
-   * @param lengthMax in characters, at least 2
+   * @param lengthMax in characters, at least 3
    */
   public static String shortened(String text, int lengthMax) {
     if (text.length() <= lengthMax) {
       return of(text);
     }
-    int end = lengthMax - 1;
-    if (Character.isHighSurrogate(text.charAt(end - 1))) {
-      end--;
+    int cutFrom = lengthMax / 2;
+    int cutTo = text.length() - (lengthMax - 1 - cutFrom);
+    if (Character.isHighSurrogate(text.charAt(cutFrom - 1))) {
+      cutFrom--;
     }
-    return of(text.substring(0, end)) + "…";
+    if (Character.isLowSurrogate(text.charAt(cutTo))) {
+      cutTo++;
+    }
+    return of(text.substring(0, cutFrom) + "…" + text.substring(cutTo));
   }
 
   private static int indexOfFault(CharSequence text, int from) {

@@ -26,8 +26,8 @@ final class AttemptBudget {
   /** Most workers in the text of an outcome; the latest ones. */
   private static final int WORKERS_TOLD_MAX = 5;
 
-  /** Most characters of a detail in that text. */
-  private static final int DETAIL_LENGTH_MAX = 300;
+  /** Most characters of all details in that text together. */
+  private static final int DETAILS_LENGTH_MAX = 1_500;
 
   private final JobId job;
   private final int startsMax;
@@ -38,8 +38,9 @@ final class AttemptBudget {
   private final SequencedMap<PeerId, End> ends = new LinkedHashMap<>();
 
   private record End(AttemptEnd end, String detail) {
-    String at(String workers) {
-      return "%s at worker …%s%s".formatted(end, workers, detail.isBlank() ? "" : ": " + detail);
+    String at(String workers, int lengthMax) {
+      String why = detail.isBlank() ? "" : ": " + WellFormedText.shortened(detail, lengthMax);
+      return "%s at worker …%s%s".formatted(end, workers, why);
     }
   }
 
@@ -75,8 +76,7 @@ final class AttemptBudget {
     if (end == AttemptEnd.NOT_BEGUN) {
       started.remove(attempt.id());
     }
-    ends.putLast(
-        attempt.worker(), new End(end, WellFormedText.shortened(detail, DETAIL_LENGTH_MAX)));
+    ends.putLast(attempt.worker(), new End(end, detail));
   }
 
   boolean isUsedUp() {
@@ -109,7 +109,9 @@ final class AttemptBudget {
   String lastEnd() {
     return ends.isEmpty()
         ? ""
-        : ends.lastEntry().getValue().at(ends.lastEntry().getKey().toShortString());
+        : ends.lastEntry()
+            .getValue()
+            .at(ends.lastEntry().getKey().toShortString(), DETAILS_LENGTH_MAX);
   }
 
   /** How the job ended at the latest workers; workers with the same end are named together. */
@@ -124,7 +126,7 @@ final class AttemptBudget {
                     end.getKey().toShortString(),
                     (some, next) -> some + ", …" + next));
     return workers.entrySet().stream()
-        .map(end -> end.getKey().at(end.getValue()))
+        .map(end -> end.getKey().at(end.getValue(), DETAILS_LENGTH_MAX / workers.size()))
         .collect(Collectors.joining("; "));
   }
 }

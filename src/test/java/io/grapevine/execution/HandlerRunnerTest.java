@@ -257,13 +257,13 @@ class HandlerRunnerTest {
     Failure failure =
         failureOf(
             job -> {
-              throw new IllegalStateException("boom\n\tat secret.Place(X.java:1)");
+              throw new IllegalStateException("boom\n\tat secret.Place(X.java:1)\nthe cause");
             });
     assertThat(failure)
         .isEqualTo(
             Failure.transientFailure(
                 FailureCode.WORK_FAILED,
-                "the handler crashed: java.lang.IllegalStateException: boom"));
+                "the handler crashed: java.lang.IllegalStateException: boom\nthe cause"));
   }
 
   @Test

@@ -25,8 +25,8 @@ class WellFormedTextTest {
   @Test
   void shortenedTextHasNoHalfOfASurrogatePair() {
     assertThat(WellFormedText.shortened("ab😀cd", 6)).isEqualTo("ab😀cd");
-    assertThat(WellFormedText.shortened("ab😀cd", 5)).isEqualTo("ab😀…");
-    assertThat(WellFormedText.shortened("ab😀cd", 4)).isEqualTo("ab…");
-    assertThat(WellFormedText.shortened("ab\0cd", 4)).isEqualTo("ab\uFFFD…");
+    assertThat(WellFormedText.shortened("😀abc😀", 5)).isEqualTo("😀…😀");
+    assertThat(WellFormedText.shortened("a😀b😀c", 5)).isEqualTo("a…c");
+    assertThat(WellFormedText.shortened("a\0bcd", 4)).isEqualTo("a\uFFFD…d");
   }
 }

@@ -38,7 +38,10 @@ public record EndpointResponse(
   private static final Set<Integer> MISCONFIGURED = Set.of(401, 403, 404, 405, 407, 410);
 
   private static final Set<Integer> TEMPORARY = Set.of(408, 425, 429);
-  private static final int EXCERPT_LENGTH_MAX = 500;
+
+  /** Most bytes of an error that are read to find its end. */
+  private static final int ERROR_SIZE_MAX = 1 << 20;
+
   private static final Pattern MEDIA_TYPE = Pattern.compile("[\\x20-\\x7e]{1,255}");
   private static final String UNKNOWN_MEDIA_TYPE = "application/octet-stream";
 
@@ -59,7 +62,7 @@ public record EndpointResponse(
       body =
           status / 100 == 2
               ? Responses.body(response, sizeMax)
-              : Responses.beginning(response, EXCERPT_LENGTH_MAX);
+              : Responses.beginning(response, ERROR_SIZE_MAX);
     }
     return new EndpointResponse(
         status,
@@ -98,7 +101,7 @@ public record EndpointResponse(
     return status < 400 || MISCONFIGURED.contains(status);
   }
 
-  /** The status, and the beginning of a readable body. */
+  /** The status, and the body if it is readable. */
   public String describe() {
     boolean isText = content.mediaType().startsWith("text/plain") || content.isJson();
     String text = isText ? new String(content.bytes().array(), StandardCharsets.UTF_8) : "";

@@ -158,9 +158,13 @@ class HttpForwardHandlerTest {
   }
 
   @Test
-  void failureShowsTheBeginningOfTheResponse() {
-    answer(400, "text/plain", "y".repeat(5_000).getBytes(StandardCharsets.UTF_8));
-    assertThat(failureOf(url().toString()).detail()).endsWith(": " + "y".repeat(500));
+  void failureShowsTheFirstAndLastLinesOfTheResponse() {
+    String error = "Traceback\n" + "  in train\n".repeat(600) + "CUDA out of memory";
+    answer(400, "text/plain", error.getBytes(StandardCharsets.UTF_8));
+    assertThat(failureOf(url().toString()).detail())
+        .hasSize(Failure.DETAIL_LENGTH_MAX)
+        .contains(": Traceback\n  in train\n")
+        .endsWith("  in train\nCUDA out of memory");
   }
 
   @Test
