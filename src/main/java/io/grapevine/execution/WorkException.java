@@ -43,7 +43,8 @@ public final class WorkException extends Exception {
    * Sets the least pause before this worker gets the job again. Other workers may try immediately.
    * A shorter pause than the usual one has no effect.
    *
-   * @param pause at most a day; a longer one is shortened
+   * @param pause at most a day; a longer one is shortened. With {@link #unreachable}, a day means
+   *     that no job waits for this worker
    */
   public WorkException after(Duration pause) {
     failure = new Failure(failure.code(), failure.detail(), failure.retryable(), pause);

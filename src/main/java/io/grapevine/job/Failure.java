@@ -37,6 +37,11 @@ public record Failure(
     this(code, detail, retryable, null);
   }
 
+  /** Whether this worker will never reach what the job needs, so that only others may try. */
+  public boolean rulesOutWorker() {
+    return code == FailureCode.UNREACHABLE && RETRY_AFTER_MAX.equals(retryAfter);
+  }
+
   /** A failure that would repeat at every worker. */
   public static Failure permanent(FailureCode code, String detail) {
     return new Failure(code, detail, false);

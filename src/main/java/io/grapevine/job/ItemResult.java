@@ -129,7 +129,8 @@ public record ItemResult(int item, Kind kind, Bytes text) {
 
   /**
    * The pause that the worker asks for; zero if it asks for none. If only this worker cannot reach
-   * something, the pause is short, because another one may get the item.
+   * something, the pause is short, because another one may get the item. There is none if the
+   * failure {@linkplain Failure#rulesOutWorker rules out the worker}.
    */
   public Duration retryAfter() {
     if (!isTriedAgain()) {
@@ -138,8 +139,11 @@ public record ItemResult(int item, Kind kind, Bytes text) {
     Matcher head = head(text.array());
     String seconds = head.group(kind == Kind.DEFERRED ? 3 : 6);
     Duration asked = Duration.ofSeconds(seconds == null ? 0 : Integer.parseInt(seconds));
-    boolean isOfWorker =
-        kind == Kind.DEFERRED || FailureCode.UNREACHABLE.name().equals(head.group(4));
+    boolean isUnreachable = FailureCode.UNREACHABLE.name().equals(head.group(4));
+    if (isUnreachable && asked.equals(Failure.RETRY_AFTER_MAX)) {
+      return Duration.ZERO;
+    }
+    boolean isOfWorker = kind == Kind.DEFERRED || isUnreachable;
     return isOfWorker && asked.compareTo(WORKER_PAUSE_MAX) > 0 ? WORKER_PAUSE_MAX : asked;
   }
 

@@ -240,8 +240,11 @@ final class JobAttempts {
   }
 
   private void endTooLate(Instant retryAt) {
-    Duration wait = Duration.between(now, retryAt);
-    end(outcomes.retryTooLate(attempts.last(), wait, timeLeft()), null);
+    Outcome outcome =
+        retryAt.equals(RetryBackoff.NEVER)
+            ? outcomes.noWorkerLeft(attempts.last())
+            : outcomes.retryTooLate(attempts.last(), Duration.between(now, retryAt), timeLeft());
+    end(outcome, null);
   }
 
   private void expire() {

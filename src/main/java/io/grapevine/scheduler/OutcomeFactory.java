@@ -74,6 +74,12 @@ final class OutcomeFactory {
     return failed(last, retryable(FailureCode.ATTEMPTS_EXHAUSTED, detail));
   }
 
+  /** Each worker has tried, and would fail again. */
+  Outcome noWorkerLeft(Optional<Attempt> last) {
+    String detail = "No worker can do the job. " + attempts.latestEnds();
+    return failed(last, retryable(FailureCode.ATTEMPTS_EXHAUSTED, detail));
+  }
+
   private String tries() {
     return "was awarded %s and started %s, without success. How it ended: %s"
         .formatted(times(attempts.count()), times(attempts.starts()), attempts.latestEnds());
@@ -155,13 +161,14 @@ final class OutcomeFactory {
   private static String reasons(Collection<Refusal> refusals) {
     Map<RefusalReason, Long> counts =
         refusals.stream().collect(groupingBy(Refusal::reason, TreeMap::new, counting()));
+    String first = refusals.iterator().next().detail();
     return counts.entrySet().stream()
         .map(entry -> entry.getValue() + " " + entry.getKey())
         .collect(
             joining(
                 ", ",
                 "Every worker that answered refused: ",
-                ". " + refusals.iterator().next().detail()));
+                first.isEmpty() ? "." : " (" + first + ")."));
   }
 
   private static String times(int count) {

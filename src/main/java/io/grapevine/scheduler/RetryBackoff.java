@@ -26,6 +26,9 @@ import java.util.stream.Collectors;
  * of them, and all workers pause.
  */
 final class RetryBackoff {
+  /** The end of the pause of a worker that cannot do the job. */
+  static final Instant NEVER = Instant.MAX;
+
   /** The pause of a worker after a declined award; twice as long after each further one. */
   private static final Duration DECLINED = Duration.ofMillis(50);
 
@@ -45,7 +48,8 @@ final class RetryBackoff {
   void failed(PeerId worker, Failure failure, Instant now, Duration timeLeft) {
     Duration pause = RetryPause.after(++failures, timeLeft);
     Duration requested = failure.retryAfter();
-    ends.put(worker, now.plus(requested == null ? pause : max(pause, requested)));
+    Instant end = now.plus(requested == null ? pause : max(pause, requested));
+    ends.put(worker, failure.rulesOutWorker() ? NEVER : end);
     if (failure.code() != FailureCode.UNREACHABLE) {
       broken.add(worker);
       if (broken.size() > 1) {

@@ -115,6 +115,12 @@ class ItemResultTest {
   }
 
   @Test
+  void itemDoesNotWaitForAWorkerThatIsRuledOut() {
+    Failure failure = new Failure(FailureCode.UNREACHABLE, "", true, Failure.RETRY_AFTER_MAX);
+    assertThat(ItemResult.failed(1, failure).retryAfter()).isZero();
+  }
+
+  @Test
   void shareHasNoMoreLinesThanABatchHasItems() {
     Content share =
         Content.of(ShareFormat.MEDIA_TYPE, "x\n".repeat(BatchItem.NUMBER_MAX + 1).getBytes(UTF_8));

@@ -9,6 +9,7 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WaitReason;
 import java.time.Duration;
@@ -73,7 +74,7 @@ class RetryTest {
 
   @Test
   void jobThatNoWorkerMayTryAgainInTimeEndsSoon() {
-    failing(1, new Failure(FailureCode.UNREACHABLE, "may not fetch it", true, Duration.ofDays(1)));
+    failing(1, new Failure(FailureCode.UNREACHABLE, "may not fetch it", true, Duration.ofHours(1)));
     triesOf(10, Duration.ofSeconds(2));
     Failure failure = Objects.requireNonNull(fixture.outcome(1).orElseThrow().failure());
     assertThat(failure.code()).isEqualTo(FailureCode.ATTEMPTS_EXHAUSTED);
@@ -94,6 +95,40 @@ class RetryTest {
     triesOf(3, MINUTE);
     Failure failure = Objects.requireNonNull(fixture.outcome(1).orElseThrow().failure());
     assertThat(failure.detail()).contains("no such host", "connection refused");
+  }
+
+  @Test
+  void jobThatRulesOutEachWorkerEndsSoonDespiteALongTimeout() {
+    failing(2, new Failure(FailureCode.UNREACHABLE, "private", true, Failure.RETRY_AFTER_MAX));
+    JobSpec plain = spec(1, 10, Delivery.AT_LEAST_ONCE);
+    fixture.submit(
+        new JobSpec(
+            plain.id(),
+            plain.type(),
+            plain.payload(),
+            Duration.ofDays(7),
+            plain.labels(),
+            10,
+            plain.delivery()));
+    fixture.run(Duration.ofSeconds(2));
+    assertThat(fixture.awards).containsExactlyInAnyOrder("1 at 1", "1 at 2");
+    Failure failure = Objects.requireNonNull(fixture.outcome(1).orElseThrow().failure());
+    assertThat(failure.detail()).startsWith("No worker can do the job.").endsWith("private");
+  }
+
+  @Test
+  void outcomeKeepsBothEndsOfEachWorkersError() {
+    for (int worker = 1; worker <= 3; worker++) {
+      String error = "Traceback " + worker + "\n  in train".repeat(600) + "\ncause " + worker;
+      fixture
+          .worker(worker, 1, MINUTE)
+          .failing(Failure.transientFailure(FailureCode.WORK_FAILED, error));
+    }
+    triesOf(3, MINUTE);
+    Failure failure = Objects.requireNonNull(fixture.outcome(1).orElseThrow().failure());
+    assertThat(failure.detail())
+        .contains("Traceback 1\n", "Traceback 2\n", "Traceback 3\n")
+        .contains("\ncause 1", "\ncause 2", "\ncause 3");
   }
 
   @Test

@@ -49,7 +49,7 @@ final class TargetAddresses {
     if (allowed.isEmpty()) {
       // The configuration does not change while the job lasts.
       throw WorkException.unreachable(
-              "%s leads to a %s address, which this worker is not configured to fetch from"
+              "%s leads to a %s address. To allow it, set grapevine.web-scrape.allowed-networks at the worker."
                   .formatted(target, reason))
           .after(Failure.RETRY_AFTER_MAX);
     }

@@ -143,7 +143,10 @@ class WebScrapeHandlerTest extends ScrapeFixture {
     Failure failure = failureOf(strict, server.url("/"));
     assertThat(failure.code()).as("others may").isEqualTo(FailureCode.UNREACHABLE);
     assertThat(failure.retryAfter()).as("this one need not try again").hasDays(1);
-    assertThat(failure.detail()).contains("loopback").contains("not configured");
+    assertThat(failure.detail())
+        .contains("loopback")
+        .contains("grapevine.web-scrape.allowed-networks");
+    assertThat(failure.rulesOutWorker()).isTrue();
     assertThat(failureOf(strict, "http://localhost:" + server.port() + "/").detail())
         .contains("loopback");
     assertThat(failureOf(strict, "http://2130706433:" + server.port() + "/").detail())
