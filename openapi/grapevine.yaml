@@ -4,7 +4,7 @@ info:
   description: |-
     Grapevine coordinates work between peers by gossip. Submit a job to any peer: it gossips an offer, the peers that can do the work bid, the best bidder gets the job, another one takes over when it fails, and the outcome is broadcast to everyone.
 
-    Times are RFC 3339, durations ISO 8601, peer ids base58. Every error is a problem as RFC 9457 defines it, of a type that is listed at /problems.
+    Times are RFC 3339, durations ISO 8601 (in requests also 30s, 5m, 2h), peer ids base58. Every error is a problem as RFC 9457 defines it, of a type that is listed at /problems.
   version: "1"
 servers:
 - url: /
@@ -256,8 +256,8 @@ paths:
         description: "Time for all items. Default: the longest that the peer allows."
         schema:
           type: string
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$"
-        example: PT10M
+          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$"
+        example: 10m
       - name: label
         in: query
         description: "A label, as name=value; may be repeated."
@@ -853,8 +853,8 @@ paths:
         description: "Time for all items. Default: the longest that the peer allows."
         schema:
           type: string
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$"
-        example: PT10M
+          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$"
+        example: 10m
       - name: label
         in: query
         description: "A label, as name=value; may be repeated."
@@ -4801,8 +4801,9 @@ components:
           description: "Time for the whole job, from submission to outcome. Default:\
             \ that of the peer."
           examples:
+          - 30s
           - PT30S
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$"
+          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$"
         labels:
           type:
           - object
@@ -4876,8 +4877,9 @@ components:
           description: "Time for one attempt; then another worker gets the job. Default:\
             \ the time that the job has left."
           examples:
+          - 10s
           - PT10S
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$"
+          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$"
         workers:
           type:
           - array

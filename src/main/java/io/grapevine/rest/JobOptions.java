@@ -4,6 +4,7 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.DurationText;
 import io.grapevine.job.Preferences;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Requirement;
@@ -93,13 +94,13 @@ record JobOptions(
       return null;
     }
     try {
-      Duration duration = Duration.parse(text);
+      Duration duration = DurationText.parse(text);
       if (duration.isPositive()) {
         return duration;
       }
-      errors.add(new PayloadError(pointer, "must be longer than zero, such as PT30S"));
+      errors.add(new PayloadError(pointer, "must be longer than zero, such as 30s"));
     } catch (DateTimeException noDuration) {
-      errors.add(new PayloadError(pointer, "is incomplete or too long; use one such as PT30S"));
+      errors.add(new PayloadError(pointer, "is incomplete or too long; use one such as 30s"));
     }
     return null;
   }

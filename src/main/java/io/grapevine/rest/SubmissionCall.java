@@ -1,5 +1,6 @@
 package io.grapevine.rest;
 
+import io.grapevine.job.DurationText;
 import io.grapevine.job.Priority;
 import io.grapevine.rest.model.Views;
 import io.grapevine.rest.problem.ProblemType;
@@ -67,8 +68,9 @@ import java.lang.annotation.Target;
         name = "timeout",
         in = ParameterIn.QUERY,
         description = "Time for all items. Default: the longest that the peer allows.",
-        example = "PT10M",
-        schema = @Schema(type = "string", pattern = Views.DURATION)),
+        example = "10m",
+        schema =
+            @Schema(type = "string", pattern = Views.DURATION + "|" + DurationText.SHORT_FORM)),
     @Parameter(
         name = "label",
         in = ParameterIn.QUERY,

@@ -430,6 +430,14 @@ class SubmitJobTest extends RestTest {
     assertThat(json(response).path("status").asString("")).isEqualTo("QUEUED");
   }
 
+  @ParameterizedTest
+  @CsvSource({"500ms, PT0.5S", "30s, PT30S", "5m, PT5M", "2h, PT2H", "3d, PT72H"})
+  void timeoutMayBeANumberWithAUnit(String given, String shown) throws Exception {
+    String job = "{\"type\":\"echo\",\"payload\":1,\"timeout\":\"%s\"}".formatted(given);
+
+    assertThat(json(submit(job)).path("timeout").asString("")).isEqualTo(shown);
+  }
+
   @Test
   void preferWaitHasALimit() throws Exception {
     Job job = service.given("echo", "1", Map.of());

@@ -32,7 +32,7 @@ class SubmitPreferencesTest extends RestTest {
                   {"value": "4", "is": "AT_LEAST", "attribute": "cpus"}],
          "soft": [{"attribute": "gpu", "is": "EQUALS", "value": "yes"}]},
        "policy": "FAIR", "priority": "HIGH", "hedged": true,
-       "attemptTimeout": "PT10S", "workers": ["%s"]}
+       "attemptTimeout": "10s", "workers": ["%s"]}
       """
           .formatted(WORKER);
 
@@ -85,7 +85,7 @@ class SubmitPreferencesTest extends RestTest {
           "hedged":"true"                                                   | /hedged
           "hedged":{"a":[]}                                                 | /hedged
           "hedged":true,"delivery":"AT_MOST_ONCE"                           | /hedged
-          "attemptTimeout":"10s"                                            | /attemptTimeout
+          "attemptTimeout":"10x"                                            | /attemptTimeout
           "attemptTimeout":"PT0S"                                           | /attemptTimeout
           "workers":"12D3"                                                  | /workers
           "workers":[null]                                                  | /workers/0

@@ -6,6 +6,7 @@ import io.grapevine.execution.WorkHandler;
 import io.grapevine.execution.WorkResult;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
+import io.grapevine.job.DurationText;
 import io.grapevine.job.WorkType;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * cancellation and deadlines:
  *
  * <ul>
- *   <li>{@code delay}: waits first, ISO 8601, at most PT5M, with progress;
+ *   <li>{@code delay}: waits first, at most five minutes, with progress;
  *   <li>{@code failure}: {@code retryable} and {@code permanent} fail with such a {@link
  *       WorkException}, {@code crash} with another exception, and {@code hang} waits until it is
  *       interrupted;
@@ -36,11 +37,11 @@ public final class EchoHandler implements WorkHandler {
         "description": "Any JSON. In an object, these members control the run.",
         "properties": {
           "delay": {
-            "description": "Time to wait first: an ISO 8601 duration of at most PT5M.",
+            "description": "Time to wait first, such as 500ms, 30s or PT30S; at most 5m.",
             "type": "string",
-            "pattern": "^PT(5M|[0-4]M([0-5]?[0-9](\\\\.[0-9]{1,9})?S)?|([12]?[0-9]{1,2}(\\\\.[0-9]{1,9})?|300)S)$",
+            "pattern": "^PT(5M|[0-4]M([0-5]?[0-9](\\\\.[0-9]{1,9})?S)?|([12]?[0-9]{1,2}(\\\\.[0-9]{1,9})?|300)S)$|^([0-5]m|([12]?[0-9]{1,2}|300)s|([12]?[0-9]{1,5}|300000)ms)$",
             "errorMessage": {
-              "pattern": "must be an ISO 8601 duration of at most PT5M, such as PT1.5S"
+              "pattern": "must be an ISO 8601 duration or a time such as 30s, at most 5m"
             }
           },
           "failure": {
@@ -118,7 +119,7 @@ public final class EchoHandler implements WorkHandler {
     if (delay == null) {
       return;
     }
-    long total = Duration.parse(delay).toNanos();
+    long total = DurationText.parse(delay).toNanos();
     long start = System.nanoTime();
     for (long done = 0; done < total; done = System.nanoTime() - start) {
       job.progress((int) (100 * done / total), "waiting for " + delay);

@@ -31,7 +31,8 @@ class ContractConfiguration {
       offer, the peers that can do the work bid, the best bidder gets the job, another one takes \
       over when it fails, and the outcome is broadcast to everyone.
 
-      Times are RFC 3339, durations ISO 8601, peer ids base58. Every error is a problem as RFC \
+      Times are RFC 3339, durations ISO 8601 (in requests also 30s, 5m, 2h), \
+      peer ids base58. Every error is a problem as RFC \
       9457 defines it, of a type that is listed at /problems.\
       """;
 

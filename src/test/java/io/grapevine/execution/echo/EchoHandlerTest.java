@@ -9,6 +9,7 @@ import io.grapevine.execution.RunnerConfig;
 import io.grapevine.execution.Runs;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
+import io.grapevine.job.DurationText;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;
@@ -83,20 +84,46 @@ class EchoHandlerTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"PT0S", "PT5M", "PT300S", "PT4M59.999S", "PT299.5S", "PT1M", "PT0.000000001S"})
+      strings = {
+        "5m",
+        "300s",
+        "300000ms",
+        "PT0S",
+        "PT5M",
+        "PT300S",
+        "PT4M59.999S",
+        "PT299.5S",
+        "PT1M",
+        "PT0.000000001S"
+      })
   void delayOfUpToFiveMinutesIsValid(String delay) {
-    assertThat(Duration.parse(delay)).isBetween(Duration.ZERO, Duration.ofMinutes(5));
+    assertThat(DurationText.parse(delay)).isBetween(Duration.ZERO, Duration.ofMinutes(5));
     assertThat(check("{\"delay\": \"" + delay + "\"}")).isEmpty();
   }
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"PT5M1S", "PT301S", "PT300.1S", "PT1H", "P1D", "-PT1S", "PT", "5", "", "PT1S\\n"})
+      strings = {
+        "6m",
+        "301s",
+        "300001ms",
+        "1s\\n",
+        "PT5M1S",
+        "PT301S",
+        "PT300.1S",
+        "PT1H",
+        "P1D",
+        "-PT1S",
+        "PT",
+        "5",
+        "",
+        "PT1S\\n"
+      })
   void invalidDelayIsRefusedByTheSchema(String delay) {
     assertThat(check("{\"delay\": \"" + delay + "\"}"))
         .containsExactly(
             new PayloadError(
-                "/delay", "must be an ISO 8601 duration of at most PT5M, such as PT1.5S"));
+                "/delay", "must be an ISO 8601 duration or a time such as 30s, at most 5m"));
   }
 
   @Test

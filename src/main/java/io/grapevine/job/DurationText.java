@@ -1,0 +1,37 @@
+package io.grapevine.job;
+
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Reads a duration from a client: {@code 30s} as in the settings, or {@code PT30S} (ISO 8601). */
+public final class DurationText {
+  /** The short form, as a regular expression. */
+  public static final String SHORT_FORM = "^([0-9]{1,9})(ms|s|m|h|d)$";
+
+  private static final Pattern SHORT = Pattern.compile(SHORT_FORM);
+
+  private DurationText() {}
+
+  /**
+   * Reads either form.
+   *
+   * @throws java.time.DateTimeException if the text has neither
+   */
+  public static Duration parse(String text) {
+    Matcher parts = SHORT.matcher(text);
+    if (!parts.matches()) {
+      return Duration.parse(text);
+    }
+    ChronoUnit unit =
+        switch (parts.group(2)) {
+          case "ms" -> ChronoUnit.MILLIS;
+          case "s" -> ChronoUnit.SECONDS;
+          case "m" -> ChronoUnit.MINUTES;
+          case "h" -> ChronoUnit.HOURS;
+          default -> ChronoUnit.DAYS;
+        };
+    return Duration.of(Long.parseLong(parts.group(1)), unit);
+  }
+}
