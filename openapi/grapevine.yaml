@@ -4599,7 +4599,7 @@ components:
           - "null"
           description: "What a job without a worker waits for, in a sentence; null\
             \ in lists."
-          example: "All machines that can do it are busy: gpu-box. 3 such jobs wait."
+          example: gpu-box is busy until about 14:05 CET. 3 such jobs wait.
         progress:
           anyOf:
           - $ref: "#/components/schemas/Progress"

@@ -1,22 +1,38 @@
 package io.grapevine.job;
 
 import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a job waits for.
  *
- * @param workers that could do the job and are busy
+ * @param workers that the job waits for, the soonest first
  * @param refusals of workers that know the work type and cannot do the job
  * @param waiting number of waiting jobs of this kind, this one included
  */
-public record WaitReason(Cause cause, List<PeerId> workers, List<Refusal> refusals, int waiting) {
+public record WaitReason(
+    Cause cause, List<AwaitedWorker> workers, List<Refusal> refusals, int waiting) {
+  /**
+   * A worker that may get the job.
+   *
+   * @param freeIn expected time until one of its jobs ends; absent if it is not known
+   */
+  public record AwaitedWorker(PeerId id, @Nullable Duration freeIn) {}
+
   /** Why no worker has the job. */
   public enum Cause {
     /** No worker that could do the job is known. */
     NO_WORKER,
+    /** The payload is too large for all workers that could do the job. */
+    TOO_LARGE,
     /** All workers that could do the job are busy. */
     BUSY,
+    /** A worker is free, but a busy one is faster or meets more soft requirements. */
+    BETTER_WORKER,
+    /** A worker is free, but earlier jobs or the answers of other workers come first. */
+    TURN,
     /** The work failed, and is tried again after a pause. */
     RETRY,
     /** This requester has as many running jobs as it may. */

@@ -235,7 +235,7 @@ final class JobController {
     return isWaiting
         ? service
             .waitReason(job.id())
-            .map(reason -> view.waitingFor(WaitText.of(job.spec(), reason, service.names())))
+            .map(reason -> view.waitingFor(WaitText.of(job.spec(), reason, service)))
             .orElse(view)
         : view;
   }

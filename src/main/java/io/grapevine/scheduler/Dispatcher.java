@@ -11,13 +11,15 @@ import io.grapevine.job.Offer;
 import io.grapevine.job.Preferences;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
+import io.grapevine.job.Requirements;
 import io.grapevine.job.ScoredBid;
 import io.grapevine.job.WaitReason;
+import io.grapevine.job.WaitReason.AwaitedWorker;
+import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -27,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 
 /**
  * Brings waiting jobs and free slots together. It goes through the queue, lets {@link Matching}
@@ -126,6 +129,7 @@ final class Dispatcher {
   /** The last connection with a peer has ended. */
   void disconnected(PeerId peer) {
     pools.values().forEach(pool -> pool.absent(peer));
+    offers.forgetRefusals(peer);
     changed();
   }
 
@@ -230,8 +234,26 @@ final class Dispatcher {
 
   // Questions
 
-  Collection<Refusal> refusals(Kind kind) {
-    return offers.refusals(kind);
+  /** Why workers cannot do a job. A bid for smaller payloads counts as a refusal. */
+  List<Refusal> refusals(JobSpec job, Instant now) {
+    return Stream.concat(
+            present(job, now).filter(one -> !one.accepts(job)).map(one -> tooLarge(job, one)),
+            offers.refusals(Kind.of(job)).stream()
+                .filter(one -> job.preferences().accepts(one.worker())))
+        .limit(Job.BIDS_MAX)
+        .toList();
+  }
+
+  private static Refusal tooLarge(JobSpec job, KnownWorker worker) {
+    String detail =
+        "the payload has %d bytes, and grapevine.worker.payload-size-max allows %d"
+            .formatted(job.payload().size(), worker.payloadSizeMax());
+    return new Refusal(0, worker.id(), RefusalReason.UNSUITABLE, detail);
+  }
+
+  private Stream<KnownWorker> present(JobSpec job, Instant now) {
+    return pool(Kind.of(job)).workers().stream()
+        .filter(worker -> worker.isPresent(now) && job.preferences().accepts(worker.id()));
   }
 
   int recipients(Kind kind) {
@@ -241,19 +263,48 @@ final class Dispatcher {
   /** What a job waits for that has no worker. */
   WaitReason waitReason(JobSpec job, Instant now) {
     Kind kind = Kind.of(job);
-    List<PeerId> workers =
-        pool(kind).workers().stream()
-            .filter(worker -> worker.isPresent(now) && job.preferences().accepts(worker.id()))
-            .map(KnownWorker::id)
+    double usual = pool(kind).usualSeconds();
+    WaitingJob waiting = jobs.find(job.id());
+    List<KnownWorker> able = present(job, now).filter(one -> one.accepts(job)).toList();
+    List<KnownWorker> allowed = able.stream().filter(one -> waiting.mayStartAt(one, now)).toList();
+    List<KnownWorker> free =
+        allowed.stream().filter(one -> !one.isResting(now) && !isBusy(one, now)).toList();
+    List<KnownWorker> busy =
+        allowed.stream()
+            .filter(one -> isBusy(one, now))
+            .filter(one -> free.stream().allMatch(other -> isBetter(job, one, other, usual, now)))
             .toList();
-    Set<PeerId> pausing = queue.lineOf(job.id()).map(Line::pausing).orElse(Set.of());
-    boolean isPausing = !workers.isEmpty() && pausing.containsAll(workers);
-    WaitReason.Cause cause =
-        !queue.isWaiting(job.id()) || isPausing
-            ? WaitReason.Cause.RETRY
-            : !queue.mayStart(job.id())
-                ? WaitReason.Cause.REQUESTER_FULL
-                : workers.isEmpty() ? WaitReason.Cause.NO_WORKER : WaitReason.Cause.BUSY;
-    return new WaitReason(cause, workers, List.copyOf(offers.refusals(kind)), queue.waiting(kind));
+    Cause cause;
+    if (!queue.isWaiting(job.id()) || (allowed.isEmpty() && !able.isEmpty())) {
+      cause = Cause.RETRY;
+    } else if (!queue.mayStart(job.id())) {
+      cause = Cause.REQUESTER_FULL;
+    } else if (able.isEmpty()) {
+      cause = present(job, now).findAny().isEmpty() ? Cause.NO_WORKER : Cause.TOO_LARGE;
+    } else if (busy.isEmpty()) {
+      cause = Cause.TURN;
+    } else {
+      cause = free.isEmpty() ? Cause.BUSY : Cause.BETTER_WORKER;
+    }
+    List<AwaitedWorker> awaited =
+        (busy.isEmpty() ? free : busy)
+            .stream()
+                .map(one -> new AwaitedWorker(one.id(), one.freeIn(usual, now)))
+                .sorted(
+                    Comparator.comparing(
+                        AwaitedWorker::freeIn, Comparator.nullsLast(Comparator.naturalOrder())))
+                .toList();
+    return new WaitReason(cause, awaited, refusals(job, now), queue.waiting(kind));
+  }
+
+  private static boolean isBusy(KnownWorker worker, Instant now) {
+    return worker.free(now) == 0 && !worker.hasRoom();
+  }
+
+  private static boolean isBetter(
+      JobSpec job, KnownWorker one, KnownWorker other, double usual, Instant now) {
+    Requirements wanted = job.preferences().requirements();
+    return one.expectedSeconds(usual, now) < other.expectedSeconds(usual, now)
+        || wanted.score(one.attributes()) > wanted.score(other.attributes());
   }
 }

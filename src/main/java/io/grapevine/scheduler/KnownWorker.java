@@ -136,8 +136,14 @@ final class KnownWorker {
     return attributes;
   }
 
+  long payloadSizeMax() {
+    return payloadSizeMax;
+  }
+
+  /** The size of a batch does not count, since a worker gets only shares of it. */
   boolean accepts(JobSpec job) {
-    return job.preferences().accepts(id) && job.payload().size() <= payloadSizeMax;
+    return job.preferences().accepts(id)
+        && (job.payload().size() <= payloadSizeMax || job.isBatch());
   }
 
   /** Whether it has answered lately or has a job, so that it makes sense to wait for it. */
@@ -285,6 +291,14 @@ final class KnownWorker {
   double expectedSeconds(double usual, Instant now) {
     return Math.max(
         usualSeconds(usual), Math.max(median(running.values(), now), median(latest, now)));
+  }
+
+  /** Expected time until its oldest job from here ends; absent if there is none, or it is late. */
+  @Nullable Duration freeIn(double usual, Instant now) {
+    double each = expectedSeconds(usual, now);
+    double left =
+        running.values().stream().mapToDouble(run -> each - run.seconds(now)).min().orElse(0);
+    return left > 0 ? Duration.ofMillis(Math.round(left * 1e3)) : null;
   }
 
   private static double median(Collection<Run> runs, Instant now) {

@@ -176,6 +176,11 @@ final class Offers {
     }
   }
 
+  /** A worker is gone, so its refusals explain nothing any more. */
+  void forgetRefusals(PeerId worker) {
+    inquiries.values().forEach(inquiry -> inquiry.refusals.remove(worker));
+  }
+
   /** The latest refusals of this kind. */
   Collection<Refusal> refusals(Kind kind) {
     Inquiry inquiry = inquiries.find(kind);

@@ -561,7 +561,7 @@ public final class Scheduler {
 
     @Override
     public Collection<Refusal> refusals(JobSpec job) {
-      return dispatcher.refusals(Kind.of(job));
+      return dispatcher.refusals(job, effects.now());
     }
 
     @Override

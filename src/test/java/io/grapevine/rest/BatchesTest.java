@@ -278,7 +278,12 @@ class BatchesTest extends RestTest {
     assertThat(refusals.get(0).path("detail").asString()).isEqualTo("not this one");
 
     service.waits(
-        ID, new WaitReason(WaitReason.Cause.BUSY, List.of(JobSamples.peer(3)), List.of(), 2));
+        ID,
+        new WaitReason(
+            WaitReason.Cause.BUSY,
+            List.of(new WaitReason.AwaitedWorker(JobSamples.peer(3), null)),
+            List.of(),
+            2));
     assertThat(json(get("/api/v1/batches/" + ID)).path("refusals")).isEmpty();
   }
 

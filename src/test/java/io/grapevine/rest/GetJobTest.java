@@ -92,15 +92,11 @@ class GetJobTest extends RestTest {
     Refusal refusal = new Refusal(1, Peers.SELF, RefusalReason.UNSUITABLE, "it has no gpu");
 
     assertThat(waitsFor(new WaitReason(Cause.NO_WORKER, List.of(), List.of(), 1)))
-        .isEqualTo("No machine that does echo is known here.");
+        .startsWith("No machine")
+        .contains("`echo`");
     assertThat(waitsFor(new WaitReason(Cause.NO_WORKER, List.of(), List.of(refusal), 1)))
-        .startsWith("No machine can do it now: me")
+        .startsWith("No machine can do it now. me")
         .endsWith(": it has no gpu.");
-    assertThat(waitsFor(new WaitReason(Cause.BUSY, List.of(Peers.SELF), List.of(), 3)))
-        .startsWith("All machines that can do it are busy: me")
-        .endsWith(". 3 such jobs wait.");
-    assertThat(waitsFor(new WaitReason(Cause.BUSY, List.of(Peers.SELF), List.of(), 1)))
-        .endsWith(". 1 such job waits.");
     assertThat(waitsFor(new WaitReason(Cause.RETRY, List.of(), List.of(), 1)))
         .contains("after a pause");
     assertThat(waitsFor(new WaitReason(Cause.REQUESTER_FULL, List.of(), List.of(), 1)))

@@ -74,7 +74,7 @@ public record JobView(
         @Nullable String queuedFor,
     @Schema(
             description = "What a job without a worker waits for, in a sentence; null in lists.",
-            example = "All machines that can do it are busy: gpu-box. 3 such jobs wait.")
+            example = "gpu-box is busy until about 14:05 CET. 3 such jobs wait.")
         @Nullable String waitsFor,
     @Schema(description = "Progress of the latest attempt; null if none runs.")
         @Nullable ProgressView progress,

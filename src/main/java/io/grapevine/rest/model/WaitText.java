@@ -2,42 +2,141 @@ package io.grapevine.rest.model;
 
 import static java.util.stream.Collectors.joining;
 
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.RefusalReason;
+import io.grapevine.job.Requirement;
 import io.grapevine.job.WaitReason;
+import io.grapevine.job.WorkType;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
 
 /** Says in a sentence what a job waits for. */
 public final class WaitText {
-  /** Most machines that are named. */
-  private static final int NAMED_MAX = 5;
+  /** Most machines or work types that are named. */
+  private static final int NAMED_MAX = 8;
 
-  private WaitText() {}
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("HH:mm z", Locale.ENGLISH);
+  private static final DateTimeFormatter DAY_AND_TIME =
+      DateTimeFormatter.ofPattern("EEEE HH:mm z", Locale.ENGLISH);
 
-  /** The sentence for a job without a worker. */
-  public static String of(JobSpec job, WaitReason reason, PeerNames names) {
+  private final PeerNames names;
+  private final List<KnownPeer> peers;
+  private final ZonedDateTime now;
+
+  WaitText(PeerNames names, List<KnownPeer> peers, ZonedDateTime now) {
+    this.names = names;
+    this.peers = peers;
+    this.now = now;
+  }
+
+  /** The sentence for a job without a worker, with times in the zone of this peer. */
+  public static String of(JobSpec job, WaitReason reason, CoordinationService service) {
+    return new WaitText(
+            service.names(), service.workers(), ZonedDateTime.now(ZoneId.systemDefault()))
+        .sentence(job, reason);
+  }
+
+  String sentence(JobSpec job, WaitReason reason) {
     return switch (reason.cause()) {
-      case NO_WORKER ->
-          reason.refusals().isEmpty()
-              ? "No machine that does %s is known here.".formatted(job.type())
-              : "No machine can do it now: %s."
-                  .formatted(
-                      reason.refusals().stream()
-                          .limit(NAMED_MAX)
-                          .map(one -> names.label(one.worker()) + ": " + one.detail())
-                          .collect(joining("; ")));
-      case BUSY ->
-          "All machines that can do it are busy: %s. %d such %s."
+      case NO_WORKER -> reason.refusals().isEmpty() ? unanswered(job) : refused(job, reason);
+      case TOO_LARGE -> "The job is too large. " + details(reason);
+      case BUSY -> busy(reason);
+      case BETTER_WORKER ->
+          "A machine is free, but a %s one is worth the wait: %s"
               .formatted(
-                  reason.workers().stream()
-                      .limit(NAMED_MAX)
-                      .map(names::label)
-                      .collect(joining(", ")),
-                  reason.waiting(),
-                  reason.waiting() == 1 ? "job waits" : "jobs wait");
+                  job.preferences().requirements().soft().isEmpty()
+                      ? "faster"
+                      : "faster or preferred",
+                  busy(reason));
+      case TURN -> "A machine is free. The job waits for its turn.";
       case RETRY -> "The work failed. It is tried again after a pause.";
       case REQUESTER_FULL ->
           "This peer has as many running jobs as grapevine.jobs.active-max and active-size-max"
               + " allow.";
     };
+  }
+
+  private String unanswered(JobSpec job) {
+    List<String> types =
+        peers.stream()
+            .flatMap(peer -> peer.announcement().workTypes().stream())
+            .map(WorkType::name)
+            .distinct()
+            .sorted()
+            .toList();
+    if (types.isEmpty()) {
+      return "No machine does `%s`, or any other work.".formatted(job.type());
+    }
+    if (!types.contains(job.type().name())) {
+      return "No machine does `%s`; there %s %s."
+          .formatted(job.type(), types.size() == 1 ? "is" : "are", listed(types));
+    }
+    List<String> named = job.preferences().workers().stream().map(names::label).toList();
+    return named.isEmpty()
+        ? "No machine that does `%s` has answered yet.".formatted(job.type())
+        : "There is no answer yet from %s.".formatted(listed(named));
+  }
+
+  private String refused(JobSpec job, WaitReason reason) {
+    List<Requirement> hard = job.preferences().requirements().hard();
+    boolean isUnmet =
+        !hard.isEmpty()
+            && job.preferences().workers().isEmpty()
+            && reason.refusals().stream().allMatch(one -> one.reason() == RefusalReason.UNSUITABLE);
+    return isUnmet
+        ? "No machine that does `%s` has %s."
+            .formatted(job.type(), listed(hard.stream().map(WaitText::condition).toList()))
+        : "No machine can do it now. " + details(reason);
+  }
+
+  private static String condition(Requirement wanted) {
+    String comparison =
+        switch (wanted.comparison()) {
+          case EQUALS -> "=";
+          case DIFFERS -> " other than ";
+          case ONE_OF -> " among ";
+          case CONTAINS -> " with ";
+          case AT_LEAST -> " of at least ";
+          case AT_MOST -> " of at most ";
+        };
+    return wanted.attribute() + comparison + wanted.value();
+  }
+
+  private String details(WaitReason reason) {
+    return reason.refusals().stream()
+        .limit(NAMED_MAX)
+        .map(one -> names.label(one.worker()) + ": " + one.detail())
+        .collect(joining("; ", "", "."));
+  }
+
+  private String busy(WaitReason reason) {
+    List<String> workers = reason.workers().stream().map(one -> names.label(one.id())).toList();
+    boolean isOne = workers.size() == 1;
+    String text = listed(workers) + (isOne ? " is busy" : " are busy");
+    Duration freeIn = reason.workers().getFirst().freeIn();
+    if (freeIn != null) {
+      text += (isOne ? "" : ", the first") + " until about " + timeAfter(freeIn);
+    }
+    return text + (reason.waiting() > 1 ? ". %d such jobs wait.".formatted(reason.waiting()) : ".");
+  }
+
+  /** Rounded up to a minute, so that it is never in the past. */
+  private String timeAfter(Duration wait) {
+    return now.plus(wait).plusSeconds(59).format(wait.toDays() == 0 ? TIME : DAY_AND_TIME);
+  }
+
+  /** As "a, b and c". */
+  private static String listed(List<String> words) {
+    int first = Math.min(words.size(), NAMED_MAX) - 1;
+    String last = words.size() > NAMED_MAX ? (words.size() - first) + " more" : words.getLast();
+    return first == 0 ? last : String.join(", ", words.subList(0, first)) + " and " + last;
   }
 }

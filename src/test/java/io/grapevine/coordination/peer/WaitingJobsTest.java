@@ -106,7 +106,9 @@ class WaitingJobsTest {
                 bench
                     .peer
                     .waitReason(waiting.id())
-                    .filter(reason -> reason.workers().contains(peer(2)))
+                    .filter(
+                        reason ->
+                            reason.workers().stream().anyMatch(one -> one.id().equals(peer(2))))
                     .isPresent());
     assertThat(bench.peer.waitReason(waiting.id()))
         .map(WaitReason::cause)

@@ -1,0 +1,98 @@
+package io.grapevine.rest.model;
+
+import static io.grapevine.testing.JobSamples.content;
+import static io.grapevine.testing.JobSamples.job;
+import static io.grapevine.testing.JobSamples.peer;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.coordination.KnownPeer;
+import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.Announcement;
+import io.grapevine.job.Comparison;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.Preferences;
+import io.grapevine.job.Priority;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
+import io.grapevine.job.Requirement;
+import io.grapevine.job.Requirements;
+import io.grapevine.job.WaitReason;
+import io.grapevine.job.WaitReason.AwaitedWorker;
+import io.grapevine.job.WaitReason.Cause;
+import io.grapevine.job.WorkType;
+import java.time.Duration;
+import java.time.ZonedDateTime;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class WaitTextTest {
+  private static final ZonedDateTime NOW =
+      ZonedDateTime.parse("2026-03-02T14:00+01:00[Europe/Paris]");
+  private static final AwaitedWorker GPU_BOX = new AwaitedWorker(peer(1), Duration.ofSeconds(280));
+
+  private final PeerNames names = new PeerNames(peer(1), "gpu-box", PeerNames.Archive.NONE);
+
+  @Test
+  void unknownTypeIsNamedWithTheKnownOnes() {
+    WaitReason silence = new WaitReason(Cause.NO_WORKER, List.of(), List.of(), 1);
+    assertThat(text("ehco", silence))
+        .isEqualTo("No machine does `ehco`; there are echo, http and web-scrape.");
+    assertThat(text("echo", silence)).isEqualTo("No machine that does `echo` has answered yet.");
+  }
+
+  @Test
+  void requirementIsNamedOnlyIfEachMachineMissesIt() {
+    Requirement gpu = new Requirement("gpu", Comparison.EQUALS, "yes");
+    assertThat(text("echo", refused(Cause.NO_WORKER, RefusalReason.UNSUITABLE), gpu))
+        .isEqualTo("No machine that does `echo` has gpu=yes.");
+    assertThat(text("echo", refused(Cause.NO_WORKER, RefusalReason.UNAVAILABLE), gpu))
+        .isEqualTo("No machine can do it now. gpu-box: why.");
+    assertThat(text("echo", refused(Cause.TOO_LARGE, RefusalReason.UNSUITABLE), gpu))
+        .isEqualTo("The job is too large. gpu-box: why.");
+  }
+
+  @Test
+  void busyMachinesAreNamedWithTheFirstExpectedEnd() {
+    names.heard(peer(2), "laptop");
+    AwaitedWorker laptop = new AwaitedWorker(peer(2), null);
+    assertThat(busy(Cause.BUSY, 1, laptop)).isEqualTo("laptop is busy.");
+    assertThat(busy(Cause.BUSY, 1, GPU_BOX)).isEqualTo("gpu-box is busy until about 14:05 CET.");
+    assertThat(busy(Cause.BUSY, 3, GPU_BOX, laptop))
+        .isEqualTo(
+            "gpu-box and laptop are busy, the first until about 14:05 CET. 3 such jobs wait.");
+    assertThat(busy(Cause.BETTER_WORKER, 1, GPU_BOX))
+        .startsWith("A machine is free, but a faster one is worth the wait: gpu-box is busy");
+  }
+
+  private static WaitReason refused(Cause cause, RefusalReason reason) {
+    return new WaitReason(cause, List.of(), List.of(new Refusal(1, peer(1), reason, "why")), 1);
+  }
+
+  private String busy(Cause cause, int waiting, AwaitedWorker... workers) {
+    return text("echo", new WaitReason(cause, List.of(workers), List.of(), waiting));
+  }
+
+  private String text(String type, WaitReason reason, Requirement... hard) {
+    List<WorkType> types = Stream.of("web-scrape", "echo", "http").map(WorkType::new).toList();
+    Announcement own = new Announcement(peer(1), "gpu-box", new TreeSet<>(types), null, "1");
+    Requirements wanted = new Requirements(List.of(hard), List.of());
+    JobSpec job =
+        new JobSpec(
+            job(1),
+            new WorkType(type),
+            content("1"),
+            Duration.ofMinutes(1),
+            new TreeMap<>(),
+            3,
+            Delivery.AT_LEAST_ONCE,
+            new Preferences(wanted, null, Priority.NORMAL, null, false, Set.of()),
+            null);
+    return new WaitText(names, List.of(new KnownPeer(own, NOW.toInstant(), true)), NOW)
+        .sentence(job, reason);
+  }
+}
