@@ -6,7 +6,9 @@ import jakarta.validation.constraints.AssertTrue;
 import jakarta.validation.constraints.Min;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import org.hibernate.validator.constraints.time.DurationMin;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -26,7 +28,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param keyFile file with the key of the private network, in the format of libp2p's swarm.key;
  *     created if it does not exist; by default the key comes with an invitation
  * @param open whether peers may connect without the network's key
- * @param alone whether this peer is ready without a connection
+ * @param alone whether this peer is ready without a connection; by default it is if it has both
+ *     roles and no bootstrap address
  * @param connectionsMax most connections; further inbound ones are refused
  * @param connectionsHigh number of connections at which the least useful ones are closed; 0 means
  *     three quarters of connections-max
@@ -43,7 +46,7 @@ public record NetworkProperties(
     @DefaultValue("true") boolean mdns,
     @Nullable Path keyFile,
     @DefaultValue("false") boolean open,
-    @DefaultValue("false") boolean alone,
+    @Nullable Boolean alone,
     @Min(1) @DefaultValue("512") int connectionsMax,
     @Min(0) @DefaultValue("0") int connectionsHigh,
     @Min(0) @DefaultValue("0") int connectionsLow,
@@ -67,6 +70,13 @@ public record NetworkProperties(
   @AssertTrue(message = "{open} makes the key in {key-file} useless; remove one of the two")
   boolean isOpenOrPrivate() {
     return !open || keyFile == null;
+  }
+
+  /** A peer that does its own jobs needs no other one, unless it was told to join some. */
+  boolean isReadyAlone(Set<Role> roles) {
+    return alone != null
+        ? alone
+        : bootstrap.isEmpty() && roles.containsAll(EnumSet.allOf(Role.class));
   }
 
   HostConfig.Trimming toTrimming() {

@@ -84,8 +84,8 @@ class ObservabilityConfiguration {
   /** Named {@code network} in the readiness group. */
   @Bean("network")
   NetworkHealthIndicator networkHealth(
-      CoordinationService coordination, NetworkProperties properties) {
-    return new NetworkHealthIndicator(coordination::network, properties.alone());
+      CoordinationService coordination, NetworkProperties network, PeerProperties peer) {
+    return new NetworkHealthIndicator(coordination::network, network.isReadyAlone(peer.roles()));
   }
 
   /**

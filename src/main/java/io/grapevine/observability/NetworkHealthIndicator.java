@@ -5,13 +5,13 @@ import java.util.function.Supplier;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
-/** Up if a topic has a mesh, or if the peer is configured to be alone. Part of readiness. */
+/** Up if a topic has a mesh, or if the peer needs no others. Part of readiness. */
 public final class NetworkHealthIndicator implements HealthIndicator {
   private final Supplier<NetworkSnapshot> network;
   private final boolean alone;
 
   /**
-   * @param alone whether the peer is configured to work without others
+   * @param alone whether the peer is of use without others
    */
   public NetworkHealthIndicator(Supplier<NetworkSnapshot> network, boolean alone) {
     this.network = network;
