@@ -5,7 +5,10 @@ import java.io.PrintStream;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SequencedMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Runs the command that the arguments name. The first argument without dashes is the name; without
@@ -21,11 +24,27 @@ public final class CommandLine {
   /** The command failed; standard error says why. */
   public static final int FAILED = 1;
 
-  /** There is no such command. */
+  /** There is no such command or option. */
   public static final int UNKNOWN = 2;
 
   private static final String JOIN = "join";
   private static final List<String> HELP = List.of("--help", "-h", "help");
+  private static final List<String> VERSION = List.of("--version", "-version", "-V");
+
+  /** A name with a dot, which the peer checks at its start, or a switch of Spring Boot. */
+  private static final Pattern SETTING = Pattern.compile("(?s)--([^=]+\\.[^=]+|debug|trace)(=.*)?");
+
+  /** The settings for options that other programs have. */
+  private static final Map<String, String> MEANT =
+      Map.of(
+          "--port",
+          "--server.port",
+          "-p",
+          "--server.port",
+          "--host",
+          "--server.address",
+          "--name",
+          "--grapevine.name");
 
   /** By name, in the order of the help. */
   private final SequencedMap<String, Entry> commands = new LinkedHashMap<>();
@@ -76,10 +95,9 @@ public final class CommandLine {
     commands.put(name, new Entry(usage, summary, command));
   }
 
-  /** Whether the arguments name a command, so that no peer is to be started. */
+  /** Whether the arguments have anything but settings, so that {@link #run} has to read them. */
   public static boolean isCommand(String... arguments) {
-    return List.of(arguments).stream()
-        .anyMatch(argument -> !argument.startsWith("-") || HELP.contains(argument));
+    return !List.of(arguments).stream().allMatch(SETTING.asMatchPredicate());
   }
 
   /** Whether a peer is to be started, maybe after a command. */
@@ -102,9 +120,20 @@ public final class CommandLine {
   public int run(String... arguments) {
     List<String> all = List.of(arguments);
     List<String> words = all.stream().filter(argument -> !argument.startsWith("-")).toList();
-    if (words.isEmpty() || all.stream().anyMatch(HELP::contains)) {
+    if (!isCommand(arguments) || all.stream().anyMatch(HELP::contains)) {
       help();
       return DONE;
+    }
+    if (all.stream().anyMatch(VERSION::contains)) {
+      String version = CommandLine.class.getPackage().getImplementationVersion();
+      out.println("Grapevine " + Objects.requireNonNullElse(version, "development"));
+      return DONE;
+    }
+    List<String> unknown =
+        Stream.of(settings(arguments)).filter(SETTING.asMatchPredicate().negate()).toList();
+    if (!unknown.isEmpty()) {
+      unknown.forEach(option -> errors.println(unknownOption(option)));
+      return UNKNOWN;
     }
     Entry entry = commands.get(words.getFirst());
     if (entry == null) {
@@ -128,6 +157,16 @@ public final class CommandLine {
             .formatted(word);
   }
 
+  private static String unknownOption(String option) {
+    String[] parts = option.split("=", 2);
+    String meant = MEANT.get(parts[0]);
+    String advice =
+        meant == null
+            ? "A setting has two dashes and its full name, as --grapevine.roles=worker"
+            : "Write %s=%s".formatted(meant, parts.length > 1 ? parts[1] : "VALUE");
+    return "There is no option %s. %s".formatted(parts[0], advice);
+  }
+
   private void help() {
     out.println("java -jar grapevine.jar [--SETTING=VALUE ...]");
     out.println("    starts a peer");
@@ -136,6 +175,8 @@ public final class CommandLine {
           out.printf("java -jar grapevine.jar %s%n", (name + " " + entry.usage()).strip());
           out.printf("    %s%n", entry.summary());
         });
+    out.println("java -jar grapevine.jar --version");
+    out.println("    prints the version");
     out.println(
         "Commands ask the peer on this machine at port 8080; another one: --server.port=9090");
   }

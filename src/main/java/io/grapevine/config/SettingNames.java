@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyS
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.boot.origin.Origin;
+import org.springframework.core.env.CommandLinePropertySource;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import tools.jackson.databind.JsonNode;
@@ -31,6 +33,10 @@ import tools.jackson.databind.json.JsonMapper;
 final class SettingNames {
   private static final String METADATA = "/META-INF/spring-configuration-metadata.json";
   private static final String PREFIX = "grapevine";
+
+  /** First words of the settings of Spring Boot, which are not checked. */
+  private static final Set<String> OF_SPRING =
+      Set.of("debug", "info", "logging", "management", "server", "spring", "springdoc", "trace");
 
   /** The index of an entry in a list, in a property or an environment variable. */
   private static final Pattern INDEX = Pattern.compile("\\[?\\d+]?");
@@ -83,8 +89,9 @@ final class SettingNames {
             .filter(SettingNames::isOurVariable)
             .forEach(variable -> checkVariable(variable, mistakes));
       } else if (source instanceof IterableConfigurationPropertySource properties) {
+        boolean isOption = source.getUnderlyingSource() instanceof CommandLinePropertySource;
         properties.stream()
-            .filter(SettingNames::isMeantForGrapevine)
+            .filter(name -> isOption ? !isOfSpring(name) : isMeantForGrapevine(name))
             .forEach(
                 name ->
                     check(name, Origin.from(properties.getConfigurationProperty(name)), mistakes));
@@ -96,6 +103,10 @@ final class SettingNames {
   private static boolean isOurVariable(String variable) {
     String name = variable.toUpperCase(Locale.ROOT).replace('.', '_');
     return name.startsWith("GRAPEVINE_") && !OF_KUBERNETES.matcher(name).matches();
+  }
+
+  private static boolean isOfSpring(ConfigurationPropertyName name) {
+    return !name.isEmpty() && OF_SPRING.contains(name.getElement(0, Form.UNIFORM));
   }
 
   /** Also if the first word is misspelt. */
@@ -136,7 +147,7 @@ final class SettingNames {
   /** Prefers the same last word in another group to a similar word. */
   private String nearest(ConfigurationPropertyName given) {
     String name = given.toString();
-    String last = name.substring(name.lastIndexOf('.'));
+    String last = "." + name.substring(name.lastIndexOf('.') + 1);
     return settings.stream()
         .map(setting -> setting.name().toString())
         .min(

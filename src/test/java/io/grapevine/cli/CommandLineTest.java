@@ -74,6 +74,23 @@ class CommandLineTest {
   }
 
   @Test
+  void versionStartsNoPeer() {
+    assertThat(CommandLine.startsPeer("--version")).isFalse();
+    assertThat(commands.run("--version")).isEqualTo(CommandLine.DONE);
+
+    assertThat(out.toString(UTF_8)).startsWith("Grapevine ").hasLineCount(1);
+  }
+
+  @Test
+  void unknownOptionsAreAllNamed() {
+    assertThat(CommandLine.startsPeer("--host=0.0.0.0")).isFalse();
+    assertThat(commands.run("members", "--port=9090", "-Da.b=c")).isEqualTo(CommandLine.UNKNOWN);
+
+    assertThat(errors.toString(UTF_8))
+        .contains("There is no option --port. Write --server.port=9090", "no option -Da.b.");
+  }
+
+  @Test
   void invitationIsRefusedAsAnArgument() {
     assertThat(commands.run("join", invitation().toLine())).isEqualTo(CommandLine.FAILED);
 

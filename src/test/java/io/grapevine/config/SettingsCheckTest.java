@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.MutablePropertySources;
+import org.springframework.core.env.SimpleCommandLinePropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
@@ -259,6 +260,21 @@ class SettingsCheckTest {
     assertThat(mistakes("server.port=65536"))
         .isEqualTo("server.port is '65536'; it has to be at most 65535.");
     assertThat(mistakes("server.port=65535")).isEmpty();
+  }
+
+  @Test
+  void optionOfNeitherGrapevineNorSpringIsRefused() {
+    StandardEnvironment environment = environment(Map.of(), Map.of("own.value", "1"));
+    environment
+        .getPropertySources()
+        .addFirst(
+            new SimpleCommandLinePropertySource(
+                "--worker.processors=2", "--server.port=1", "--debug"));
+
+    assertThat(mistakes(environment))
+        .isEqualTo(
+            "There is no setting worker.processors; the nearest one is"
+                + " grapevine.worker.processors.");
   }
 
   @Test
