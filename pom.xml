@@ -23,7 +23,7 @@
   </licenses>
 
   <properties>
-    <start-class>io.grapevine.GrapevineApplication</start-class>
+    <start-class>io.grapevine.Launcher</start-class>
     <java.version>25</java.version>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -348,6 +348,18 @@
                   <artifactId>spring-boot-configuration-processor</artifactId>
                 </path>
               </annotationProcessorPaths>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- The one class that an old Java can read: it says which Java is needed. -->
+            <id>launcher</id>
+            <goals>
+              <goal>compile</goal>
+            </goals>
+            <configuration>
+              <compileSourceRoots>${project.basedir}/src/main/java8</compileSourceRoots>
+              <release>8</release>
+              <showWarnings>false</showWarnings>
             </configuration>
           </execution>
           <execution>
