@@ -88,7 +88,12 @@ final class JobQueue {
   }
 
   private void put(JobSpec job, String client, Room room) {
-    put(job, queue.newPlace(job.preferences().priority(), client), client, room);
+    put(job, newPlace(job, client), client, room);
+  }
+
+  /** Turns count for each kind, so jobs that no worker can do hold up no others of their client. */
+  private FairQueue.Place newPlace(JobSpec job, String client) {
+    return queue.newPlace(job.preferences().priority(), client + "\n" + Kind.of(job));
   }
 
   private void put(JobSpec job, FairQueue.Place place, String client, Room room) {
@@ -170,7 +175,7 @@ final class JobQueue {
     }
     queue.start(job);
     if (entry.room() == batches) {
-      FairQueue.Place next = queue.newPlace(entry.place().priority(), entry.client());
+      FairQueue.Place next = newPlace(entry.job(), entry.client());
       entries.put(job, new Entry(entry.job(), next, entry.client(), batches));
     } else if (entry.room() != active) {
       entry.room().leave(entry.size());

@@ -229,6 +229,18 @@ class SpreadTest {
   }
 
   @Test
+  void jobsThatNoMachineDoesCostTheirClientNoTurns() {
+    machines(1, 1);
+    nCopies(50, new WorkType("unknown"))
+        .forEach(type -> requester.submit(type, 1, Preferences.NONE));
+    JobId early = requester.submit(1);
+    requester.client = "another client";
+    nCopies(50, 1.0).forEach(requester::submit);
+    world.runFor(Duration.ofSeconds(2));
+    assertThat(requester.starts).containsKey(early);
+  }
+
+  @Test
   void urgentJobGetsOneOfTheNextSlots() {
     machines(4, 1);
     nCopies(100, 1.0).forEach(requester::submit);

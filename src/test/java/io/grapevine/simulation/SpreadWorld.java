@@ -176,6 +176,7 @@ final class SpreadWorld {
 
     final Map<JobId, Instant> ends = new LinkedHashMap<>();
 
+    String client = "a client";
     int awards;
     int offers;
 
@@ -217,7 +218,7 @@ final class SpreadWorld {
               preferences,
               isBatch ? job : null);
       unfinished++;
-      handle(new SchedulerEvent.Submitted(new JobEvent.Submitted(job, now, spec, id), "a client"));
+      handle(new SchedulerEvent.Submitted(new JobEvent.Submitted(job, now, spec, id), client));
       return job;
     }
 
