@@ -1,10 +1,10 @@
 // A live job: the page holds its connection and shows its output as it is written.
 
-import { send } from './api.js';
+import { get, send, uniqueKey } from './api.js';
 import { content, isText, piecesOf, SHOWN_MAX, suffix } from './content.js';
 import { announce, h, render } from './dom.js';
 import { bytes } from './format.js';
-import { paced } from './live.js';
+import { every, paced } from './live.js';
 import { markdown } from './markdown.js';
 import { answerText, thoughtText } from './models.js';
 import { link } from './router.js';
@@ -12,11 +12,17 @@ import { link } from './router.js';
 /** Output may be endless. Beyond this many bytes, only its end is shown. */
 const KEPT_MAX = 16000000;
 
+const WAITING = 'Waiting for the first output.';
+
 /** The section for the output, and what runs a job in it. The signal cancels the job. */
 export function liveOutput(signal) {
   const element = h('section', { hidden: true });
 
-  async function run(body) {
+  /** The id of the job comes only with its first output. Until then a label finds it, which bodyWith adds to the request. */
+  async function run(bodyWith) {
+    const key = uniqueKey().slice(0, 8);
+    const body = bodyWith({ live: key });
+    const waiting = new AbortController();
     const stopping = new AbortController();
     const stop = h('button', { type: 'button', class: 'button quiet danger', onclick: () => stopping.abort() }, 'Stop');
     const state = h('p', { class: 'quiet' });
@@ -26,11 +32,13 @@ export function liveOutput(signal) {
     const say = text => render(state, text, ' ', h('a', { href: link('jobs/' + job), target: '_blank' }, job ? 'Show the job' : 'Show the jobs'));
     element.replaceChildren(h('div', { class: 'heading' }, h('h2', null, 'Output'), stop), state, place);
     element.hidden = false;
-    say('Waiting for the first output.');
+    say(WAITING);
+    every(1000, waiting.signal, () => waitReason(`live=${key}`, waiting.signal).then(reason => waiting.signal.aborted || say(reason ?? WAITING)));
     stop.focus();
     element.scrollIntoView({ block: 'nearest' });
     try {
-      const response = await send('POST', 'jobs/live', { body, headers: { Accept: '*/*' }, signal: AbortSignal.any([signal, stopping.signal]) });
+      const response = await send('POST', 'jobs/live', { body, headers: { Accept: '*/*' }, signal: AbortSignal.any([signal, stopping.signal]) })
+        .finally(() => waiting.abort());
       const worker = response.headers.get('Grapevine-Worker') ?? 'The worker';
       job = response.headers.get('Grapevine-Job');
       say(`${worker} is writing.`);
@@ -47,6 +55,13 @@ export function liveOutput(signal) {
   }
 
   return { element, run };
+}
+
+/** Why the job with this label waits; null if it does not, or if the peer does not tell. */
+function waitReason(label, signal) {
+  return get('jobs', { label, limit: 1 }, signal)
+    .then(({ items: [job] }) => job && get('jobs/' + job.id, {}, signal))
+    .then(job => job?.waitsFor ?? null, () => null);
 }
 
 /** Shows the body while it comes, and then like a stored result. Returns its size, and throws if it breaks off. */

@@ -29,7 +29,9 @@ export async function show({ element, parameters, signal, may }) {
   // The same key for each try, so that a job is submitted once even if its answer was lost.
   const key = uniqueKey();
 
-  const body = (text = payload.text()) => requestBody(name, text, options.read());
+  const body = () => requestBody(name, payload.text(), options.read());
+  const liveBody = labels => requestBody(name, isModel ? streamed(payload.text()) : payload.text(),
+    { ...options.read(), labels: { ...options.read().labels, ...labels } });
   const stored = h('button', { type: 'submit', class: isModel ? 'button quiet' : 'button' }, 'Submit');
   const live = h('button', { type: 'submit', class: isModel ? 'button' : 'button quiet' }, 'Run live');
 
@@ -39,7 +41,7 @@ export async function show({ element, parameters, signal, may }) {
     render(failure);
     try {
       if (event.submitter === live) {
-        await output.run(isModel ? body(streamed(payload.text())) : body());
+        await output.run(liveBody);
       } else {
         const job = await call('POST', 'jobs', { body: body(), headers: { 'Idempotency-Key': key + hash(body()) } });
         location.hash = link('jobs/' + job.id);

@@ -221,6 +221,17 @@ class JobPageIT extends PageFixture {
   }
 
   @Test
+  void liveJobSaysWhyItWaits() {
+    openForm("ehco");
+
+    browser.click("Run live");
+
+    browser.see("No machine does `ehco`");
+    browser.click("Stop");
+    browser.see("Stopped.");
+  }
+
+  @Test
   void stopCancelsALiveJobAndKeepsItsOutput() {
     gate = new CountDownLatch(1);
     openForm("count");
