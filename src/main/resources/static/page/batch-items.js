@@ -1,6 +1,7 @@
 // The items of a batch: reads their lines, and submits those that failed again.
 
 import { call, send } from './api.js';
+import { exactly } from './format.js';
 
 /** The lines of the items that failed, or of the others. Stops reading when it has enough: a crawl may have gigabytes. */
 export async function readItems(id, { failed, most = Infinity, signal }) {
@@ -20,9 +21,6 @@ export async function readItems(id, { failed, most = Infinity, signal }) {
   await reader.cancel();
   return items.slice(0, most);
 }
-
-/** Keeps the digits of long numbers, in browsers that tell them. */
-const exactly = (_, value, context) => (typeof value === 'number' && context?.source.length > 15 ? JSON.rawJSON(context.source) : value);
 
 /** Submits the failed items as a new batch with the same options, and gives that batch. */
 export async function retry(batch) {

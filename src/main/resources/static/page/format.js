@@ -67,6 +67,9 @@ export const words = constant => constant.toLowerCase().replaceAll('_', ' ');
 /** A name of a peer for people: its own, or the end of its id, which is what differs. */
 export const peerName = (name, id) => name || (id ? '…' + id.slice(-8) : '');
 
+/** Makes JSON.parse keep the digits of long numbers, in browsers that tell them. */
+export const exactly = (_, value, context) => (typeof value === 'number' && context?.source.length > 15 ? JSON.rawJSON(context.source) : value);
+
 /**
  * JSON with line breaks. The tokens stay as they are: parsing would change numbers that are longer than the browser's.
  * The text may be cut off, or no JSON at all.

@@ -1,5 +1,6 @@
 // Requests and answers of language models, as OpenAI's and Ollama's APIs define them.
 
+import { exactly } from './format.js';
 import { network } from './network.js';
 
 export const INFERENCE = 'inference';
@@ -12,7 +13,7 @@ export function withKnownModel(example) {
 
 /** A payload that asks for the answer piece by piece, unless it says otherwise. Ollama's API does so by default. */
 export function streamed(payload) {
-  const request = JSON.parse(payload);
+  const request = JSON.parse(payload, exactly);
   return /(completions|responses)$/.test(request?.url) ? JSON.stringify({ ...request, body: { stream: true, ...request.body } }) : payload;
 }
 

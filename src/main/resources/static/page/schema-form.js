@@ -22,7 +22,7 @@ export function form(schema, example) {
   const fields = Object.entries(schema.properties).map(([name, member]) =>
     field(name, member === true ? {} : member, given[name], (schema.required ?? []).includes(name)));
   // Members of the example that the schema does not describe are kept as JSON.
-  const rest = Object.fromEntries(Object.entries(given).filter(([name]) => !(name in schema.properties)));
+  const rest = Object.fromEntries(Object.entries(given).filter(([name]) => !Object.hasOwn(schema.properties, name)));
   const further = schema.additionalProperties === false
     ? null
     : field('', { description: 'Further members, as a JSON object.' }, rest, false);
@@ -79,8 +79,8 @@ function control(id, schema, value, required) {
   }
   if (type === 'integer' || type === 'number') {
     const input = h('input', { id, type: 'number', required, min: schema.minimum, max: schema.maximum,
-      step: type === 'integer' ? 1 : 'any', value: value ?? schema.default ?? '' });
-    return [input, () => (input.value === '' ? undefined : String(Number(input.value)))];
+      step: type === 'integer' ? 1 : 'any', value: value?.rawJSON ?? value ?? schema.default ?? '' });
+    return [input, () => (input.value === '' ? undefined : String(/^-?\d+$/.test(input.value) ? BigInt(input.value) : Number(input.value)))];
   }
   if (type === 'string') {
     const isLong = String(value ?? '').includes('\n') || schema.maxLength > LONG_TEXT * 20 || /prompt|text|script/i.test(id);

@@ -2,7 +2,7 @@
 
 import { call, get, getText, uniqueKey } from './api.js';
 import { h, render } from './dom.js';
-import { indentedJson, milliseconds } from './format.js';
+import { exactly, indentedJson, milliseconds } from './format.js';
 import { liveOutput } from './live-output.js';
 import { INFERENCE, streamed, withKnownModel } from './models.js';
 import { network } from './network.js';
@@ -124,7 +124,7 @@ function editor(schema, example, earlier) {
   function swap() {
     try {
       if (isRaw) {
-        fields = form(schema, JSON.parse(area.value));
+        fields = form(schema, JSON.parse(area.value, exactly));
         place.replaceChildren(fields.element);
       } else {
         area.value = indentedJson(fields.text());

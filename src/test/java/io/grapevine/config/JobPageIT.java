@@ -166,6 +166,19 @@ class JobPageIT extends PageFixture {
   }
 
   @Test
+  void formKeepsLongNumbersAndAllMembers() {
+    openForm("echo");
+    browser.click("Edit as JSON");
+    browser.fill("Payload", "{\"seed\":12345678901234567891,\"constructor\":1}");
+
+    browser.click("Edit as a form");
+    browser.click("Submit");
+
+    browser.see("Succeeded after");
+    assertThat(browser.text()).contains("12345678901234567891", "constructor");
+  }
+
+  @Test
   void curlCommandSubmitsTheSameJob() throws Exception {
     browser.open(page("garage-pc") + "#key=" + KEY);
     browser.click("New job");
