@@ -31,7 +31,11 @@ export function form(schema, example) {
     text() {
       const members = fields.map(one => [one.name, one.read()]).filter(([, json]) => json !== undefined)
         .map(([name, json]) => `${JSON.stringify(name)}:${json}`);
-      const more = further?.read()?.trim().slice(1, -1).trim();
+      const object = further?.read()?.trim() ?? '{}';
+      if (!object.startsWith('{')) {
+        throw new SyntaxError('More must be an object, such as {"name": "value"}.');
+      }
+      const more = object.slice(1, -1).trim();
       return `{${[...members, ...(more ? [more] : [])].join(',')}}`;
     },
     mark(pointer, text) {

@@ -179,6 +179,16 @@ class JobPageIT extends PageFixture {
   }
 
   @Test
+  void formRefusesFurtherMembersThatAreNoObject() {
+    openForm("echo");
+    browser.fill("More", "42");
+
+    browser.click("Submit");
+
+    browser.see("More must be an object");
+  }
+
+  @Test
   void curlCommandSubmitsTheSameJob() throws Exception {
     browser.open(page("garage-pc") + "#key=" + KEY);
     browser.click("New job");
