@@ -61,7 +61,16 @@ export async function call(method, path, options) {
 /** A payload or a result as text; with a size, only its first bytes. */
 export async function getText(path, signal, size) {
   const response = await send('GET', path, { signal, headers: { Accept: '*/*', ...(size && { Range: `bytes=0-${size - 1}` }) } });
-  return response.text();
+  return decoderFor(response.headers.get('Content-Type')).decode(await response.arrayBuffer());
+}
+
+/** The decoder for the charset of a media type; UTF-8 if it names none that the browser knows. */
+export function decoderFor(mediaType) {
+  try {
+    return new TextDecoder(/charset="?([\w-]+)/i.exec(mediaType)?.[1]);
+  } catch {
+    return new TextDecoder();
+  }
 }
 
 export const get = (path, parameters, signal) => call('GET', path, { parameters, signal });

@@ -1,6 +1,6 @@
 // One batch or crawl: its progress, why items failed, and its first results.
 
-import { address, call, get } from './api.js';
+import { address, call, decoderFor, get } from './api.js';
 import { readItems, retry } from './batch-items.js';
 import { progress } from './batches.js';
 import { h, render } from './dom.js';
@@ -103,7 +103,7 @@ function results(path, batch, lines) {
 
 function columns(type, { result, mediaType, base64 }) {
   if (mediaType) {
-    const text = () => new TextDecoder().decode(Uint8Array.from(atob(base64.slice(0, 4000)), letter => letter.charCodeAt(0)));
+    const text = () => decoderFor(mediaType).decode(Uint8Array.from(atob(base64.slice(0, 4000)), letter => letter.charCodeAt(0)));
     return { result: mediaType.startsWith('text/') ? text() : mediaType };
   }
   if (type === 'web-scrape') {

@@ -1,6 +1,6 @@
 // A live job: the page holds its connection and shows its output as it is written.
 
-import { get, send, uniqueKey } from './api.js';
+import { decoderFor, get, send, uniqueKey } from './api.js';
 import { content, isText, piecesOf, SHOWN_MAX, suffix } from './content.js';
 import { announce, h, render } from './dom.js';
 import { bytes } from './format.js';
@@ -68,7 +68,7 @@ function waitReason(label, signal) {
 async function follow(response, place) {
   const type = response.headers.get('Content-Type');
   const reader = response.body.getReader();
-  const tail = tailView();
+  const tail = tailView(decoderFor(type));
   const kept = [];
   let size = 0;
   render(place, isText(type) && tail.box);
@@ -84,7 +84,7 @@ async function follow(response, place) {
     if (size <= KEPT_MAX) {
       const whole = new Blob(kept, { type: 'application/octet-stream' });
       const { scrollTop } = tail.box;
-      place.replaceChildren(isText(type) ? content(await whole.text(), type) : '',
+      place.replaceChildren(isText(type) ? content(decoderFor(type).decode(await whole.arrayBuffer()), type) : '',
         h('p', null, h('button', { type: 'button', class: 'link', onclick: () => save(whole, 'output' + suffix(type)) }, 'Download')));
       place.querySelector('.result')?.scrollTo(0, scrollTop);
     }
@@ -96,9 +96,8 @@ async function follow(response, place) {
 }
 
 /** The end of a growing text. Of a language model it shows the thoughts, and then the answer. */
-function tailView() {
+function tailView(decoder) {
   const box = h('div', { class: 'result', tabindex: 0 });
-  const decoder = new TextDecoder();
   const end = text => text.slice(-SHOWN_MAX);
   let source = '';
   let thought = '';

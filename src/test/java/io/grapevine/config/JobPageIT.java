@@ -310,6 +310,16 @@ class JobPageIT extends PageFixture {
   }
 
   @Test
+  void resultIsReadInItsCharset() {
+    // The two bytes of this letter in UTF-8 are two letters in Latin-1.
+    openResult("text/plain; charset=iso-8859-1", "é");
+    assertThat(browser.textOf(".result")).isEqualTo("Ã©");
+
+    openResult("text/plain; charset=unknown", "é");
+    assertThat(browser.textOf(".result")).isEqualTo("é");
+  }
+
+  @Test
   void pictureIsShown() {
     openResult("image/svg+xml", "<svg xmlns='http://www.w3.org/2000/svg' width='7' height='7'/>");
 
