@@ -4149,6 +4149,9 @@ components:
           type: integer
           format: int32
           description: Workers that delivered results.
+        waitsFor:
+          type: string
+          description: "Why items wait, as a sentence for people."
         refusals:
           type: array
           description: "Why workers do not take the items that wait: their latest\

@@ -20,7 +20,7 @@ export async function show({ element, id, signal, may }) {
   let batch;
 
   async function readBatch() {
-    // As a job, a batch has its options and says what it waits for.
+    // As a job, a batch has its options.
     const [counts, job] = await Promise.all([get(path, {}, signal), get('jobs/' + encodeURIComponent(id), {}, signal)]);
     batch = { ...job, ...counts, workers: job.workers };
     return head(batch, may('submit') && (isOpen(batch)

@@ -18,6 +18,7 @@ import io.grapevine.rest.Parameters.PageLimit;
 import io.grapevine.rest.model.BatchView;
 import io.grapevine.rest.model.Page;
 import io.grapevine.rest.model.Views;
+import io.grapevine.rest.model.WaitText;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.Problems;
@@ -31,6 +32,7 @@ import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
@@ -194,22 +196,20 @@ final class BatchController {
   }
 
   BatchView view(Job batch) {
+    Optional<WaitReason> reason =
+        batch.status().isFinal() ? Optional.empty() : service.waitReason(batch.id());
+    String waitsFor = reason.map(one -> WaitText.of(batch.spec(), one, service)).orElse(null);
+    List<Refusal> refusals = reason.map(WaitReason::refusals).orElse(List.of());
     return batches
         .progress(batch.id())
-        .map(progress -> BatchView.of(batch, progress, refusals(batch), service.names()))
+        .map(progress -> BatchView.of(batch, progress, waitsFor, refusals, service.names()))
         .orElseGet(() -> bare(batch));
-  }
-
-  /** Why no worker has the items that wait. */
-  private List<Refusal> refusals(Job batch) {
-    return batch.status().isFinal()
-        ? List.of()
-        : service.waitReason(batch.id()).map(WaitReason::refusals).orElse(List.of());
   }
 
   /** A batch that was accepted, before it has any progress. */
   BatchView bare(Job batch) {
     int items = ShareFormat.items(batch.spec().payload()).size();
-    return BatchView.of(batch, new BatchProgress(items, 0, 0, 0, 0, 0), List.of(), service.names());
+    return BatchView.of(
+        batch, new BatchProgress(items, 0, 0, 0, 0, 0), null, List.of(), service.names());
   }
 }

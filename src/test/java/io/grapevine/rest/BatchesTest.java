@@ -276,6 +276,8 @@ class BatchesTest extends RestTest {
     assertThat(refusals).hasSize(1);
     assertThat(refusals.get(0).path("reason").asString()).isEqualTo("UNSUITABLE");
     assertThat(refusals.get(0).path("detail").asString()).isEqualTo("not this one");
+    assertThat(json(get("/api/v1/batches/" + ID)).path("waitsFor").asString(""))
+        .contains("not this one");
 
     service.waits(
         ID,

@@ -45,6 +45,7 @@ public record BatchView(
     @Schema(description = "Items that failed and are not retried.") int failed,
     @Schema(description = "Shares of the batch that were given to workers so far.") int shares,
     @Schema(description = "Workers that delivered results.") int workers,
+    @Schema(description = "Why items wait, as a sentence for people.") @Nullable String waitsFor,
     @Schema(description = "Why workers do not take the items that wait: their latest answers.")
         List<RefusalView> refusals,
     @Schema(description = "Why not every item has a result.") @Nullable FailureView failure) {
@@ -55,7 +56,11 @@ public record BatchView(
    * @param refusals of workers that cannot do the items that wait, the oldest first
    */
   public static BatchView of(
-      Job batch, BatchProgress progress, List<Refusal> refusals, PeerNames names) {
+      Job batch,
+      BatchProgress progress,
+      @Nullable String waitsFor,
+      List<Refusal> refusals,
+      PeerNames names) {
     boolean begun = progress.shares() > 0 && !batch.status().isFinal();
     Outcome outcome = batch.outcome();
     Map<PeerId, Refusal> latest = new LinkedHashMap<>();
@@ -77,6 +82,7 @@ public record BatchView(
         progress.failed(),
         progress.shares(),
         progress.workers(),
+        waitsFor,
         latest.values().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
         outcome == null || outcome.failure() == null ? null : FailureView.of(outcome.failure()));
   }
