@@ -9,6 +9,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param free slots that the worker held for such jobs; 0 if it was busy
  * @param expectedIn time from the award to the result; absent if no such run is known
- * @param load of the worker by its latest bid
+ * @param load of the worker by its latest bid, and the awards and results since
  */
 public record ScoredBid(PeerId worker, int free, @Nullable Duration expectedIn, Load load) {}

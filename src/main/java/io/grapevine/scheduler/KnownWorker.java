@@ -7,6 +7,7 @@ import io.grapevine.job.Attributes;
 import io.grapevine.job.Bid;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Load;
+import io.grapevine.job.Offer;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.ScoredBid;
 import io.grapevine.libp2p.peer.PeerId;
@@ -112,7 +113,7 @@ final class KnownWorker {
     payloadSizeMax = bid.payloadSizeMax();
     said = bid.runTime();
     int inUse = Objects.requireNonNullElse(bid.inUse(), running.size());
-    foreign = Math.max(0, load.running() - inUse);
+    foreign = Math.clamp((long) load.running() - inUse, 0, Offer.JOBS_MAX);
     obtainable = inUse + bid.slots() + Math.max(0, load.slots() - load.running() - load.reserved());
     // The bid tells of all held slots, also of those whose awards were on their way.
     int free = bid.slots() - Math.max(0, running.size() - inUse);
@@ -338,7 +339,10 @@ final class KnownWorker {
 
   ScoredBid scored(double usual, Instant now) {
     double seconds = expectedSeconds(usual, now);
+    int busy = running.size() + foreign;
+    Load present =
+        new Load(busy, free(now), Math.max(load.slots(), busy), load.cpu(), load.memory());
     return new ScoredBid(
-        id, free(now), seconds == 0 ? null : Duration.ofMillis(Math.round(seconds * 1e3)), load);
+        id, free(now), seconds == 0 ? null : Duration.ofMillis(Math.round(seconds * 1e3)), present);
   }
 }

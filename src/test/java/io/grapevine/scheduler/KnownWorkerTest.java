@@ -88,6 +88,14 @@ class KnownWorkerTest {
   }
 
   @Test
+  void loadInAHistoryCountsTheAwardsSinceTheBid() {
+    worker.received(bidWithTwoSlots(0), START);
+    worker.useSlot();
+    worker.started(ATTEMPT, new Run(worker.speed(), START));
+    assertThat(worker.scored(0, START).load()).isEqualTo(new Load(1, 1, 4, 0, 0));
+  }
+
+  @Test
   void expectedTimeGrowsWhileARunIsOverdue() {
     worker.started(ATTEMPT, new Run(worker.speed(), START));
     assertThat(worker.expectedSeconds(2, START.plusSeconds(1))).isEqualTo(2);
