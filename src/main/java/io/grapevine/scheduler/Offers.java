@@ -1,5 +1,8 @@
 package io.grapevine.scheduler;
 
+import static io.grapevine.limits.Comparables.max;
+import static io.grapevine.limits.Comparables.min;
+
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Kind;
@@ -44,6 +47,9 @@ final class Offers {
    */
   private static final Duration REFRESH = Duration.ofSeconds(2);
 
+  /** The first answers for a kind may take this much longer: workers have to open their streams. */
+  private static final Duration FIRST_ANSWERS = Duration.ofMillis(250);
+
   /** Most offers to which answers are accepted; the latest ones. */
   private static final int OFFERS_MAX = 10_000;
 
@@ -58,6 +64,7 @@ final class Offers {
     private final Set<PeerId> answers = new LinkedHashSet<>();
     private final Map<PeerId, Refusal> refusals = new LinkedHashMap<>();
     private Instant askedAt = Instant.EPOCH;
+    private Instant firstAskedAt = Instant.MAX;
     private Backoff pause = PAUSE;
     private int jobs;
     private int rate;
@@ -111,6 +118,7 @@ final class Offers {
             : Offer.SAMPLE_ALL;
     inquiry.pause = isRepeated && jobs < 2 * inquiry.jobs ? inquiry.pause.next() : PAUSE;
     inquiry.askedAt = now;
+    inquiry.firstAskedAt = min(inquiry.firstAskedAt, now);
     inquiry.jobs = jobs;
     inquiry.first = first;
     inquiry.answers.clear();
@@ -195,11 +203,11 @@ final class Offers {
     return inquiry == null ? -1 : inquiry.recipients;
   }
 
-  /** When the offer was made to which more answers can come; the far past if there is none. */
+  /** From when the missing answers to an offer can be expected; the far past if none is missing. */
   Instant openSince(Kind kind) {
     Inquiry inquiry = inquiries.find(kind);
     return inquiry == null || inquiry.answers.size() >= inquiry.expected
         ? Instant.EPOCH
-        : inquiry.askedAt;
+        : max(inquiry.askedAt, inquiry.firstAskedAt.plus(FIRST_ANSWERS));
   }
 }

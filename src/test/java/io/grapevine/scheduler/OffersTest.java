@@ -91,6 +91,10 @@ class OffersTest {
   @Test
   void offerIsOpenUntilAllExpectedAnswersHaveCome() {
     assertThat(offers.openSince(KIND)).isEqualTo(Instant.EPOCH);
+    ask(1, START.minusSeconds(1));
+    assertThat(offers.openSince(KIND))
+        .as("the first answers take longer")
+        .isEqualTo(START.minusMillis(750));
     long offer = ask(1, START).id();
     assertThat(offers.answered(offer, peer(1))).contains(KIND);
     assertThat(offers.openSince(KIND)).as("gossip still sends it").isEqualTo(START);

@@ -101,6 +101,14 @@ class SpreadTest {
     assertThat(requester.awards).as("no award is declined").isEqualTo(34);
   }
 
+  @Test
+  void veryFirstBurstSpreadsAlthoughOneMachineAnswersMuchSooner() {
+    machines(64, 1, 64, 1, 64, 1);
+    machines.subList(1, 3).forEach(each -> each.trip = Duration.ofMillis(100));
+    burst(nCopies(30, 2.0));
+    assertThat(machines).allSatisfy(each -> assertThat(each.done).isBetween(8, 14));
+  }
+
   // What is learned
 
   @Test

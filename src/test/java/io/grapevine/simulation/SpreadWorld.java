@@ -350,6 +350,9 @@ final class SpreadWorld {
 
     int mostAtOnce;
 
+    /** The way of a message to it. */
+    Duration trip = TRIP;
+
     private Machine(PeerId id, int processors, int cores, double speed, WorkType... types) {
       this.id = id;
       this.cores = cores;
@@ -404,7 +407,7 @@ final class SpreadWorld {
 
     /** A message of a requester arrives. */
     private void tell(WorkerEvent event) {
-      after(TRIP, () -> handle(event));
+      after(trip, () -> handle(event));
     }
 
     private void handle(WorkerEvent event) {
