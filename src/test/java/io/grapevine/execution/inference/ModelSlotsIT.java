@@ -64,7 +64,7 @@ class ModelSlotsIT {
             out.write("{}".getBytes(UTF_8));
           });
     }
-    start(data.resolve("attic"), ollama.url().toString(), "--OLLAMA_NUM_PARALLEL=3");
+    start(data.resolve("attic"), ollama.url().toString(), "--grapevine.inference.slots=3");
     start(
         data.resolve("cellar"),
         large.url() + "," + small.url(),
