@@ -25,6 +25,9 @@ final class AdaptiveLimit {
   /** The same below the number of processors, where a mistake leaves some of them idle. */
   private static final double GAIN_MIN_BELOW = 0.15;
 
+  /** Runs whose lengths deviate by no more than this part of their mean are quickly compared. */
+  private static final double EVEN = 0.15;
+
   /** Fewer additional runs at once say nothing: too few jobs came. */
   private static final double GROWTH_MIN = 1.2;
 
@@ -207,7 +210,9 @@ final class AdaptiveLimit {
         limit < Math.max(LIMIT_MAX, processors)
             && waiting >= limit * (GROWTH_MIN - 1)
             && rounds >= (hasGrown || limit < processors ? 1 : ROUNDS_LEFT_MORE);
-    boolean mayFall = limit > 1 && rounds >= ROUNDS_LEFT_FEWER;
+    // With runs of different lengths, a probe would leave processors idle for many rounds.
+    int least = sample.variation() <= EVEN ? 1 : processors;
+    boolean mayFall = limit > least && rounds >= ROUNDS_LEFT_FEWER;
     if (mayGrow && (isMoreNext || !mayFall)) {
       return Math.min(2 * limit, limit < processors ? processors : LIMIT_MAX);
     }

@@ -306,11 +306,12 @@ class SpreadTest {
               .doubles(random.nextInt(5, 150))
               .mapToObj(part -> shortest * (1 + part * spread))
               .toList();
+      boolean areKnown = machines.stream().allMatch(each -> each.done > 1);
       double took = burst(works);
       double slowest = machines.stream().mapToDouble(Machine::speed).min().orElseThrow();
-      // Only a run shows that a machine is slow, or that a job is long.
+      // Only runs show that a machine is slow, or that a job is long.
       double unknown = Collections.max(works) / slowest;
-      double allowed = round > 0 && spread == 0 ? unknown / 2 : unknown;
+      double allowed = areKnown && spread == 0 ? unknown / 2 : unknown;
       assertThat(took).as("round %d", round + 1).isLessThan(BOUND * ideal(works) + allowed);
       if (round > 0) {
         ratio = took / ideal(works);
