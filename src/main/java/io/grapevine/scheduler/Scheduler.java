@@ -595,10 +595,15 @@ public final class Scheduler {
 
     /** Whether a share waits that this worker declined a moment ago. More would only pile up. */
     private boolean hasDeclined(PeerId worker) {
-      return batches.shares(spec.id()).stream()
-          .anyMatch(
-              share ->
-                  queue.lineOf(share).filter(line -> line.pausing().contains(worker)).isPresent());
+      // The lines are few, the shares may be hundreds.
+      return queue.linesOf(Kind.of(spec)).stream().anyMatch(line -> line.pausing().contains(worker))
+          && batches.shares(spec.id()).stream()
+              .anyMatch(
+                  share ->
+                      queue
+                          .lineOf(share)
+                          .filter(line -> line.pausing().contains(worker))
+                          .isPresent());
     }
 
     private boolean isAnotherPresent(KnownWorker worker, Instant now) {

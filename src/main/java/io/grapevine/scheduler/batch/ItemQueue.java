@@ -41,8 +41,8 @@ final class ItemQueue {
   /** How long the items of a share take together. */
   static final Duration SHARE_TIME = Duration.ofMillis(250);
 
-  /** About the time that a share costs by itself. Smaller shares would end no sooner. */
-  private static final Duration SHARE_COST = Duration.ofMillis(10);
+  /** Shares do not shrink below this time, since each costs as much as a job. */
+  private static final Duration SHARE_TIME_MIN = Duration.ofMillis(100);
 
   /** Most bytes of a share; one item alone may have more. */
   static final int BYTES_MAX = 1 << 20;
@@ -67,6 +67,7 @@ final class ItemQueue {
 
   private int size;
   private int added;
+  private long doneInAll;
   private int sizeMin = 1;
   private int sizeMax = 1;
 
@@ -264,15 +265,16 @@ final class ItemQueue {
   }
 
   /**
-   * Adjusts the size of shares: to what fits into {@link #SHARE_TIME}, and at most to twice the
-   * size of a share that a worker has done.
+   * Adjusts the size of shares: to what fits into {@link #SHARE_TIME}, and at most to one more item
+   * than workers have done so far.
    *
    * @param took time for the items of a share that the worker has done
    */
   void learn(int done, Duration took) {
     long each = Math.max(1, took.toNanos() / Math.max(1, done));
-    long fitting = Math.min(SHARE_TIME.toNanos() / each, Math.max(sizeMax, 2L * done));
-    sizeMin = Math.clamp(SHARE_COST.toNanos() / each, 1, ITEMS_MAX);
+    doneInAll += done;
+    long fitting = Math.min(SHARE_TIME.toNanos() / each, doneInAll + 1);
+    sizeMin = Math.clamp(SHARE_TIME_MIN.toNanos() / each, 1, ITEMS_MAX);
 
     sizeMax = Math.clamp(fitting, 1, ITEMS_MAX);
   }

@@ -43,11 +43,11 @@ class ItemQueueTest {
   // Size of a share
 
   @Test
-  void firstShareHasOneItemAndLaterOnesAtMostTwiceAsManyAsTheLast() {
+  void firstShareHasOneItemAndLaterOnesAtMostOneMoreThanAreDone() {
     assertThat(cut(queue, 4)).hasSize(1);
     queue.learn(1, Duration.ofNanos(1));
     assertThat(cut(queue, 4)).hasSize(2);
-    queue.learn(2, Duration.ofNanos(1));
+    learnFast(1, 1);
     assertThat(cut(queue, 4)).hasSize(4);
     queue.learn(500, Duration.ofNanos(1));
     assertThat(cut(queue, 4)).hasSize(ItemQueue.ITEMS_MAX);
@@ -70,7 +70,7 @@ class ItemQueueTest {
     }
     assertThat(sizes.stream().mapToInt(size -> size).sum()).isEqualTo(ITEMS);
     assertThat(sizes).isSortedAccordingTo((one, other) -> other - one);
-    assertThat(sizes.get(sizes.size() - 2)).as("as many as a share costs").isEqualTo(10);
+    assertThat(sizes.get(sizes.size() - 2)).as("a tenth of a second").isEqualTo(100);
     assertThat(sizes.getFirst()).isEqualTo(250);
   }
 
