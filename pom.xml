@@ -532,10 +532,10 @@
             <configuration>
               <classifier>api</classifier>
               <includes>
-                <include>io/grapevine/execution/WorkHandler.class</include>
-                <include>io/grapevine/execution/WorkResult.class</include>
-                <include>io/grapevine/execution/WorkException.class</include>
-                <include>io/grapevine/execution/JobContext.class</include>
+                <include>io/grapevine/work/WorkHandler.class</include>
+                <include>io/grapevine/work/WorkResult.class</include>
+                <include>io/grapevine/work/WorkException.class</include>
+                <include>io/grapevine/work/JobContext.class</include>
                 <include>io/grapevine/job/AttemptId.class</include>
                 <include>io/grapevine/job/Attributes.class</include>
                 <include>io/grapevine/job/Bytes.class</include>

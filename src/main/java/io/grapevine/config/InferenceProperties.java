@@ -1,7 +1,7 @@
 package io.grapevine.config;
 
-import io.grapevine.execution.WorkException;
-import io.grapevine.execution.http.HttpUrl;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.http.HttpUrl;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;

@@ -1,11 +1,11 @@
 package io.grapevine.config;
 
-import io.grapevine.execution.scrape.AllowedTarget;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.NetworkRange;
+import io.grapevine.work.web.AllowedTarget;
 import jakarta.validation.ConstraintViolation;
 import jakarta.validation.Validation;
 import jakarta.validation.Validator;

@@ -1,7 +1,7 @@
 package io.grapevine.config;
 
-import io.grapevine.execution.scrape.AllowedTarget;
-import io.grapevine.execution.scrape.ScrapeConfig;
+import io.grapevine.work.web.AllowedTarget;
+import io.grapevine.work.web.ScrapeConfig;
 import jakarta.validation.constraints.Pattern;
 import java.time.Duration;
 import java.util.List;

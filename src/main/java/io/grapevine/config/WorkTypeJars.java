@@ -1,6 +1,6 @@
 package io.grapevine.config;
 
-import io.grapevine.execution.WorkHandler;
+import io.grapevine.work.WorkHandler;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;

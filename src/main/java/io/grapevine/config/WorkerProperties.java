@@ -1,9 +1,9 @@
 package io.grapevine.config;
 
-import io.grapevine.execution.Availability;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.work.Availability;
 import io.grapevine.worker.RequesterRules;
 import io.grapevine.worker.ResultSpill;
 import io.grapevine.worker.WorkerConfig;

@@ -3,7 +3,6 @@ package io.grapevine.rest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.execution.inference.InferenceHandler;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Preferences;
@@ -13,6 +12,7 @@ import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WellFormedText;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.work.models.InferenceHandler;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.HashSet;

@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
-import io.grapevine.execution.JsonSchema;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.SubmissionSchema;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ValidationError;
+import io.grapevine.work.JsonSchema;
 import jakarta.servlet.http.HttpServletRequest;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;

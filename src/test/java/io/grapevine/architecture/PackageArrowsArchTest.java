@@ -153,9 +153,9 @@ class PackageArrowsArchTest {
       only("network.peering", "job", "libp2p.peer", "libp2p.multiformats", "libp2p.resources");
 
   @ArchTest
-  static final ArchRule executionIsAnAdapterOnHandlers =
+  static final ArchRule workIsAnAdapterOnHandlers =
       only(
-          "execution",
+          "work",
           "coordination",
           "worker",
           "job",

@@ -2,11 +2,11 @@ package io.grapevine.chaos;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.execution.JobContext;
-import io.grapevine.execution.WorkException;
-import io.grapevine.execution.WorkHandler;
-import io.grapevine.execution.WorkResult;
 import io.grapevine.job.WorkType;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkHandler;
+import io.grapevine.work.WorkResult;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;

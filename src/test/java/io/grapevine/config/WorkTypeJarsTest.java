@@ -33,6 +33,6 @@ class WorkTypeJarsTest {
 
     assertThatExceptionOfType(StartupException.class)
         .isThrownBy(() -> WorkTypeJars.load(List.of(empty)))
-        .withMessageContaining("META-INF/services/io.grapevine.execution.WorkHandler is missing");
+        .withMessageContaining("META-INF/services/io.grapevine.work.WorkHandler is missing");
   }
 }

@@ -3,7 +3,6 @@ package io.grapevine.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.execution.echo.EchoHandler;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.FailureCode;
@@ -15,6 +14,7 @@ import io.grapevine.job.Priority;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.work.echo.EchoHandler;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

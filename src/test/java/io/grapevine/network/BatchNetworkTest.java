@@ -3,13 +3,13 @@ package io.grapevine.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.execution.WorkException;
-import io.grapevine.execution.echo.EchoHandler;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.echo.EchoHandler;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,6 @@ package io.grapevine.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.execution.echo.EchoHandler;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
@@ -12,6 +11,7 @@ import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.work.echo.EchoHandler;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;

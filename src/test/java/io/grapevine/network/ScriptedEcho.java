@@ -1,11 +1,11 @@
 package io.grapevine.network;
 
-import io.grapevine.execution.JobContext;
-import io.grapevine.execution.WorkException;
-import io.grapevine.execution.WorkHandler;
-import io.grapevine.execution.WorkResult;
-import io.grapevine.execution.echo.EchoHandler;
 import io.grapevine.job.WorkType;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkHandler;
+import io.grapevine.work.WorkResult;
+import io.grapevine.work.echo.EchoHandler;
 
 /** Takes the jobs of {@code echo}, and does with them what a test wants. */
 record ScriptedEcho(EchoHandler echo, Work work) implements WorkHandler {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.KnownPeer;
-import io.grapevine.execution.inference.InferenceHandler;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Comparison;
@@ -18,6 +17,7 @@ import io.grapevine.job.Model;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Requirement;
 import io.grapevine.testing.JobSamples;
+import io.grapevine.work.models.InferenceHandler;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;

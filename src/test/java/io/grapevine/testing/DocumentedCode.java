@@ -66,7 +66,7 @@ public final class DocumentedCode {
   public static Path workTypeJar(Path directory, Path api) throws IOException {
     Path classes = Files.createDirectories(directory.resolve("out"));
     Path services = Files.createDirectories(classes.resolve("META-INF/services"));
-    Files.writeString(services.resolve("io.grapevine.execution.WorkHandler"), "Shout\n");
+    Files.writeString(services.resolve("io.grapevine.work.WorkHandler"), "Shout\n");
     compile("Shout", firstBlock(Path.of("docs/use/java-work-types.md")), classes, api.toString());
     Path jar = directory.resolve("shout.jar");
     int exit =

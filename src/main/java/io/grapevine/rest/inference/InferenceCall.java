@@ -2,7 +2,6 @@ package io.grapevine.rest.inference;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.execution.inference.InferenceHandler;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
@@ -15,6 +14,7 @@ import io.grapevine.job.Requirements;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.work.models.InferenceHandler;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;

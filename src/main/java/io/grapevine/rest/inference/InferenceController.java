@@ -4,7 +4,6 @@ import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.execution.inference.InferenceHandler;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Digest;
@@ -16,6 +15,7 @@ import io.grapevine.rest.ModelDirectory;
 import io.grapevine.rest.Submissions;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.work.models.InferenceHandler;
 import io.swagger.v3.oas.annotations.Hidden;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;

@@ -1,0 +1,91 @@
+package io.grapevine.work;
+
+import java.time.Clock;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.util.Optional;
+import java.util.function.DoubleSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The times at which this machine accepts jobs. At other times it does not bid; running jobs
+ * continue. Safe for use by many threads.
+ */
+public final class Availability {
+  /** The machine counts as used if other programs cause more load. */
+  private static final double OTHERS_MAX = 0.25;
+
+  /** The machine counts as idle after this time without other load. */
+  private static final Duration QUIET = Duration.ofMinutes(1);
+
+  private final @Nullable Hours hours;
+  private final boolean onlyWhenIdle;
+  private final Clock clock;
+  private final DoubleSupplier others;
+  private long busyAt;
+
+  /** The machine may be used at any time. */
+  public static final Availability ALWAYS =
+      new Availability(null, false, Clock.systemUTC(), () -> 0);
+
+  /** A time of the day, every day; it may contain midnight. */
+  public record Hours(LocalTime from, LocalTime until) {
+    /**
+     * Reads {@code 22:00-07:00}; the end may be {@code 24:00}.
+     *
+     * @throws DateTimeException if the text has another form
+     */
+    public static Hours of(String text) {
+      int dash = text.indexOf('-');
+      String end = text.substring(dash + 1);
+      return new Hours(
+          LocalTime.parse(text.substring(0, Math.max(dash, 0))),
+          end.equals("24:00") ? LocalTime.MIDNIGHT : LocalTime.parse(end));
+    }
+
+    boolean contain(LocalTime time) {
+      return from.isBefore(until)
+          ? !time.isBefore(from) && time.isBefore(until)
+          : !time.isBefore(from) || time.isBefore(until);
+    }
+
+    @Override
+    public String toString() {
+      return from + "-" + until;
+    }
+  }
+
+  /**
+   * @param hours absent for the whole day
+   * @param onlyWhenIdle whether the machine works only while other programs hardly use it
+   * @param clock in the time zone of the hours
+   * @param loadByOthers share of the processors that other processes use now, 0 to 1
+   */
+  public Availability(
+      @Nullable Hours hours, boolean onlyWhenIdle, Clock clock, DoubleSupplier loadByOthers) {
+    this.hours = hours;
+    this.onlyWhenIdle = onlyWhenIdle;
+    this.clock = clock;
+    this.others = loadByOthers;
+    this.busyAt = clock.millis() - QUIET.toMillis();
+  }
+
+  /** Why the machine may not be used now; empty if it may. */
+  Optional<String> obstacle() {
+    if (hours != null && !hours.contain(LocalTime.now(clock))) {
+      return Optional.of("this machine accepts jobs from %s only".formatted(hours));
+    }
+    return onlyWhenIdle && isInUse()
+        ? Optional.of("this machine is in use by other programs")
+        : Optional.empty();
+  }
+
+  private synchronized boolean isInUse() {
+    long now = clock.millis();
+    if (others.getAsDouble() > OTHERS_MAX) {
+      busyAt = now;
+    }
+    return now - busyAt < QUIET.toMillis();
+  }
+}

@@ -1,0 +1,46 @@
+package io.grapevine.work;
+
+import io.grapevine.job.WorkType;
+import io.grapevine.limits.BoundedMap;
+import io.grapevine.worker.Assignment;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs crashes of handlers. A handler that crashes once may crash a thousand times, so the stack is
+ * logged for the first crash of a kind and then once in a thousand; all others get one line.
+ */
+final class CrashLog {
+  /** The stack is logged once in this number of equal crashes. */
+  static final int STACK_EVERY = 1_000;
+
+  private static final Logger LOG = LoggerFactory.getLogger(CrashLog.class);
+  private static final int KINDS_MAX = 100;
+
+  // Guarded by this.
+  private final Map<String, Integer> seen = new BoundedMap<>(KINDS_MAX);
+
+  void write(WorkType type, Assignment assignment, Throwable crash) {
+    if (isStackDue(type, crash)) {
+      LOG.warn("The handler of {} crashed in {}", type, assignment, crash);
+    } else {
+      LOG.warn("The handler of {} crashed again in {}: {}", type, assignment, line(crash));
+    }
+  }
+
+  /** Class and message of an exception in one line. */
+  private static String line(Throwable crash) {
+    String message = Optional.ofNullable(crash.getMessage()).orElse("");
+    return crash.getClass().getName()
+        + message.lines().findFirst().map(line -> ": " + line).orElse("");
+  }
+
+  private synchronized boolean isStackDue(WorkType type, Throwable crash) {
+    StackTraceElement[] stack = crash.getStackTrace();
+    String place = stack.length == 0 ? "" : stack[0].toString();
+    String kind = type + " " + crash.getClass().getName() + " " + place;
+    return (seen.merge(kind, 1, Integer::sum) - 1) % STACK_EVERY == 0;
+  }
+}

@@ -1,0 +1,119 @@
+package io.grapevine.work;
+
+import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.job.Content;
+import io.grapevine.job.Requirements;
+import io.grapevine.job.WorkType;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * All handlers of this peer by work type, with compiled schemas. An invalid handler stops the peer
+ * at its start, not a client later. Immutable.
+ */
+public final class HandlerCatalog implements WorkCatalog {
+  /** Payloads of this size are checked on separate threads; smaller ones take less than 1 ms. */
+  static final int LARGE_PAYLOAD = 16 << 10;
+
+  /** One check of a large payload per processor at once, since each takes much memory. */
+  private static final Executor CHECKS = HandlerThreads.perProcessor("grapevine-check");
+
+  private final SortedMap<WorkType, Entry> entries = new TreeMap<>();
+
+  /**
+   * @throws IllegalArgumentException with a sentence that names the work type, if two handlers
+   *     share one, a schema does not compile, an example does not satisfy its schema, or a
+   *     concurrency is negative
+   */
+  public HandlerCatalog(Collection<? extends WorkHandler> handlers) {
+    for (WorkHandler handler : handlers) {
+      Entry entry = Entry.of(handler);
+      Entry earlier = entries.putIfAbsent(handler.type(), entry);
+      if (earlier != null) {
+        throw new IllegalArgumentException(
+            "two handlers do the work type %s: %s and %s"
+                .formatted(
+                    handler.type(),
+                    earlier.handler.getClass().getName(),
+                    handler.getClass().getName()));
+      }
+    }
+  }
+
+  @Override
+  public List<WorkTypeDescription> all() {
+    return entries.values().stream().map(Entry::description).toList();
+  }
+
+  @Override
+  public List<PayloadError> check(WorkType type, Content payload) {
+    Entry entry = entries.get(type);
+    if (entry == null) {
+      return List.of();
+    }
+    return payload.size() < LARGE_PAYLOAD
+        ? entry.schema.check(payload)
+        : CompletableFuture.supplyAsync(() -> entry.schema.check(payload), CHECKS).join();
+  }
+
+  @Override
+  public Requirements requirements(WorkType type, Content payload) {
+    return handler(type).map(handler -> handler.requirements(payload)).orElse(Requirements.NONE);
+  }
+
+  /** The concurrency that each handler asks for. */
+  public SortedMap<WorkType, Integer> concurrency() {
+    SortedMap<WorkType, Integer> concurrency = new TreeMap<>();
+    entries.forEach((type, entry) -> concurrency.put(type, entry.handler.concurrency()));
+    return Collections.unmodifiableSortedMap(concurrency);
+  }
+
+  Optional<WorkHandler> handler(WorkType type) {
+    return Optional.ofNullable(entries.get(type)).map(Entry::handler);
+  }
+
+  private record Entry(WorkHandler handler, WorkTypeDescription description, JsonSchema schema) {
+    static Entry of(WorkHandler handler) {
+      WorkType type = handler.type();
+      if (handler.concurrency() < 0) {
+        throw new IllegalArgumentException("the work type " + type + " has a negative concurrency");
+      }
+      JsonSchema schema = compile(type, handler.payloadSchema());
+      Content example = Content.of(Content.JSON, utf8(handler.example()));
+      List<PayloadError> errors = schema.check(example);
+      if (!errors.isEmpty()) {
+        throw new IllegalArgumentException(
+            "the example of the work type %s does not satisfy its schema: %s"
+                .formatted(type, JsonSchema.describe(errors)));
+      }
+      return new Entry(
+          handler,
+          new WorkTypeDescription(
+              type, handler.description(), handler.payloadSchema(), handler.example()),
+          schema);
+    }
+
+    private static JsonSchema compile(WorkType type, String schema) {
+      try {
+        return JsonSchema.compile(schema);
+      } catch (IllegalArgumentException broken) {
+        throw new IllegalArgumentException(
+            "the payload schema of the work type " + type + " is unusable: " + broken.getMessage(),
+            broken);
+      }
+    }
+
+    private static byte[] utf8(String text) {
+      return text.getBytes(StandardCharsets.UTF_8);
+    }
+  }
+}

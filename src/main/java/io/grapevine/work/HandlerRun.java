@@ -1,0 +1,215 @@
+package io.grapevine.work;
+
+import io.grapevine.coordination.JobRunner.RunListener;
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.Progress;
+import io.grapevine.job.TraceParent;
+import io.grapevine.worker.Assignment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One run of a handler. Its lock ensures that progress is reported before the end, that the end is
+ * reported once, and that an interrupt reaches only the handler.
+ */
+final class HandlerRun extends RunContext {
+  private static final Logger LOG = LoggerFactory.getLogger(HandlerRun.class);
+
+  private final Assignment assignment;
+  private final Content payload;
+  private final RunListener listener;
+  private final ScheduledExecutorService timer;
+  private final int resultSizeMax;
+  private final long progressIntervalNanos;
+  private final long limitNanos;
+  private final long startedNanos = System.nanoTime();
+  private final CountDownLatch reported = new CountDownLatch(1);
+  private volatile Optional<TraceParent> trace = Optional.empty();
+
+  private final List<Future<?>> scheduled = new ArrayList<>();
+  private @Nullable Thread working;
+  private @Nullable Failure stopReason;
+  private boolean over;
+  private @Nullable Progress withheld;
+  private boolean releaseDue;
+  private long progressNotBefore = startedNanos;
+
+  HandlerRun(
+      Assignment assignment,
+      Content payload,
+      Duration limit,
+      RunListener listener,
+      ScheduledExecutorService timer,
+      RunnerConfig config) {
+    this.assignment = assignment;
+    this.payload = payload;
+    this.limitNanos = TimeUnit.NANOSECONDS.convert(limit);
+    this.listener = listener;
+    this.timer = timer;
+    this.progressIntervalNanos = TimeUnit.NANOSECONDS.convert(config.progressInterval());
+    this.resultSizeMax = config.resultSizeMax();
+  }
+
+  Assignment assignment() {
+    return assignment;
+  }
+
+  @Override
+  public AttemptId attempt() {
+    return assignment.attempt();
+  }
+
+  @Override
+  public Content payload() {
+    return payload;
+  }
+
+  @Override
+  public Duration timeLeft() {
+    return Duration.ofNanos(Math.max(0, limitNanos - elapsed().toNanos()));
+  }
+
+  @Override
+  RunOutput open(String mediaType) {
+    return listener.isLive(assignment)
+        ? new RunOutput.Live(mediaType, assignment, listener)
+        : new RunOutput.Collected(mediaType, resultSizeMax);
+  }
+
+  Duration elapsed() {
+    return Duration.ofNanos(Math.max(0, System.nanoTime() - startedNanos));
+  }
+
+  /** Called before the handler runs. */
+  void tracedAs(Optional<TraceParent> parent) {
+    trace = parent;
+  }
+
+  @Override
+  public Optional<TraceParent> trace() {
+    return trace;
+  }
+
+  @Override
+  public synchronized boolean isCancelled() {
+    return over || stopReason != null;
+  }
+
+  /** Marks this thread as the handler's; false if the run was stopped before. */
+  synchronized boolean enter() {
+    if (isCancelled()) {
+      return false;
+    }
+    working = Thread.currentThread();
+    return true;
+  }
+
+  /** The handler has returned: its thread is no longer interrupted. */
+  synchronized void leave() {
+    working = null;
+  }
+
+  /** Interrupts the handler; false if the run was stopped before or is over. */
+  synchronized boolean stop(Failure reason) {
+    if (isCancelled()) {
+      return false;
+    }
+    stopReason = reason;
+    if (working != null) {
+      working.interrupt();
+    }
+    return true;
+  }
+
+  /** Schedules an action, unless the run ends before. */
+  synchronized void schedule(Runnable action, Duration delay) {
+    if (!over) {
+      scheduled.add(
+          timer.schedule(action, TimeUnit.NANOSECONDS.convert(delay), TimeUnit.NANOSECONDS));
+    }
+  }
+
+  /**
+   * Ends the run and reports how; a stopped run is reported as stopped. Returns false and reports
+   * nothing if the run is over already.
+   */
+  boolean end(RunResult byHandler) {
+    RunResult ending = settle(byHandler);
+    if (ending == null) {
+      return false;
+    }
+    try {
+      switch (ending) {
+        case RunResult.Completed(var result, var usage) ->
+            listener.completed(assignment, result, usage);
+        case RunResult.Failed(var failure) -> listener.failed(assignment, failure);
+      }
+    } catch (RuntimeException e) {
+      LOG.error("The listener failed at the end of {}", assignment, e);
+    } finally {
+      reported.countDown();
+    }
+    return true;
+  }
+
+  private synchronized @Nullable RunResult settle(RunResult byHandler) {
+    if (over) {
+      return null;
+    }
+    over = true;
+    scheduled.forEach(action -> action.cancel(false));
+    return stopReason == null ? byHandler : new RunResult.Failed(stopReason);
+  }
+
+  /** Waits until the end was reported; false if it takes longer. */
+  boolean awaitReported(long nanos) throws InterruptedException {
+    return reported.await(nanos, TimeUnit.NANOSECONDS);
+  }
+
+  @Override
+  public synchronized void progress(int percent, String message) {
+    if (isCancelled()) {
+      return;
+    }
+    Progress progress = new Progress(Math.clamp(percent, 0, 100), message);
+    long wait = progressNotBefore - System.nanoTime();
+    if (wait <= 0) {
+      report(progress);
+    } else {
+      withheld = progress;
+      if (!releaseDue) {
+        releaseDue = true;
+        scheduled.add(timer.schedule(this::release, wait, TimeUnit.NANOSECONDS));
+      }
+    }
+  }
+
+  private synchronized void release() {
+    releaseDue = false;
+    scheduled.removeIf(Future::isDone);
+    if (withheld != null && !isCancelled()) {
+      report(withheld);
+    }
+  }
+
+  private void report(Progress progress) {
+    withheld = null;
+    progressNotBefore = System.nanoTime() + progressIntervalNanos;
+    try {
+      listener.progressed(assignment, progress);
+    } catch (RuntimeException e) {
+      LOG.warn("The listener failed at progress of {}", assignment, e);
+    }
+  }
+}

@@ -1,0 +1,329 @@
+package io.grapevine.work;
+
+import io.grapevine.coordination.JobRunner;
+import io.grapevine.coordination.JobTracing;
+import io.grapevine.coordination.PayloadError;
+import io.grapevine.job.Attributes;
+import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.Model;
+import io.grapevine.job.Requirements;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.job.Usage;
+import io.grapevine.job.WorkType;
+import io.grapevine.worker.Assignment;
+import io.grapevine.worker.Readiness;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs each attempt on a platform thread of its own, since handlers may compute. The worker's slots
+ * limit the number of runs. This class limits the time of a run and the size of its result, and
+ * reports how it ended exactly once.
+ *
+ * <p>Java cannot end a handler that ignores its interrupt: the run is reported as failed and its
+ * thread is abandoned. While too many abandoned threads are alive, new runs fail immediately, so
+ * that other workers get them.
+ */
+public final class HandlerRunner implements JobRunner {
+  private static final Logger LOG = LoggerFactory.getLogger(HandlerRunner.class);
+
+  private static final Failure CANCELLED =
+      Failure.transientFailure(FailureCode.CANCELLED, "the run was cancelled");
+  private static final Failure SHUTTING_DOWN =
+      Failure.transientFailure(FailureCode.WORK_FAILED, "the worker is shutting down");
+  private static final Failure UNREADABLE_CRASH =
+      Failure.transientFailure(
+          FailureCode.WORK_FAILED, "the handler crashed and what it threw cannot be read");
+
+  private final HandlerCatalog catalog;
+  private final SortedMap<WorkType, Integer> concurrency;
+  private final RunnerConfig config;
+  private final Availability availability;
+  private final JobTracing tracing;
+  private final ScheduledExecutorService timer = timer();
+
+  /** Never shut down, since later starts must be reported as failed; idle threads end. */
+  private final Executor threads = HandlerThreads.unbounded("grapevine-run");
+
+  private final Map<Assignment, HandlerRun> runs = new ConcurrentHashMap<>();
+  private final CrashLog crashes = new CrashLog();
+  private final AtomicInteger abandoned = new AtomicInteger();
+  private final AtomicInteger abandonedAlive = new AtomicInteger();
+  private volatile boolean closed;
+
+  /** Available at any time, and without traces. */
+  public HandlerRunner(
+      HandlerCatalog catalog, Map<WorkType, Integer> concurrency, RunnerConfig config) {
+    this(catalog, concurrency, config, Availability.ALWAYS, JobTracing.NONE);
+  }
+
+  /**
+   * @param concurrency the enabled types, each with a handler, and the number of runs at once
+   */
+  public HandlerRunner(
+      HandlerCatalog catalog,
+      Map<WorkType, Integer> concurrency,
+      RunnerConfig config,
+      Availability availability,
+      JobTracing tracing) {
+    this.catalog = catalog;
+    this.concurrency = Collections.unmodifiableSortedMap(new TreeMap<>(concurrency));
+    this.config = config;
+    this.availability = availability;
+    this.tracing = tracing;
+  }
+
+  private static ScheduledExecutorService timer() {
+    ScheduledThreadPoolExecutor timer =
+        new ScheduledThreadPoolExecutor(
+            1,
+            Thread.ofPlatform().daemon().name("grapevine-run-timer").factory(),
+            new ThreadPoolExecutor.DiscardPolicy());
+    timer.setRemoveOnCancelPolicy(true);
+    return timer;
+  }
+
+  @Override
+  public Readiness readiness(WorkType type, Requirements wanted) {
+    return offDuty()
+        .map(why -> new Readiness(why, false, null, Attributes.NONE, 0))
+        .or(() -> catalog.handler(type).map(handler -> handler.readiness(wanted)))
+        .orElse(Readiness.READY);
+  }
+
+  @Override
+  public Optional<String> offDuty() {
+    return availability.obstacle();
+  }
+
+  @Override
+  public List<Model> models() {
+    return offDuty().isPresent()
+        ? List.of()
+        : concurrency.keySet().stream()
+            .flatMap(type -> catalog.handler(type).stream())
+            .flatMap(handler -> handler.models().stream())
+            .limit(Model.COUNT_MAX)
+            .toList();
+  }
+
+  /** Runs in progress. */
+  public int running() {
+    return runs.size();
+  }
+
+  /** Runs whose handler ignored its interrupt. */
+  public int abandoned() {
+    return abandoned.get();
+  }
+
+  /** Threads of such runs that are still alive. */
+  public int abandonedAlive() {
+    return Math.max(0, abandonedAlive.get());
+  }
+
+  @Override
+  public void start(
+      Assignment assignment, WorkType type, Content payload, Duration limit, RunListener listener) {
+    HandlerRun run = new HandlerRun(assignment, payload, limit, listener, timer, config);
+    if (runs.putIfAbsent(assignment, run) != null) {
+      throw new IllegalStateException(assignment + " runs already");
+    }
+    run.schedule(() -> stop(run, outOfTime(limit)), limit);
+    threads.execute(() -> carryOut(run, type));
+  }
+
+  private static Failure outOfTime(Duration limit) {
+    return Failure.transientFailure(
+        FailureCode.DEADLINE_EXCEEDED, "the run did not finish within " + limit);
+  }
+
+  private void carryOut(HandlerRun run, WorkType type) {
+    Thread.currentThread().setName("grapevine-" + type + "-" + run.assignment().attempt());
+    RunResult ending = new RunResult.Failed(UNREADABLE_CRASH);
+    try {
+      Optional<Failure> refusal = refusal(type);
+      if (refusal.isPresent()) {
+        ending = new RunResult.Failed(refusal.get());
+      } else if (run.enter()) {
+        ending = traced(run, type);
+      }
+    } catch (Throwable unreadable) {
+      LOG.error("{} crashed with an exception that cannot be read", run.assignment());
+    } finally {
+      run.leave();
+      // An interrupt that came too late must not reach the listener's queue.
+      Thread.interrupted();
+      if (!finish(run, ending)) {
+        abandonedAlive.decrementAndGet();
+      }
+    }
+  }
+
+  private RunResult traced(HandlerRun run, WorkType type) {
+    try (JobTracing.RunTrace trace = tracing.run(run.assignment(), type)) {
+      run.tracedAs(trace.parent());
+      RunResult ending = work(run, type, catalog.handler(type).orElseThrow());
+      if (ending instanceof RunResult.Failed(Failure failure)) {
+        trace.failed(failure);
+      }
+      return ending;
+    }
+  }
+
+  private Optional<Failure> refusal(WorkType type) {
+    if (closed) {
+      return Optional.of(SHUTTING_DOWN);
+    }
+    if (!concurrency.containsKey(type)) {
+      return Optional.of(
+          Failure.transientFailure(FailureCode.WORK_FAILED, type + " is not done by this worker"));
+    }
+    int stuck = abandonedAlive.get();
+    return stuck < config.abandonedMax()
+        ? Optional.empty()
+        : Optional.of(
+            Failure.transientFailure(
+                FailureCode.WORK_FAILED,
+                "this worker has %d handlers that ignore their interrupts".formatted(stuck)));
+  }
+
+  private RunResult work(HandlerRun run, WorkType type, WorkHandler handler) {
+    if (!ShareFormat.isShare(run.payload())) {
+      return guarded(run, type, () -> result(run, type, handler));
+    }
+    ShareRunner.Step step =
+        item -> {
+          RunResult ending = guarded(run, type, () -> result(item, type, handler));
+          if (run.isCancelled()) {
+            throw new InterruptedException("the share was stopped");
+          }
+          return ending;
+        };
+    return guarded(run, type, () -> new ShareRunner(run, config.resultSizeMax(), step).work());
+  }
+
+  private Content result(RunContext job, WorkType type, WorkHandler handler)
+      throws WorkException, InterruptedException {
+    List<PayloadError> errors = catalog.check(type, job.payload());
+    if (!errors.isEmpty()) {
+      throw WorkException.badInput(
+          "the payload does not satisfy the schema of %s: %s"
+              .formatted(type, JsonSchema.describe(errors)));
+    }
+    try {
+      Content returned = handler.run(job).content();
+      Content result = job.written().map(RunOutput::rest).orElse(returned);
+      if (result.size() <= config.resultSizeMax()) {
+        return result;
+      }
+    } catch (WorkException | RuntimeException failure) {
+      if (job.written().filter(RunOutput::isTooLarge).isEmpty()) {
+        throw failure;
+      }
+    }
+    throw WorkException.permanent(
+        "the result has more than %d bytes, the limit".formatted(config.resultSizeMax()));
+  }
+
+  /** Turns every way in which the work can end into a result. */
+  private RunResult guarded(HandlerRun run, WorkType type, Work work) {
+    try {
+      Content result = work.result();
+      long size = result.size() + run.written().map(RunOutput::sent).orElse(0L);
+      return new RunResult.Completed(result, new Usage(run.elapsed(), run.payload().size(), size));
+    } catch (WorkException failure) {
+      if (failure.getCause() != null) {
+        LOG.info("{} failed in {}: {}", type, run.assignment(), failure.getMessage(), failure);
+      }
+      return new RunResult.Failed(failure.failure());
+    } catch (InterruptedException interrupt) {
+      return new RunResult.Failed(
+          Failure.transientFailure(FailureCode.WORK_FAILED, "the handler interrupted itself"));
+    } catch (Throwable crash) {
+      return crash(run, type, crash);
+    }
+  }
+
+  private RunResult crash(HandlerRun run, WorkType type, Throwable crash) {
+    crashes.write(type, run.assignment(), crash);
+    // The stack is for the worker's log only, also if the message quotes it.
+    String detail = "the handler crashed: " + crash.toString().replaceAll("\\R\tat .*", "");
+    return new RunResult.Failed(Failure.transientFailure(FailureCode.WORK_FAILED, detail));
+  }
+
+  private boolean finish(HandlerRun run, RunResult ending) {
+    runs.remove(run.assignment(), run);
+    return run.end(ending);
+  }
+
+  @Override
+  public void stop(Assignment assignment) {
+    HandlerRun run = runs.get(assignment);
+    if (run != null) {
+      stop(run, CANCELLED);
+    }
+  }
+
+  private void stop(HandlerRun run, Failure reason) {
+    if (run.stop(reason)) {
+      run.schedule(() -> abandon(run), config.stopGrace());
+    }
+  }
+
+  private void abandon(HandlerRun run) {
+    // Counted before the end is reported.
+    abandoned.incrementAndGet();
+    int alive = abandonedAlive.incrementAndGet();
+    if (finish(run, new RunResult.Failed(CANCELLED))) {
+      LOG.warn(
+          "The handler of {} ignored its interrupt for {}. Its thread is abandoned; {} such threads"
+              + " are alive",
+          run.assignment(),
+          config.stopGrace(),
+          alive);
+    } else {
+      abandoned.decrementAndGet();
+      abandonedAlive.decrementAndGet();
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    List<HandlerRun> left = List.copyOf(runs.values());
+    left.forEach(run -> run.stop(SHUTTING_DOWN));
+    long until = System.nanoTime() + config.stopGrace().toNanos();
+    try {
+      for (HandlerRun run : left) {
+        if (!run.awaitReported(until - System.nanoTime())) {
+          abandon(run);
+        }
+      }
+    } catch (InterruptedException interrupted) {
+      left.forEach(this::abandon);
+      Thread.currentThread().interrupt();
+    }
+    timer.shutdownNow();
+  }
+
+  /** Returns a result or throws. */
+  private interface Work {
+    Content result() throws WorkException, InterruptedException;
+  }
+}

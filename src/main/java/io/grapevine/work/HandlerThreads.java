@@ -1,0 +1,95 @@
+package io.grapevine.work;
+
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Platform threads for work that may compute for long. Everything else runs on virtual threads,
+ * which share one platform thread per processor: a few of them that compute would stop the peer.
+ * These threads have a lower priority where the operating system allows it.
+ */
+final class HandlerThreads {
+  private static final Logger LOG = LoggerFactory.getLogger(HandlerThreads.class);
+  private static final int IDLE_SECONDS = 10;
+
+  /** A thread with this nice value gets a tenth of the time of a normal one. */
+  private static final int NICE = 10;
+
+  private static final int PRIO_PROCESS = 0;
+
+  private HandlerThreads() {}
+
+  /** One thread per task. The caller limits the number of tasks. */
+  static ThreadPoolExecutor unbounded(String name) {
+    return new ThreadPoolExecutor(
+        0,
+        Integer.MAX_VALUE,
+        IDLE_SECONDS,
+        TimeUnit.SECONDS,
+        new SynchronousQueue<>(),
+        factory(name));
+  }
+
+  /** One thread per processor; further tasks wait. */
+  static ThreadPoolExecutor perProcessor(String name) {
+    int processors = Runtime.getRuntime().availableProcessors();
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            processors,
+            processors,
+            IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            factory(name));
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
+  }
+
+  private static ThreadFactory factory(String name) {
+    return task ->
+        Thread.ofPlatform()
+            .daemon()
+            .name(name)
+            .inheritInheritableThreadLocals(false)
+            .unstarted(
+                () -> {
+                  Niceness.lower();
+                  task.run();
+                });
+  }
+
+  /** The JVM ignores thread priorities on Linux, where each thread has a nice value of its own. */
+  private static final class Niceness {
+    private static final boolean IS_PER_THREAD = "Linux".equals(System.getProperty("os.name"));
+
+    @SuppressWarnings("restricted") // the manifest allows native access
+    static void lower() {
+      if (!IS_PER_THREAD) {
+        return;
+      }
+      try {
+        Linker linker = Linker.nativeLinker();
+        MethodHandle setPriority =
+            linker.downcallHandle(
+                linker.defaultLookup().findOrThrow("setpriority"),
+                FunctionDescriptor.of(
+                    ValueLayout.JAVA_INT,
+                    ValueLayout.JAVA_INT,
+                    ValueLayout.JAVA_INT,
+                    ValueLayout.JAVA_INT));
+        int ignored = (int) setPriority.invokeExact(PRIO_PROCESS, 0, NICE);
+      } catch (Throwable unsupported) {
+        LOG.debug("Threads that compute keep their usual priority", unsupported);
+      }
+    }
+  }
+}

@@ -1,0 +1,95 @@
+package io.grapevine.work;
+
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Content;
+import io.grapevine.job.TraceParent;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.Optional;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** The job that a handler runs. Thread-safe. */
+public interface JobContext {
+  /** The job and the number of this attempt; the same pair is never run twice by one worker. */
+  AttemptId attempt();
+
+  /** The payload as the client sent it. */
+  Content payload();
+
+  /** Time until the run is stopped, never negative. */
+  Duration timeLeft();
+
+  /**
+   * The trace context of the run; empty if the job is not traced. Send it as {@code traceparent}
+   * (W3C Trace Context) to other services, so that their work appears in the job's trace.
+   */
+  default Optional<TraceParent> trace() {
+    return Optional.empty();
+  }
+
+  /**
+   * Whether the run has been stopped or its time is over. Only handlers that compute without
+   * blocking need to check; blocking calls are interrupted.
+   */
+  boolean isCancelled();
+
+  /**
+   * Reports progress to the client. Call it as often as you like: only the latest report is sent, a
+   * few times a second.
+   *
+   * @param percent limited to 0 to 100
+   * @param message for people; shortened to 200 characters
+   */
+  void progress(int percent, String message);
+
+  /**
+   * Waits before the work begins, for something that only time brings. An item of a batch does not
+   * keep its slot meanwhile: this throws, and the handler runs again after the pause. Items with a
+   * {@code url} of the same host wait with it.
+   *
+   * @param time in a batch a minute at most; the handler may have to wait again
+   * @throws WorkException for the handler to pass on
+   */
+  default void pause(Duration time) throws WorkException, InterruptedException {
+    Thread.sleep(time);
+  }
+
+  /**
+   * Begins a result that is made piece by piece; return {@link WorkResult#WRITTEN} at its end.
+   * Another call begins again, which is possible until the first piece has left. If the client
+   * reads it while the job runs, each write leaves at once, waits while the client reads slowly,
+   * and has no limit of size. Otherwise the pieces are collected.
+   *
+   * <p>From the first write on, a failure of a live job is final. So write nothing before the work
+   * is likely to succeed, and return a short result as a whole.
+   */
+  OutputStream output(String mediaType);
+
+  /**
+   * The payload as a JSON tree.
+   *
+   * @throws WorkException (permanent) if it is not JSON
+   */
+  default JsonNode payloadTree() throws WorkException {
+    try {
+      return JsonMapper.shared().readTree(payload().bytes().array());
+    } catch (JacksonException notJson) {
+      throw WorkException.badInput("the payload is not JSON: " + notJson.getOriginalMessage());
+    }
+  }
+
+  /**
+   * The payload as a record or class of the handler's own.
+   *
+   * @throws WorkException (permanent) if it does not fit
+   */
+  default <T> T payloadAs(Class<T> form) throws WorkException {
+    try {
+      return JsonMapper.shared().readValue(payload().bytes().array(), form);
+    } catch (JacksonException unfit) {
+      throw WorkException.badInput("the payload does not fit: " + unfit.getOriginalMessage());
+    }
+  }
+}

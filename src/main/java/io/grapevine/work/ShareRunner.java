@@ -1,0 +1,105 @@
+package io.grapevine.work;
+
+import io.grapevine.job.BatchItem;
+import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.ItemResult;
+import io.grapevine.job.ShareFormat;
+import java.io.ByteArrayOutputStream;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Runs the handler for each item of a share (a part of a batch), one after the other in one slot. A
+ * failed item does not end the share. Items that do not fit into the time or size of a share are
+ * returned as deferred.
+ */
+final class ShareRunner {
+  /** No item starts after this time, so that results arrive soon and work is spread. */
+  static final Duration SLICE = Duration.ofMillis(500);
+
+  private final HandlerRun run;
+  private final int roomMax;
+  private final Step step;
+  private final ByteArrayOutputStream lines = new ByteArrayOutputStream();
+
+  /** Runs the handler for one item. */
+  interface Step {
+    /** How the item ended, as if it were a job. */
+    RunResult work(ItemContext item) throws InterruptedException;
+  }
+
+  /**
+   * @param roomMax most bytes of results
+   */
+  ShareRunner(HandlerRun run, int roomMax, Step step) {
+    this.run = run;
+    this.roomMax = roomMax;
+    this.step = step;
+  }
+
+  /**
+   * Runs all items.
+   *
+   * @throws WorkException if the payload is no share
+   * @throws InterruptedException if the run is stopped meanwhile
+   */
+  Content work() throws WorkException, InterruptedException {
+    List<BatchItem> items = items();
+    int done = 0;
+    for (BatchItem item : items) {
+      if (done > 0 && (isTimeUp() || lines.size() > roomMax / 2)) {
+        add(ItemResult.deferred(item.number(), Duration.ZERO));
+        continue;
+      }
+      add(outcomeOf(item));
+      if (Thread.interrupted() || run.isCancelled()) {
+        throw new InterruptedException("the share was stopped");
+      }
+      done++;
+      run.progress(100 * done / items.size(), done + " of " + items.size() + " items");
+    }
+    return Content.of(ShareFormat.RESULT_MEDIA_TYPE, lines.toByteArray());
+  }
+
+  private List<BatchItem> items() throws WorkException {
+    try {
+      return ShareFormat.decode(run.payload());
+    } catch (IllegalArgumentException malformed) {
+      throw WorkException.badInput("the payload is not a share: " + malformed.getMessage());
+    }
+  }
+
+  private boolean isTimeUp() {
+    return run.elapsed().compareTo(SLICE) > 0;
+  }
+
+  private ItemResult outcomeOf(BatchItem item) throws InterruptedException {
+    ItemContext context = new ItemContext(run, item, roomMax);
+    RunResult ending = step.work(context);
+    Duration pause = context.pause();
+    return switch (ending) {
+      case RunResult.Completed done -> result(item, done.result());
+      case RunResult.Failed _ when pause != null -> ItemResult.deferred(item.number(), pause);
+      case RunResult.Failed(Failure failure) -> ItemResult.failed(item.number(), failure);
+    };
+  }
+
+  /** A result takes at most the half of the room that is always left. */
+  private ItemResult result(BatchItem item, Content result) {
+    ItemResult line = ItemResult.succeeded(item.number(), result);
+    if (line.text().size() <= roomMax / 2 - ShareFormat.OVERHEAD_MAX) {
+      return line;
+    }
+    WorkException tooLarge =
+        WorkException.permanent(
+            "the result has %d bytes; an item of a batch may have about half of %d"
+                .formatted(result.size(), roomMax));
+    return ItemResult.failed(item.number(), tooLarge.failure());
+  }
+
+  private void add(ItemResult line) {
+    lines.writeBytes(line.text().array());
+    lines.write('\n');
+  }
+}

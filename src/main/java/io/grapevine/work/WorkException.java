@@ -1,0 +1,64 @@
+package io.grapevine.work;
+
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import java.time.Duration;
+
+/**
+ * The work cannot be done. The client sees the detail, so it says what happened and what to do, and
+ * contains no secrets.
+ */
+public final class WorkException extends Exception {
+  private Failure failure;
+
+  private WorkException(Failure failure) {
+    super(failure.detail());
+    this.failure = failure;
+  }
+
+  /** The payload is invalid. Final: no other worker tries. */
+  public static WorkException badInput(String detail) {
+    return new WorkException(Failure.permanent(FailureCode.INPUT_REJECTED, detail));
+  }
+
+  /** The work failed and would fail at every worker. Final. */
+  public static WorkException permanent(String detail) {
+    return new WorkException(Failure.permanent(FailureCode.WORK_FAILED, detail));
+  }
+
+  /** The work failed, but may succeed at another worker or later. */
+  public static WorkException retryable(String detail) {
+    return new WorkException(Failure.transientFailure(FailureCode.WORK_FAILED, detail));
+  }
+
+  /**
+   * This worker cannot reach what the job needs, but another one may. This hardly lowers the
+   * worker's reputation.
+   */
+  public static WorkException unreachable(String detail) {
+    return new WorkException(Failure.transientFailure(FailureCode.UNREACHABLE, detail));
+  }
+
+  /**
+   * Sets the least pause before this worker gets the job again. Other workers may try immediately.
+   * A shorter pause than the usual one has no effect.
+   *
+   * @param pause at most a day; a longer one is shortened. With {@link #unreachable}, a day means
+   *     that no job waits for this worker
+   */
+  public WorkException after(Duration pause) {
+    failure = new Failure(failure.code(), failure.detail(), failure.retryable(), pause);
+    return this;
+  }
+
+  /** Sets the cause for the worker's log. The client does not see it. */
+  public WorkException causedBy(Throwable cause) {
+    initCause(cause);
+    return this;
+  }
+
+  /** The failure as the client sees it. */
+  public Failure failure() {
+    return failure;
+  }
+}

@@ -1,0 +1,80 @@
+package io.grapevine.work;
+
+import io.grapevine.job.Content;
+import io.grapevine.job.Model;
+import io.grapevine.job.Requirements;
+import io.grapevine.job.WorkType;
+import io.grapevine.worker.Readiness;
+import java.util.List;
+
+/**
+ * A work type. To add one, implement this interface and make the class a bean. The peer then bids
+ * for such jobs, and checks their payloads in any case.
+ *
+ * <p>One instance serves all runs at once, so keep the state of a run in local variables. Each run
+ * has a platform thread of its own, of low priority: it may compute and it may block. A job may run
+ * more than once, here or on another worker, unless its client asked for at-most-once.
+ */
+public interface WorkHandler {
+  /** The worker finds the best number of runs at once, and begins with that of its processors. */
+  int FOUND_BY_WORKER = 0;
+
+  /** The name of the work type. */
+  WorkType type();
+
+  /** What the work type does, in one or two sentences for its users. */
+  String description();
+
+  /**
+   * JSON Schema (draft 2020-12) of the payload, as text. References to other documents are not
+   * resolved.
+   */
+  String payloadSchema();
+
+  /** A valid payload as JSON text. */
+  String example();
+
+  /** Number of runs at once on one worker, or {@link #FOUND_BY_WORKER}. */
+  default int concurrency() {
+    return FOUND_BY_WORKER;
+  }
+
+  /**
+   * The readiness of this worker for a job, for its bid: whether it can do the job now, how long
+   * that would take, and attributes that jobs can require, such as the loaded models. Called for
+   * each offer and once a second, so it must return immediately.
+   *
+   * @param wanted the hard requirements of the waiting jobs; their payloads are not known yet
+   */
+  default Readiness readiness(Requirements wanted) {
+    return Readiness.READY;
+  }
+
+  /**
+   * The requirements that follow from a payload, such as the model that it names. A job has the
+   * hard ones, except for attributes that its client requires itself. They must be the same for all
+   * items of a batch. Called for each payload that is submitted.
+   */
+  default Requirements requirements(Content payload) {
+    return Requirements.NONE;
+  }
+
+  /** The language models that this handler has at the moment; called once a second. */
+  default List<Model> models() {
+    return List.of();
+  }
+
+  /**
+   * Does one job, whose payload satisfies the schema. The thread is interrupted when the job is
+   * cancelled or its time is over, and a later result is dropped. An interrupt does not end a read
+   * from a {@link java.net.Socket}: use a client that handles interrupts, such as {@link
+   * java.net.http.HttpClient}, or set a time limit.
+   *
+   * <p>Any exception that is not a {@link WorkException} counts as a crash: the failure names its
+   * class and message, and another worker may try.
+   *
+   * @throws WorkException if the work cannot be done; it says whether another worker might succeed
+   * @throws InterruptedException if the run was interrupted; do not catch it
+   */
+  WorkResult run(JobContext job) throws WorkException, InterruptedException;
+}

@@ -1,0 +1,157 @@
+package io.grapevine.work.echo;
+
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Content;
+import io.grapevine.job.DurationText;
+import io.grapevine.job.WorkType;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkHandler;
+import io.grapevine.work.WorkResult;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Returns its payload unchanged. Three members of a JSON object control the run, to test fail-over,
+ * cancellation and deadlines:
+ *
+ * <ul>
+ *   <li>{@code delay}: waits first, at most five minutes, with progress;
+ *   <li>{@code failure}: {@code retryable} and {@code permanent} fail with such a {@link
+ *       WorkException}, {@code crash} with another exception, and {@code hang} waits until it is
+ *       interrupted;
+ *   <li>{@code failureRate}: share of the attempts that fail, 0 to 1, by default 1. It follows from
+ *       the job's id and the attempt's number, so each attempt can have another outcome.
+ * </ul>
+ */
+public final class EchoHandler implements WorkHandler {
+  private static final WorkType TYPE = new WorkType("echo");
+  private static final long STEP_MILLIS = 200;
+
+  // The pattern allows only PT0S to PT5M, so the handler need not check the delay.
+  private static final String SCHEMA =
+      """
+      {
+        "$schema": "https://json-schema.org/draft/2020-12/schema",
+        "description": "Any JSON. In an object, these members control the run.",
+        "properties": {
+          "delay": {
+            "description": "Time to wait first, such as 500ms, 30s or PT30S; at most 5m.",
+            "type": "string",
+            "pattern": "^PT(5M|[0-4]M([0-5]?[0-9](\\\\.[0-9]{1,9})?S)?|([12]?[0-9]{1,2}(\\\\.[0-9]{1,9})?|300)S)$|^([0-5]m|([12]?[0-9]{1,2}|300)s|([12]?[0-9]{1,5}|300000)ms)$",
+            "errorMessage": {
+              "pattern": "must be an ISO 8601 duration or a time such as 30s, at most 5m"
+            }
+          },
+          "failure": {
+            "description": "How to fail instead of returning the payload.",
+            "enum": ["retryable", "permanent", "crash", "hang"]
+          },
+          "failureRate": {
+            "description": "Share of the attempts that fail in this way; 1 if absent.",
+            "type": "number",
+            "minimum": 0,
+            "maximum": 1
+          }
+        }
+      }
+      """;
+
+  private final int concurrency;
+
+  /**
+   * @param concurrency runs at once on one worker
+   */
+  public EchoHandler(int concurrency) {
+    this.concurrency = concurrency;
+  }
+
+  @Override
+  public WorkType type() {
+    return TYPE;
+  }
+
+  @Override
+  public String description() {
+    return "Returns the payload unchanged, after a delay or with a failure if it asks for one.";
+  }
+
+  @Override
+  public String payloadSchema() {
+    return SCHEMA;
+  }
+
+  @Override
+  public String example() {
+    return "{\"message\": \"hello\", \"delay\": \"PT0.2S\"}";
+  }
+
+  @Override
+  public int concurrency() {
+    return concurrency;
+  }
+
+  @Override
+  public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+    if (isObject(job.payload())) {
+      Options options = job.payloadAs(Options.class);
+      pause(job, options.delay());
+      String failure = options.failure();
+      Double rate = options.failureRate();
+      if (failure != null && isUnlucky(job.attempt(), rate == null ? 1 : rate)) {
+        fail(failure);
+      }
+    }
+    return new WorkResult(job.payload());
+  }
+
+  private static boolean isObject(Content payload) {
+    byte[] text = payload.bytes().array();
+    int start = 0;
+    while (start < text.length && text[start] <= ' ') {
+      start++;
+    }
+    return start < text.length && text[start] == '{';
+  }
+
+  private static void pause(JobContext job, @Nullable String delay) throws InterruptedException {
+    if (delay == null) {
+      return;
+    }
+    long total = DurationText.parse(delay).toNanos();
+    long start = System.nanoTime();
+    for (long done = 0; done < total; done = System.nanoTime() - start) {
+      job.progress((int) (100 * done / total), "waiting for " + delay);
+      long step = Math.min(total - done, TimeUnit.MILLISECONDS.toNanos(STEP_MILLIS));
+      TimeUnit.NANOSECONDS.sleep(step);
+    }
+  }
+
+  private static void fail(String failure) throws WorkException, InterruptedException {
+    switch (failure) {
+      case "permanent" -> throw WorkException.permanent("the payload asks for a final failure");
+      case "crash" -> throw new IllegalStateException("the payload asks for a crash");
+      case "hang" -> Thread.sleep(Duration.ofDays(1));
+      default -> throw WorkException.retryable("the payload asks for a failure");
+    }
+  }
+
+  /** The first 53 bits of a mix of job and attempt, as a fraction, are below the rate. */
+  static boolean isUnlucky(AttemptId attempt, double rate) {
+    long bits = attempt.job().value().getLeastSignificantBits() + attempt.number();
+    return (mix(bits) >>> 11) * 0x1.0p-53 < rate;
+  }
+
+  /** The finaliser of SplitMix64 (Steele, Lea and Flood, 2014, variant 13). */
+  private static long mix(long seed) {
+    long bits = seed * 0x9E3779B97F4A7C15L;
+    bits = (bits ^ (bits >>> 30)) * 0xBF58476D1CE4E5B9L;
+    bits = (bits ^ (bits >>> 27)) * 0x94D049BB133111EBL;
+    return bits ^ (bits >>> 31);
+  }
+
+  /** The members that control a run. Others are skipped, since a payload may be large. */
+  private record Options(
+      @Nullable String delay, @Nullable String failure, @Nullable Double failureRate) {}
+}

@@ -1,0 +1,10 @@
+package io.grapevine.work.http;
+
+import java.io.IOException;
+
+/** A body is longer than its limit. */
+public final class BodyTooLargeException extends IOException {
+  BodyTooLargeException(int sizeMax) {
+    super("the answer is larger than " + sizeMax + " bytes");
+  }
+}

@@ -1,0 +1,220 @@
+package io.grapevine.work.http;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.NoRouteToHostException;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import org.apache.hc.client5.http.ConnectTimeoutException;
+import org.apache.hc.client5.http.DnsResolver;
+import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
+import org.apache.hc.client5.http.config.ConnectionConfig;
+import org.apache.hc.client5.http.config.TlsConfig;
+import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
+import org.apache.hc.client5.http.impl.classic.HttpClientBuilder;
+import org.apache.hc.client5.http.impl.io.ManagedHttpClientConnectionFactory;
+import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
+import org.apache.hc.client5.http.io.HttpClientConnectionManager;
+import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.HttpHost;
+import org.apache.hc.core5.http.config.Http1Config;
+import org.apache.hc.core5.http.impl.io.DefaultHttpResponseParserFactory;
+import org.apache.hc.core5.http.io.SocketConfig;
+import org.apache.hc.core5.util.Timeout;
+
+/**
+ * An HTTP/1.1 client that does exactly one request per connection: no redirects, retries, cookies,
+ * cache, proxy or decompression. The time limit covers the whole exchange and not each read. It
+ * resolves no names: the caller passes the addresses to dial.
+ */
+public final class BoundedHttpClient implements AutoCloseable {
+  private static final int HEADER_LINE_LENGTH_MAX = 16 << 10;
+  private static final int HEADER_COUNT_MAX = 200;
+
+  private final CloseableHttpClient client;
+
+  /**
+   * @param tls trust and protocols of https targets; host names are always checked
+   * @param connectTimeout of one TCP connection, and again of one TLS handshake
+   * @param connectionsMax exchanges at once; more wait
+   */
+  public BoundedHttpClient(SSLContext tls, Duration connectTimeout, int connectionsMax) {
+    client =
+        HttpClientBuilder.create()
+            .setConnectionManager(connections(tls, Timeout.of(connectTimeout), connectionsMax))
+            .setConnectionReuseStrategy((request, response, context) -> false)
+            .disableRedirectHandling()
+            .disableAutomaticRetries()
+            .disableCookieManagement()
+            .disableAuthCaching()
+            .disableContentCompression()
+            .disableDefaultUserAgent()
+            .build();
+  }
+
+  private static HttpClientConnectionManager connections(
+      SSLContext tls, Timeout connectTimeout, int connectionsMax) {
+    return PoolingHttpClientConnectionManagerBuilder.create()
+        .setDnsResolver(new NoResolver())
+        .setTlsSocketStrategy(new DefaultClientTlsStrategy(tls))
+        .setMaxConnTotal(connectionsMax)
+        .setMaxConnPerRoute(connectionsMax)
+        // The library would end an exchange after three minutes of silence.
+        .setDefaultSocketConfig(SocketConfig.custom().setSoTimeout(Timeout.DISABLED).build())
+        .setDefaultConnectionConfig(
+            ConnectionConfig.custom()
+                .setConnectTimeout(connectTimeout)
+                .setSocketTimeout(Timeout.DISABLED)
+                .build())
+        .setDefaultTlsConfig(TlsConfig.custom().setHandshakeTimeout(connectTimeout).build())
+        .setConnectionFactory(
+            ManagedHttpClientConnectionFactory.builder()
+                .responseParserFactory(
+                    new DefaultHttpResponseParserFactory(new LenientParser(), null))
+                .incomingContentLengthStrategy(LenientParser.LENGTH)
+                .http1Config(
+                    Http1Config.custom()
+                        .setMaxLineLength(HEADER_LINE_LENGTH_MAX)
+                        .setMaxHeaderCount(HEADER_COUNT_MAX)
+                        .build())
+                .build())
+        .build();
+  }
+
+  /**
+   * Sends the request to the first address that takes a connection, and reads the response. The
+   * connection is closed without reading on when the reader returns.
+   *
+   * @param addresses of the host of the URL; at least one
+   * @param request for the URL
+   * @param limit of the whole exchange, from connecting to the last byte that is read
+   * @throws ExchangeTimeoutException if it takes longer
+   * @throws IOException if no address takes a connection, the exchange fails, or what the reader
+   *     throws
+   * @throws InterruptedException if the thread was interrupted; the connection is closed
+   */
+  public <T> T exchange(
+      HttpUrl url,
+      List<InetAddress> addresses,
+      HttpUriRequestBase request,
+      Duration limit,
+      ResponseReader<T> reader)
+      throws IOException, InterruptedException {
+    // Or the server would wait for another request, and log the reset (RFC 9112, section 9.6).
+    request.setHeader("Connection", "close");
+    FutureTask<T> exchange = new FutureTask<>(() -> send(url, addresses, request, reader));
+    // Reading from a socket can be interrupted on virtual threads only.
+    Thread.ofVirtual().name("grapevine-http").start(exchange);
+    try {
+      return exchange.get(TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS);
+    } catch (TimeoutException late) {
+      throw new ExchangeTimeoutException(limit);
+    } catch (ExecutionException failed) {
+      throw thrown(failed);
+    } finally {
+      request.cancel();
+      exchange.cancel(true);
+    }
+  }
+
+  private static RuntimeException thrown(ExecutionException failed) throws IOException {
+    return switch (failed.getCause()) {
+      case IOException broken -> throw broken;
+      case RuntimeException broken -> broken;
+      case null, default -> new IllegalStateException(failed);
+    };
+  }
+
+  private <T> T send(
+      HttpUrl url,
+      List<InetAddress> addresses,
+      HttpUriRequestBase request,
+      ResponseReader<T> reader)
+      throws IOException {
+    for (InetAddress address : addresses.subList(0, addresses.size() - 1)) {
+      try {
+        return send(url.at(address), request, reader);
+      } catch (ConnectException | NoRouteToHostException | ConnectTimeoutException unreachable) {
+        // The host has more addresses.
+      }
+    }
+    return send(url.at(addresses.getLast()), request, reader);
+  }
+
+  private <T> T send(HttpHost target, HttpUriRequestBase request, ResponseReader<T> reader)
+      throws IOException {
+    ClassicHttpResponse response = client.executeOpen(target, request, null);
+    try {
+      return reader.read(response);
+    } catch (HttpException malformed) {
+      throw new IOException(malformed.getMessage(), malformed);
+    } finally {
+      // Closing alone would first read the rest of the body, however long that is.
+      request.cancel();
+      closeQuietly(response);
+    }
+  }
+
+  /**
+   * Describes a failed exchange for clients, after a name of the server. The messages of the HTTP
+   * library are left out, because they contain addresses.
+   */
+  public static String describe(IOException fault) {
+    return switch (fault) {
+      case ExchangeTimeoutException late -> "did not answer in the time of the job";
+      case UnknownHostException unknown -> "has a host name that this worker cannot resolve";
+      case NoRouteToHostException lost -> "cannot be reached from this worker";
+      case ConnectException refused -> "accepts no connections";
+      case ConnectTimeoutException silent -> "accepts no connections";
+      case SSLException distrusted -> "cannot be trusted: " + distrusted.getMessage();
+      default -> "ended the exchange too early: " + fault.getClass().getSimpleName();
+    };
+  }
+
+  private static void closeQuietly(ClassicHttpResponse response) {
+    try {
+      response.close();
+    } catch (IOException expected) {
+      // The connection is gone already.
+    }
+  }
+
+  @Override
+  public void close() {
+    try {
+      client.close();
+    } catch (IOException ignored) {
+      // Nothing can be lost.
+    }
+  }
+
+  /** Reads the needed part of a response. */
+  @FunctionalInterface
+  public interface ResponseReader<T> {
+    /** Reads a response; the rest of it is dropped. */
+    T read(ClassicHttpResponse response) throws HttpException, IOException;
+  }
+
+  /** Fails if the library ever tries to resolve a name. */
+  private static final class NoResolver implements DnsResolver {
+    @Override
+    public InetAddress[] resolve(String host) throws UnknownHostException {
+      throw new UnknownHostException(host);
+    }
+
+    @Override
+    public String resolveCanonicalHostname(String host) throws UnknownHostException {
+      throw new UnknownHostException(host);
+    }
+  }
+}

@@ -1,0 +1,178 @@
+package io.grapevine.work.http;
+
+import io.grapevine.job.Content;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
+import org.apache.hc.core5.http.HttpHeaders;
+import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Sends one job to an endpoint and waits for the result. While the endpoint answers 202 with a
+ * {@code Location}, that is polled for progress. If the job ends earlier, the endpoint gets a
+ * {@code DELETE}. For one thread.
+ */
+final class EndpointCall {
+  private static final Duration PAUSE_MIN = Duration.ofMillis(100);
+  private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
+
+  /** Shorter than the time in which an interrupted handler must return. */
+  private static final Duration DELETE_LIMIT = Duration.ofSeconds(2);
+
+  /** Polls in a row that may fail before the job counts as lost. */
+  private static final int FAILED_POLLS_MAX = 5;
+
+  private static final int REDIRECTS_MAX = 5;
+
+  private final HttpEndpoint endpoint;
+  private final BoundedHttpClient client;
+  private final JobContext job;
+  private Duration pause = PAUSE_MIN;
+
+  /** Where the accepted job is polled; null when there is none. */
+  private @Nullable HttpUrl accepted;
+
+  EndpointCall(HttpEndpoint endpoint, BoundedHttpClient client, JobContext job) {
+    this.endpoint = endpoint;
+    this.client = client;
+    this.job = job;
+  }
+
+  /**
+   * Waits for the final response, of any status.
+   *
+   * @throws IOException if the endpoint cannot be reached any more
+   */
+  EndpointResponse await() throws IOException, WorkException, InterruptedException {
+    try {
+      EndpointResponse response = send("POST", endpoint.url(), job.timeLeft());
+      HttpUrl url = endpoint.url();
+      int redirects = 0;
+      while (isPending(response) && redirects <= REDIRECTS_MAX) {
+        url = next(url, response);
+        if (response.status() == EndpointResponse.ACCEPTED) {
+          accepted = url;
+          report(response.content());
+          Thread.sleep(response.retryAfter().filter(Duration::isPositive).orElseGet(this::pause));
+        } else {
+          redirects++;
+        }
+        response = poll(url);
+      }
+      accepted = null;
+      return response;
+    } finally {
+      if (accepted != null) {
+        cancel(accepted);
+      }
+    }
+  }
+
+  /** An endpoint that has accepted the job need not repeat the {@code Location}. */
+  private boolean isPending(EndpointResponse response) {
+    return switch (response.status()) {
+      case EndpointResponse.ACCEPTED -> response.location().isPresent() || accepted != null;
+      case EndpointResponse.SEE_OTHER -> response.location().isPresent();
+      default -> false;
+    };
+  }
+
+  /** A {@code Location} at another host is refused: that host would see the job and the headers. */
+  private HttpUrl next(HttpUrl url, EndpointResponse response) throws WorkException {
+    if (response.location().isEmpty()) {
+      return url;
+    }
+    String fault = "is not a URL";
+    try {
+      HttpUrl next = url.resolve(response.location().get());
+      if (next.hasOriginOf(endpoint.url())) {
+        return next;
+      }
+      fault = "leads to another host";
+    } catch (WorkException malformed) {
+      // Its message is for clients that sent such a URL.
+    }
+    throw WorkException.retryable(
+        "%s answered %d with a Location that %s; it has to be a path"
+            .formatted(endpoint, response.status(), fault));
+  }
+
+  private EndpointResponse poll(HttpUrl url) throws IOException, InterruptedException {
+    for (int failures = 1; ; failures++) {
+      try {
+        return send("GET", url, job.timeLeft());
+      } catch (BodyTooLargeException | ExchangeTimeoutException hopeless) {
+        throw hopeless;
+      } catch (IOException broken) {
+        if (failures == FAILED_POLLS_MAX) {
+          throw broken;
+        }
+        Thread.sleep(pause());
+      }
+    }
+  }
+
+  private Duration pause() {
+    Duration taken = pause;
+    Duration twice = pause.multipliedBy(2);
+    pause = twice.compareTo(PAUSE_MAX) < 0 ? twice : PAUSE_MAX;
+    return taken;
+  }
+
+  private void cancel(HttpUrl url) {
+    try {
+      send("DELETE", url, DELETE_LIMIT);
+    } catch (IOException ignored) {
+      // The endpoint need not support it.
+    } catch (InterruptedException again) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private EndpointResponse send(String method, HttpUrl url, Duration limit)
+      throws IOException, InterruptedException {
+    HttpUriRequestBase request = url.request(method);
+    endpoint.headers().forEach(request::setHeader);
+    request.setHeader("Grapevine-Job", job.attempt().job());
+    request.setHeader("Grapevine-Attempt", job.attempt().number());
+    request.setHeader("Grapevine-Time-Left", job.timeLeft().toMillis());
+    job.trace().ifPresent(trace -> request.setHeader("traceparent", trace.text()));
+    if ("POST".equals(method)) {
+      Content payload = job.payload();
+      boolean isPresentable = EndpointResponse.isPresentable(payload.mediaType());
+      request.setHeader(
+          HttpHeaders.CONTENT_TYPE, isPresentable ? payload.mediaType() : Content.JSON);
+      request.setEntity(new ByteArrayEntity(payload.bytes().array(), null));
+    }
+    return client.exchange(
+        url,
+        List.of(InetAddress.getAllByName(url.host())),
+        request,
+        limit,
+        response -> EndpointResponse.read(response, endpoint.answerSizeMax(), job));
+  }
+
+  /** The body may say {@code {"percent": 40, "message": "page 4 of 10"}}. */
+  private void report(Content content) {
+    if (!content.isJson()) {
+      return;
+    }
+    try {
+      JsonNode progress = JsonMapper.shared().readTree(content.bytes().array());
+      if (progress.has("percent") || progress.has("message")) {
+        int percent = (int) progress.path("percent").asDouble(0);
+        job.progress(percent, progress.path("message").asString(""));
+      }
+    } catch (JacksonException unreadable) {
+      // Progress is optional.
+    }
+  }
+}

@@ -1,0 +1,149 @@
+package io.grapevine.work.http;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import org.apache.hc.client5.http.ConnectTimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Knows whether an endpoint accepts connections: from jobs, and from probes between them. A probe
+ * opens and closes one connection. It starts only when {@link #obstacle} is called, so there is no
+ * thread to stop. Thread-safe.
+ */
+final class EndpointHealth {
+  /** Between two probes of an endpoint that is up, and the longest for one that is down. */
+  static final Duration PAUSE_MAX = Duration.ofSeconds(5);
+
+  /** First pause after an endpoint went down; doubles with each failed probe. */
+  static final Duration PAUSE_MIN = Duration.ofMillis(250);
+
+  private static final Logger LOG = LoggerFactory.getLogger(EndpointHealth.class);
+  private static final int DIAL_LIMIT_MILLIS = 2_000;
+
+  private final HttpEndpoint endpoint;
+  private final Probe probe;
+  private final Executor executor;
+  private final LongSupplier nanoTime;
+  private Optional<String> obstacle;
+  private boolean isKnown;
+  private boolean isProbing;
+  private long pauseNanos = PAUSE_MIN.toNanos();
+  private long nextProbe;
+
+  /** Opens a connection and closes it. */
+  interface Probe {
+    void connect() throws IOException;
+  }
+
+  EndpointHealth(HttpEndpoint endpoint) {
+    this(
+        endpoint,
+        () -> connect(endpoint.url()),
+        probe -> Thread.ofVirtual().name("grapevine-probe-" + endpoint.type()).start(probe),
+        System::nanoTime);
+  }
+
+  EndpointHealth(HttpEndpoint endpoint, Probe probe, Executor executor, LongSupplier nanoTime) {
+    this.endpoint = endpoint;
+    this.probe = probe;
+    this.executor = executor;
+    this.nanoTime = nanoTime;
+    this.obstacle = Optional.of(endpoint + " has not been reached yet");
+    this.nextProbe = nanoTime.getAsLong();
+  }
+
+  /** Why the endpoint can take no job now; empty if it accepts connections. */
+  synchronized Optional<String> obstacle() {
+    if (!isProbing && nanoTime.getAsLong() - nextProbe >= 0) {
+      isProbing = true;
+      executor.execute(this::probe);
+    }
+    return obstacle;
+  }
+
+  private void probe() {
+    try {
+      probe.connect();
+      reached();
+    } catch (IOException unreachable) {
+      down(unreachable);
+    } finally {
+      probed();
+    }
+  }
+
+  private synchronized void probed() {
+    isProbing = false;
+  }
+
+  /** The endpoint accepted a connection. */
+  synchronized void reached() {
+    if (isKnown && obstacle.isPresent()) {
+      LOG.info("The endpoint of {} is back; this worker accepts such jobs again", endpoint.type());
+    }
+    isKnown = true;
+    obstacle = Optional.empty();
+    pauseNanos = PAUSE_MIN.toNanos();
+    nextProbe = nanoTime.getAsLong() + PAUSE_MAX.toNanos();
+  }
+
+  /** An exchange failed. Only a failed connection says something about the endpoint's health. */
+  void failed(IOException fault) {
+    if (fault instanceof ConnectException
+        || fault instanceof ConnectTimeoutException
+        || fault instanceof NoRouteToHostException
+        || fault instanceof UnknownHostException) {
+      down(fault);
+    }
+  }
+
+  private synchronized void down(IOException fault) {
+    long now = nanoTime.getAsLong();
+    boolean isChange = !isKnown || obstacle.isEmpty();
+    if (!isChange && now - nextProbe < 0) {
+      // Many jobs may fail at once; only a probe lengthens the pause.
+      return;
+    }
+    if (isChange) {
+      // Peers and endpoints start in any order, so the first failure is no warning.
+      LOG.atLevel(isKnown ? Level.WARN : Level.INFO)
+          .log(
+              "The endpoint of {} at {}:{} {}; this worker accepts such jobs as soon as it is up",
+              endpoint.type(),
+              endpoint.url().host(),
+              endpoint.url().port(),
+              BoundedHttpClient.describe(fault));
+    }
+    isKnown = true;
+    obstacle = Optional.of(endpoint + " " + BoundedHttpClient.describe(fault));
+    nextProbe = now + pauseNanos;
+    pauseNanos = Math.min(2 * pauseNanos, PAUSE_MAX.toNanos());
+  }
+
+  private static void connect(HttpUrl url) throws IOException {
+    IOException latest = new UnknownHostException(url.host());
+    for (InetAddress address : InetAddress.getAllByName(url.host())) {
+      try (Socket socket = new Socket()) {
+        socket.connect(new InetSocketAddress(address, url.port()), DIAL_LIMIT_MILLIS);
+        return;
+      } catch (SocketTimeoutException silent) {
+        latest = new ConnectException("no answer");
+      } catch (IOException next) {
+        latest = next;
+      }
+    }
+    throw latest;
+  }
+}

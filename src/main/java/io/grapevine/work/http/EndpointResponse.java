@@ -1,0 +1,110 @@
+package io.grapevine.work.http;
+
+import io.grapevine.job.Content;
+import io.grapevine.work.JobContext;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpHeaders;
+
+/**
+ * The response of an endpoint.
+ *
+ * @param location where the result is or will be, as it was sent
+ * @param retryAfter the pause that the endpoint asks for
+ * @param content the whole body of a result, or the beginning of another one
+ * @param isWritten whether the body is a stream, which went to the output of the job
+ */
+public record EndpointResponse(
+    int status,
+    Optional<String> location,
+    Optional<Duration> retryAfter,
+    Content content,
+    boolean isWritten) {
+  /** Media types of responses that come line by line. */
+  private static final Set<String> STREAMS =
+      Set.of("text/event-stream", "application/x-ndjson", "application/jsonl");
+
+  static final int ACCEPTED = 202;
+  static final int SEE_OTHER = 303;
+
+  /** The URL or the key in the worker's configuration is wrong. */
+  private static final Set<Integer> MISCONFIGURED = Set.of(401, 403, 404, 405, 407, 410);
+
+  private static final Set<Integer> TEMPORARY = Set.of(408, 425, 429);
+
+  /** Most bytes of an error that are read to find its end. */
+  private static final int ERROR_SIZE_MAX = 1 << 20;
+
+  private static final Pattern MEDIA_TYPE = Pattern.compile("[\\x20-\\x7e]{1,255}");
+  private static final String UNKNOWN_MEDIA_TYPE = "application/octet-stream";
+
+  /**
+   * Reads a response. A result that is a stream goes to the output of the job as it comes.
+   *
+   * @throws BodyTooLargeException if another result has more bytes
+   */
+  public static EndpointResponse read(ClassicHttpResponse response, int sizeMax, JobContext job)
+      throws IOException {
+    int status = response.getCode();
+    String mediaType = Responses.header(response, HttpHeaders.CONTENT_TYPE);
+    boolean isStream = status == 200 && isStream(mediaType);
+    byte[] body = new byte[0];
+    if (isStream) {
+      Responses.content(response).transferTo(job.output(mediaType));
+    } else {
+      body =
+          status / 100 == 2
+              ? Responses.body(response, sizeMax)
+              : Responses.beginning(response, ERROR_SIZE_MAX);
+    }
+    return new EndpointResponse(
+        status,
+        Optional.of(Responses.header(response, HttpHeaders.LOCATION))
+            .filter(location -> !location.isEmpty()),
+        Responses.retryAfter(
+            Responses.header(response, HttpHeaders.RETRY_AFTER),
+            Responses.header(response, HttpHeaders.DATE),
+            InstantSource.system()),
+        Content.of(isPresentable(mediaType) ? mediaType : UNKNOWN_MEDIA_TYPE, body),
+        isStream);
+  }
+
+  private static boolean isStream(String mediaType) {
+    return isPresentable(mediaType)
+        && STREAMS.contains(mediaType.split(";", 2)[0].strip().toLowerCase(Locale.ROOT));
+  }
+
+  /** Whether the media type may be a header's value. */
+  public static boolean isPresentable(String mediaType) {
+    return MEDIA_TYPE.matcher(mediaType).matches();
+  }
+
+  /** Whether the content is the whole result. */
+  public boolean isSuccess() {
+    return status / 100 == 2;
+  }
+
+  /** Whether the same request may succeed later or at another worker. */
+  public boolean isRetryable() {
+    return status >= 500 || status < 400 || TEMPORARY.contains(status) || isMisconfigured();
+  }
+
+  /** Whether the cause is the worker's configuration and not the payload. */
+  boolean isMisconfigured() {
+    return status < 400 || MISCONFIGURED.contains(status);
+  }
+
+  /** The status, and the body if it is readable. */
+  public String describe() {
+    boolean isText = content.mediaType().startsWith("text/plain") || content.isJson();
+    String text = isText ? new String(content.bytes().array(), StandardCharsets.UTF_8) : "";
+    return text.isBlank() ? "answered " + status : "answered " + status + ": " + text.strip();
+  }
+}

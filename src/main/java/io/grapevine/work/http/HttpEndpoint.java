@@ -1,0 +1,69 @@
+package io.grapevine.work.http;
+
+import io.grapevine.job.WorkType;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * A work type that an HTTP endpoint implements.
+ *
+ * @param type name of the work type
+ * @param url to which payloads are posted
+ * @param headers that each request carries, such as API keys
+ * @param description for people
+ * @param payloadSchema JSON Schema (draft 2020-12) of the payload, as text; {@code true} allows any
+ *     JSON
+ * @param example valid payload
+ * @param concurrency jobs at once; 0 to let the worker find the best number
+ * @param answerSizeMax largest answer, in bytes
+ */
+public record HttpEndpoint(
+    WorkType type,
+    HttpUrl url,
+    Map<String, String> headers,
+    String description,
+    String payloadSchema,
+    String example,
+    int concurrency,
+    int answerSizeMax) {
+
+  private static final Pattern HEADER_NAME = Pattern.compile("[!#$%&'*+.^_`|~0-9A-Za-z-]+");
+  private static final Pattern HEADER_VALUE = Pattern.compile("[\\x20-\\x7e\\t]*");
+
+  /** Headers that follow from the request. */
+  private static final Set<String> OWN_HEADERS =
+      Set.of("connection", "content-length", "content-type", "host", "transfer-encoding");
+
+  /**
+   * @throws IllegalArgumentException with a readable sentence if a value is out of range; it never
+   *     holds a header's value
+   */
+  public HttpEndpoint {
+    headers = Map.copyOf(headers);
+    headers.forEach(
+        (name, value) -> {
+          if (!HEADER_NAME.matcher(name).matches() || !HEADER_VALUE.matcher(value).matches()) {
+            throw new IllegalArgumentException(
+                "the header '%s' of %s has characters that HTTP does not allow"
+                    .formatted(name.replaceAll("\\p{Cntrl}", "?"), type));
+          }
+          if (OWN_HEADERS.contains(name.toLowerCase(Locale.ROOT))) {
+            throw new IllegalArgumentException(
+                "the header %s of %s cannot be set; it follows from the request"
+                    .formatted(name, type));
+          }
+        });
+    if (concurrency < 0 || answerSizeMax < 1) {
+      throw new IllegalArgumentException(
+          "the endpoint of " + type + " needs a positive answer size and no negative concurrency");
+    }
+  }
+
+  /** Omits the headers, which may be secrets. */
+  @Override
+  public String toString() {
+    return "the endpoint of " + type;
+  }
+}

@@ -1,0 +1,208 @@
+package io.grapevine.work.http;
+
+import io.grapevine.work.WorkException;
+import java.net.IDN;
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
+import org.apache.hc.core5.http.HttpHost;
+import org.apache.hc.core5.net.URIAuthority;
+
+/**
+ * An absolute http or https URL in the form of RFC 3986, with a host and without a fragment or user
+ * name. Text is read as browsers read it (WHATWG URL Standard, section 4.4): a backslash before the
+ * query is a slash, dot segments are resolved, and characters that the RFC does not allow are
+ * escaped.
+ *
+ * @param uri has no host if the host name has an underscore: use {@link #host}
+ */
+public record HttpUrl(URI uri) {
+  /** Longest URL that is dialled or reported. */
+  public static final int LENGTH_MAX = 8_192;
+
+  private static final Pattern FORM =
+      Pattern.compile("(?i)(https?)://([^/?#\\\\]*)([^#]*)(?:#.*)?", Pattern.DOTALL);
+  private static final Pattern AUTHORITY =
+      Pattern.compile("(\\[[0-9a-fA-F:.]+(?:%[0-9a-zA-Z._-]+)?]|[^:\\[\\]@%]+)(?::([0-9]{0,5}))?");
+  private static final Pattern ABSOLUTE = Pattern.compile("(?is)([a-z][a-z0-9+.-]*):(.*)");
+  private static final Pattern SLASHES = Pattern.compile("^[/\\\\]+");
+  private static final String LITERAL = "-._~!$&'()*+,;=:@/?%[]";
+
+  /**
+   * Reads a URL of a client or of a redirect.
+   *
+   * @throws WorkException (permanent) if it is not such a URL
+   */
+  public static HttpUrl parse(String text) throws WorkException {
+    String trimmed = text.strip();
+    Matcher form = FORM.matcher(trimmed);
+    if (trimmed.length() > LENGTH_MAX || !form.matches()) {
+      throw malformed(trimmed, "is not an absolute http or https URL");
+    }
+    if (form.group(2).contains("@")) {
+      throw malformed(trimmed, "has a user name, which is not allowed");
+    }
+    Matcher authority = AUTHORITY.matcher(form.group(2));
+    if (!authority.matches()) {
+      throw malformed(trimmed, "has no valid host");
+    }
+    try {
+      String port = authority.group(2) == null ? "" : authority.group(2);
+      String origin =
+          form.group(1).toLowerCase(Locale.ROOT)
+              + "://"
+              + ascii(authority.group(1))
+              + (port.isEmpty() ? "" : ":" + port);
+      // Compose and others name hosts with underscores, which java.net.URI does not take for hosts.
+      URI checked = new URI(origin.replace('_', 'x'));
+      if (checked.getHost() == null || checked.getPort() > 65_535 || checked.getPort() == 0) {
+        throw malformed(trimmed, "has no valid host and port");
+      }
+      return new HttpUrl(new URI(origin + path(form.group(3))));
+    } catch (URISyntaxException | IllegalArgumentException invalid) {
+      throw malformed(trimmed, "is not a valid URL");
+    }
+  }
+
+  /** The path and the query of a request. */
+  private static String path(String text) {
+    int query = text.indexOf('?') < 0 ? text.length() : text.indexOf('?');
+    Deque<String> segments = new ArrayDeque<>();
+    String last = "";
+    for (String segment : text.substring(0, query).replace('\\', '/').split("/", -1)) {
+      last = segment.replaceAll("(?i)%2e", ".");
+      if (last.equals("..")) {
+        segments.pollLast();
+      } else if (!last.equals(".")) {
+        segments.add(segment);
+      }
+    }
+    if (last.equals("..") || last.equals(".")) {
+      segments.add("");
+    }
+    String path = String.join("/", segments);
+    return (path.startsWith("/") ? "" : "/") + escape(path + text.substring(query));
+  }
+
+  private static WorkException malformed(String text, String what) {
+    String shown = text.length() <= 200 ? text : text.substring(0, 200) + "…";
+    return WorkException.badInput("'" + shown + "' " + what);
+  }
+
+  private static String ascii(String host) {
+    return (host.startsWith("[") ? host : IDN.toASCII(host, IDN.ALLOW_UNASSIGNED))
+        .toLowerCase(Locale.ROOT);
+  }
+
+  /** Escapes what RFC 3986 does not allow in a path and query; valid escapes stay. */
+  static String escape(String text) {
+    StringBuilder escaped = new StringBuilder(text.length() + 16);
+    for (byte unit : text.getBytes(StandardCharsets.UTF_8)) {
+      char character = (char) (unit & 0xFF);
+      boolean plain =
+          (character >= 'a' && character <= 'z')
+              || (character >= 'A' && character <= 'Z')
+              || (character >= '0' && character <= '9')
+              || LITERAL.indexOf(character) >= 0;
+      if (plain) {
+        escaped.append(character);
+      } else {
+        escaped.append('%').append(String.format(Locale.ROOT, "%02X", unit & 0xFF));
+      }
+    }
+    return escapeStrays(escaped.toString()).replace("[", "%5B").replace("]", "%5D");
+  }
+
+  private static String escapeStrays(String text) {
+    return text.replaceAll("%(?![0-9a-fA-F]{2})", "%25");
+  }
+
+  /**
+   * Resolves the location of a redirect.
+   *
+   * @throws WorkException (permanent) if it leads to something that is not such a URL
+   */
+  public HttpUrl resolve(String location) throws WorkException {
+    String reference = location.strip().replaceAll("[\t\r\n]", "").split("#", 2)[0];
+    String scheme = uri.getScheme();
+    Matcher absolute = ABSOLUTE.matcher(reference);
+    if (absolute.matches()) {
+      scheme = absolute.group(1).toLowerCase(Locale.ROOT);
+      if (!scheme.startsWith("http")) {
+        throw malformed(reference, "is not an absolute http or https URL");
+      }
+      reference = absolute.group(2);
+    }
+    Matcher slashes = SLASHES.matcher(reference);
+    int slashCount = slashes.find() ? slashes.end() : 0;
+    if (slashCount > 1 || !scheme.equals(uri.getScheme())) {
+      return parse(scheme + "://" + reference.substring(slashCount));
+    }
+    if (reference.isEmpty()) {
+      return this;
+    }
+    String path = uri.getRawPath();
+    String folder =
+        slashCount == 1
+            ? ""
+            : reference.startsWith("?") ? path : path.substring(0, path.lastIndexOf('/') + 1);
+    return parse(scheme + "://" + uri.getRawAuthority() + folder + reference);
+  }
+
+  /** The host name or address, without brackets; an IPv6 address can have a zone. */
+  public String host() {
+    String authority = uri.getRawAuthority();
+    return authority.startsWith("[")
+        ? authority.substring(1, authority.indexOf(']')).replaceFirst("%25", "%")
+        : authority.split(":", 2)[0];
+  }
+
+  /** The port to dial. */
+  public int port() {
+    return explicitPort() >= 0 ? explicitPort() : "https".equals(uri.getScheme()) ? 443 : 80;
+  }
+
+  private int explicitPort() {
+    String authority = uri.getRawAuthority();
+    int colon = authority.lastIndexOf(':');
+    return colon > authority.lastIndexOf(']')
+        ? Integer.parseInt(authority, colon + 1, authority.length(), 10)
+        : -1;
+  }
+
+  /** Whether both are served by the same scheme, host and port. */
+  boolean hasOriginOf(HttpUrl other) {
+    return uri.getScheme().equals(other.uri.getScheme())
+        && host().equals(other.host())
+        && port() == other.port();
+  }
+
+  /** The target of a request at one of the host's addresses. */
+  public HttpHost at(InetAddress address) {
+    return new HttpHost(uri.getScheme(), address, name(), port());
+  }
+
+  /** A request for this URL. */
+  public HttpUriRequestBase request(String method) {
+    HttpUriRequestBase request = new HttpUriRequestBase(method, uri);
+    request.setAuthority(new URIAuthority(name(), explicitPort()));
+    return request;
+  }
+
+  /** The host name for the server and its certificate: without a final dot or a zone. */
+  private String name() {
+    return host().replaceFirst("[.]$|%.*", "");
+  }
+
+  @Override
+  public String toString() {
+    return uri.toString();
+  }
+}

@@ -1,0 +1,78 @@
+package io.grapevine.work.http;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.apache.hc.client5.http.utils.DateUtils;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.Header;
+import org.apache.hc.core5.http.HttpEntity;
+
+/** Reads headers, and bodies within a limit. */
+public final class Responses {
+  private static final Pattern SECONDS = Pattern.compile("[0-9]{1,9}");
+
+  private Responses() {}
+
+  /** The value of a header; empty if it is missing. */
+  public static String header(ClassicHttpResponse response, String name) {
+    Header header = response.getFirstHeader(name);
+    return header == null || header.getValue() == null ? "" : header.getValue().strip();
+  }
+
+  /**
+   * Reads the body; a missing one is empty.
+   *
+   * @throws BodyTooLargeException if it announces or has more bytes; no more than one byte past the
+   *     limit is read
+   */
+  public static byte[] body(ClassicHttpResponse response, int sizeMax) throws IOException {
+    HttpEntity body = response.getEntity();
+    if (body != null && body.getContentLength() > sizeMax) {
+      throw new BodyTooLargeException(sizeMax);
+    }
+    InputStream content = content(response);
+    byte[] bytes = content.readNBytes(sizeMax);
+    if (bytes.length == sizeMax && content.read() >= 0) {
+      throw new BodyTooLargeException(sizeMax);
+    }
+    return bytes;
+  }
+
+  /** Reads the first bytes of the body. */
+  static byte[] beginning(ClassicHttpResponse response, int size) throws IOException {
+    return content(response).readNBytes(size);
+  }
+
+  /** The body as it arrives; a missing one is empty. */
+  public static InputStream content(ClassicHttpResponse response) throws IOException {
+    HttpEntity body = response.getEntity();
+    InputStream content = body == null ? null : body.getContent();
+    return content == null ? InputStream.nullInputStream() : content;
+  }
+
+  /**
+   * The pause that a {@code Retry-After} header asks for (RFC 9110 section 10.2.3), never negative;
+   * empty if it is missing or unreadable.
+   *
+   * @param value of the header
+   * @param date the {@code Date} header, or empty; a pause until a date is measured from it, since
+   *     clocks differ
+   */
+  public static Optional<Duration> retryAfter(String value, String date, InstantSource clock) {
+    if (SECONDS.matcher(value).matches()) {
+      return Optional.of(Duration.ofSeconds(Long.parseLong(value)));
+    }
+    Instant until = DateUtils.parseStandardDate(value);
+    if (until == null) {
+      return Optional.empty();
+    }
+    Instant sent = DateUtils.parseStandardDate(date);
+    Duration wait = Duration.between(sent == null ? clock.instant() : sent, until);
+    return Optional.of(wait.isNegative() ? Duration.ZERO : wait);
+  }
+}

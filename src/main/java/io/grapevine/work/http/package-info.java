@@ -1,0 +1,9 @@
+/**
+ * Work types that are HTTP endpoints. {@link io.grapevine.work.http.HttpForwardHandler} posts the
+ * payload to a configured URL. {@link io.grapevine.work.http.BoundedHttpClient} is the HTTP client
+ * of all handlers.
+ */
+@NullMarked
+package io.grapevine.work.http;
+
+import org.jspecify.annotations.NullMarked;

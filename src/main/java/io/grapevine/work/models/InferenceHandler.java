@@ -1,0 +1,242 @@
+package io.grapevine.work.models;
+
+import io.grapevine.job.Attributes;
+import io.grapevine.job.Comparison;
+import io.grapevine.job.Content;
+import io.grapevine.job.Model;
+import io.grapevine.job.Requirement;
+import io.grapevine.job.Requirements;
+import io.grapevine.job.WorkType;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkHandler;
+import io.grapevine.work.WorkResult;
+import io.grapevine.work.http.BoundedHttpClient;
+import io.grapevine.work.http.HttpUrl;
+import io.grapevine.worker.Readiness;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.filter.FilteringParserDelegate;
+import tools.jackson.core.filter.JsonPointerBasedFilter;
+import tools.jackson.core.filter.TokenFilter;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Asks a language model of this machine. The payload is a line of OpenAI's batch files: the path
+ * and the body of a call of OpenAI's or Ollama's API. The result is the model server's answer.
+ *
+ * <p>Jobs require the attribute {@code model}. For each model the worker has as many slots as its
+ * servers answer requests at once, so further requests wait at their requester.
+ */
+public final class InferenceHandler implements WorkHandler {
+  /** Name of the work type. */
+  public static final WorkType TYPE = new WorkType("inference");
+
+  /** Marks a request for the description of a model. It needs none of the model's slots. */
+  public static final Requirement SHOW = new Requirement("call", Comparison.EQUALS, "show");
+
+  /** Most requests at once for all models together. */
+  private static final int CONCURRENCY = 64;
+
+  private static final String MODEL = "model";
+  private static final Readiness NO_SERVER =
+      Readiness.unequipped("no model server with a model runs here");
+  private static final Readiness STARTING =
+      Readiness.unavailable("the model server is starting, or loads its model");
+
+  private static final String SCHEMA =
+      """
+      {
+        "type": "object",
+        "required": ["url", "body"],
+        "properties": {
+          "url": {
+            "description": "The path of the call.",
+            "enum": ["/v1/chat/completions", "/v1/completions", "/v1/embeddings", "/v1/responses",
+              "/api/chat", "/api/generate", "/api/embed", "/api/embeddings", "/api/show"]
+          },
+          "body": {
+            "description": "The request, with its model, as OpenAI's or Ollama's API defines it.",
+            "type": "object"
+          },
+          "conversation": {
+            "description": "A key that is the same for all requests of one conversation.",
+            "type": "string",
+            "maxLength": 255
+          }
+        }
+      }
+      """;
+
+  private final List<ModelServer> servers;
+  private final int answerSizeMax;
+
+  /**
+   * @param servers addresses at which model servers may run
+   * @param key that they need, without spaces; absent if they need none
+   * @param defaultSlots requests at once for a server that does not report their number
+   * @param answerSizeMax most bytes of an answer that is not streamed
+   */
+  public InferenceHandler(
+      BoundedHttpClient client,
+      List<HttpUrl> servers,
+      @Nullable String key,
+      int defaultSlots,
+      int answerSizeMax) {
+    this(
+        client,
+        servers,
+        key,
+        defaultSlots,
+        answerSizeMax,
+        look -> Thread.ofVirtual().name("grapevine-models").start(look));
+  }
+
+  InferenceHandler(
+      BoundedHttpClient client,
+      List<HttpUrl> servers,
+      @Nullable String key,
+      int defaultSlots,
+      int answerSizeMax,
+      Executor background) {
+    this.servers =
+        servers.stream()
+            .map(
+                url ->
+                    new ModelServer(new ServerClient(client, url, key), defaultSlots, background))
+            .toList();
+    this.answerSizeMax = answerSizeMax;
+  }
+
+  /** The requirement of a model. It is the same for all spellings, so that they share slots. */
+  public static Requirement requirementFor(String model) {
+    return new Requirement(MODEL, Comparison.EQUALS, Model.canonicalName(model));
+  }
+
+  @Override
+  public WorkType type() {
+    return TYPE;
+  }
+
+  @Override
+  public String description() {
+    return "Asks a language model: chat, completions and embeddings.";
+  }
+
+  @Override
+  public String payloadSchema() {
+    return SCHEMA;
+  }
+
+  @Override
+  public String example() {
+    return """
+    {"url": "/v1/chat/completions", "body": {"model": "llama3.2", "messages": [{"role": "user", "content": "Hello!"}]}}\
+    """;
+  }
+
+  @Override
+  public int concurrency() {
+    return CONCURRENCY;
+  }
+
+  @Override
+  public List<Model> models() {
+    Map<String, Model> models = new LinkedHashMap<>();
+    servers.stream()
+        .map(ModelServer::models)
+        .flatMap(Collection::stream)
+        .forEach(model -> models.putIfAbsent(model.name(), model));
+    return List.copyOf(models.values());
+  }
+
+  @Override
+  public Requirements requirements(Content payload) {
+    // Images can make a payload large, so it is read up to the model only.
+    try (JsonParser parser =
+        new FilteringParserDelegate(
+            JsonMapper.shared().createParser(payload.bytes().array()),
+            new JsonPointerBasedFilter("/body/model"),
+            TokenFilter.Inclusion.ONLY_INCLUDE_ALL,
+            false)) {
+      String model = parser.nextToken() == JsonToken.VALUE_STRING ? parser.getString() : "";
+      return Model.isName(model)
+          ? new Requirements(List.of(requirementFor(model)), List.of())
+          : Requirements.NONE;
+    } catch (JacksonException notJson) {
+      return Requirements.NONE;
+    }
+  }
+
+  @Override
+  public Readiness readiness(Requirements wanted) {
+    if (models().isEmpty()) {
+      return NO_SERVER;
+    }
+    return wanted.hard().stream()
+        .filter(one -> one.attribute().equals(MODEL) && one.comparison() == Comparison.EQUALS)
+        .findFirst()
+        .map(model -> readiness(model.value(), wanted.hard().contains(SHOW)))
+        .orElse(Readiness.READY);
+  }
+
+  private Readiness readiness(String model, boolean isShow) {
+    List<Candidate> candidates = candidates(model, "").toList();
+    if (candidates.isEmpty()) {
+      return Readiness.READY; // The worker refuses, and names the missing attribute.
+    }
+    int slots = candidates.stream().mapToInt(server -> server.state().slots()).sum();
+    if (slots == 0) {
+      return STARTING;
+    }
+    if (isShow) {
+      return new Readiness(
+          null, Attributes.of(Map.of(MODEL, model, SHOW.attribute(), SHOW.value())));
+    }
+    Candidate best = Collections.min(candidates, Candidate.BEST_FIRST);
+    return new Readiness(best.runTime().orElse(null), Attributes.of(Map.of(MODEL, model)))
+        .withSlots(slots);
+  }
+
+  private Stream<Candidate> candidates(String model, String conversation) {
+    return servers.stream().flatMap(server -> server.candidate(model, conversation).stream());
+  }
+
+  @Override
+  public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+    ModelRequest request = ModelRequest.of(job.payloadTree());
+    if (request.isShow()) {
+      return new ServerCall(find(request), request, job, answerSizeMax).answer();
+    }
+    Candidate server = begin(request);
+    try {
+      return new ServerCall(server, request, job, answerSizeMax).answer();
+    } finally {
+      server.server().ended();
+    }
+  }
+
+  /** Chooses a server for one request after the other, so that each sees those before it. */
+  private synchronized Candidate begin(ModelRequest request) throws WorkException {
+    Candidate server = find(request);
+    server.server().began();
+    return server;
+  }
+
+  private Candidate find(ModelRequest request) throws WorkException {
+    return candidates(request.model(), request.conversation())
+        .min(Candidate.BEST_FIRST)
+        .orElseThrow(
+            () ->
+                WorkException.retryable("this worker does not have the model " + request.model()));
+  }
+}

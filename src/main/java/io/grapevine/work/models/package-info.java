@@ -1,0 +1,11 @@
+/**
+ * The built-in work type {@code inference}, {@link io.grapevine.work.models.InferenceHandler}: it
+ * asks a model server of this machine. {@code ServerWatch} follows which servers and models are
+ * there, {@code ModelServer} knows how busy and how fast each is, and {@code ServerCall} makes one
+ * request. {@code OllamaRequest} and {@code OllamaAnswer} translate Ollama's API for servers that
+ * only know OpenAI's.
+ */
+@NullMarked
+package io.grapevine.work.models;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,65 @@
+package io.grapevine.work.web;
+
+import io.grapevine.work.WorkException;
+import io.grapevine.work.http.HttpUrl;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.apache.hc.core5.http.HttpRequest;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a client asks of {@code web-scrape}.
+ *
+ * @param headers of the request, in place of the usual ones
+ * @param maxBytes of the page; the rest is cut off
+ * @param render whether the scripts of the page run first
+ */
+record PageRequest(
+    String url,
+    @Nullable Map<String, String> headers,
+    @Nullable Integer maxBytes,
+    @Nullable Boolean render) {
+  /** Headers that describe the connection, which is the worker's. */
+  private static final Set<String> RESERVED =
+      Set.of(
+          "host",
+          "connection",
+          "keep-alive",
+          "content-length",
+          "transfer-encoding",
+          "accept-encoding",
+          "te",
+          "trailer",
+          "upgrade",
+          "expect",
+          "range");
+
+  int sizeMax(ScrapeConfig config) {
+    return maxBytes == null ? config.bodySizeMax() : maxBytes;
+  }
+
+  /**
+   * Sets the client's headers. After a redirect to another site the secret ones, such as cookies,
+   * stay away.
+   *
+   * @throws WorkException (permanent) if a header is not the client's to set
+   */
+  void setHeaders(HttpUrl target, HttpRequest request) throws WorkException {
+    HttpUrl origin = HttpUrl.parse(url);
+    boolean isSameSite =
+        target.host().equals(origin.host())
+            && (target.port() == origin.port() || (origin.port() == 80 && target.port() == 443));
+    for (Map.Entry<String, String> header :
+        Objects.requireNonNullElse(headers, Map.<String, String>of()).entrySet()) {
+      String name = header.getKey().toLowerCase(Locale.ROOT);
+      if (RESERVED.contains(name)) {
+        throw WorkException.badInput("headers: " + header.getKey() + " cannot be set");
+      }
+      if (isSameSite || WebScrapeHandler.HEADERS_FOR_ALL_SITES.contains(name)) {
+        request.setHeader(header.getKey(), header.getValue());
+      }
+    }
+  }
+}

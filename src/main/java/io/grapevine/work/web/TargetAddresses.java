@@ -1,0 +1,79 @@
+package io.grapevine.work.web;
+
+import io.grapevine.job.Failure;
+import io.grapevine.work.WorkException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Resolves the name of a target once, and keeps the addresses that the policy allows. Only these
+ * are dialled, so a name that changes between the check and the dial has no effect.
+ */
+final class TargetAddresses {
+  private static final int ADDRESSES_MAX = 4;
+
+  private final TargetPolicy policy;
+  private final NameResolver resolver;
+
+  TargetAddresses(TargetPolicy policy, NameResolver resolver) {
+    this.policy = policy;
+    this.resolver = resolver;
+  }
+
+  /**
+   * The addresses that may be dialled; at least one.
+   *
+   * @param target as the client knows it
+   * @param deadline by {@link System#nanoTime}
+   * @throws WorkException if there is none; another worker may have one
+   */
+  List<InetAddress> of(String host, int port, Object target, long deadline)
+      throws WorkException, InterruptedException {
+    List<InetAddress> allowed = new ArrayList<>();
+    String reason = "no address";
+    for (InetAddress address : resolve(host, target, deadline)) {
+      Optional<String> refusal = policy.refusal(address, port);
+      if (refusal.isPresent()) {
+        reason = refusal.get();
+      } else if (allowed.size() < ADDRESSES_MAX) {
+        allowed.add(address);
+      }
+    }
+    if (allowed.isEmpty()) {
+      // The configuration does not change while the job lasts.
+      throw WorkException.unreachable(
+              "%s leads to a %s address. To allow it, set grapevine.web-scrape.allowed-networks at the worker."
+                  .formatted(target, reason))
+          .after(Failure.RETRY_AFTER_MAX);
+    }
+    return allowed;
+  }
+
+  /**
+   * A look-up cannot be interrupted, so it has a thread of its own, which may outlive the fetch.
+   */
+  private List<InetAddress> resolve(String host, Object target, long deadline)
+      throws WorkException, InterruptedException {
+    FutureTask<List<InetAddress>> lookup = new FutureTask<>(() -> resolver.resolve(host));
+    Thread.ofVirtual().name("grapevine-look-up").start(lookup);
+    try {
+      return lookup.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+    } catch (TimeoutException late) {
+      throw WorkException.unreachable("the name of %s was not resolved in time".formatted(target));
+    } catch (ExecutionException failed) {
+      if (failed.getCause() instanceof UnknownHostException) {
+        throw WorkException.unreachable(
+            "the host of %s is not known to this worker's name server".formatted(target));
+      }
+      throw WorkException.unreachable("the name of %s cannot be resolved".formatted(target))
+          .causedBy(failed);
+    }
+  }
+}

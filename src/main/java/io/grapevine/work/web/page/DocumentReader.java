@@ -1,0 +1,268 @@
+package io.grapevine.work.web.page;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jsoup.Jsoup;
+import org.jsoup.nodes.Document;
+import org.jsoup.nodes.Element;
+import org.jsoup.nodes.Entities;
+import org.jsoup.parser.Parser;
+import org.jsoup.parser.Tag;
+import org.jsoup.parser.TagSet;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Reads the body of an answer as what it is. Everything collected has a limit. */
+public final class DocumentReader {
+  /** Limit of tags: some cost the parser a hundred times their own size. */
+  public static final int TAGS_MAX = 250_000;
+
+  /** What the protocol allows for one sitemap. */
+  private static final int SITEMAP_LINKS_MAX = 50_000;
+
+  private static final Pattern HEADING = Pattern.compile("(#{1,6})\\s++(.*)");
+  private static final Pattern LINK = Pattern.compile("\\[[^\\[\\]]*+\\]\\(\\s*+([^()\\s]++)");
+
+  /** The definitions of entities in a document type, which are not used. */
+  private static final Pattern ENTITIES =
+      Pattern.compile("\\A[^\\[]{0,1000}?<!DOCTYPE[^\\[>]{0,1000}+\\[[^\\]]{0,100000}+\\]\\s*+>");
+
+  private static final String SECTION = "<![CDATA[";
+  private static final String SECTION_END = "]]>";
+  private static final Pattern SCRIPT = Pattern.compile("<(?:script|style)\\b[^<]*+$");
+
+  private static final JsonMapper JSON =
+      JsonMapper.builder(
+              JsonFactory.builder()
+                  .streamReadConstraints(
+                      StreamReadConstraints.builder().maxNestingDepth(100).build())
+                  .build())
+          .build();
+
+  /** Elements of HTML that may be empty, and then close themselves in XHTML. */
+  private static final String CLOSING =
+      "a abbr article aside b button canvas dd div dt em footer h1 h2 h3 h4 h5 h6 header i iframe "
+          + "label li main nav noscript object ol option p script section select span strong "
+          + "style table tbody td textarea th title tr u ul video";
+
+  private final String address;
+  private final MediaType type;
+  private final HtmlContent.Limits limits;
+
+  /**
+   * @param address against which links are resolved
+   * @param type as announced, which may be wrong
+   */
+  public DocumentReader(String address, MediaType type, HtmlContent.Limits limits) {
+    this.address = address;
+    this.type = type;
+    this.limits = limits;
+  }
+
+  /** Reads a document; whatever it holds is valid. */
+  public WebDocument read(Body body) throws InterruptedException {
+    if (PdfText.isPdf(body.bytes(), type)) {
+      return pdf(body);
+    }
+    if (type.isMedia() || (MediaType.isBinary(body.bytes()) && !beginsWithTag(body.bytes()))) {
+      return document(DocumentKind.OTHER, shell(), "", false);
+    }
+    String text = TextDecoder.decode(body.bytes(), type);
+    DocumentKind kind = DocumentKind.of(type, text);
+    return switch (kind) {
+      case HTML -> html(text, body.truncated());
+      case FEED -> feed(Feed.of(xml(text)), body.truncated());
+      case SITEMAP -> sitemap(text, body.truncated());
+      case JSON -> json(text, body.truncated());
+      case MARKDOWN -> document(kind, outline(text), text.strip(), body.truncated());
+      default -> document(kind, shell(), text.strip(), body.truncated());
+    };
+  }
+
+  /** HTML may hold stray control characters, but binary formats do not begin with a tag. */
+  private boolean beginsWithTag(byte[] body) {
+    int first = 0;
+    while (first < body.length && Character.isWhitespace(body[first])) {
+      first++;
+    }
+    return !type.isPlain() && first < body.length && body[first] == '<';
+  }
+
+  private WebDocument document(
+      DocumentKind kind, Document document, String text, boolean truncated) {
+    return new WebDocument(
+        kind,
+        HtmlContent.of(document, limits),
+        PlainText.shorten(text, limits.textLength()),
+        truncated || text.length() > limits.textLength(),
+        List.of(),
+        null);
+  }
+
+  private WebDocument pdf(Body body) throws InterruptedException {
+    PdfText pdf = PdfText.read(body.bytes(), limits.textLength());
+    return document(
+        DocumentKind.PDF,
+        shell(pdf.title(), pdf.language()),
+        pdf.text(),
+        pdf.truncated() || body.truncated());
+  }
+
+  private Document shell() {
+    return Document.createShell(address);
+  }
+
+  private Document shell(String title, String language) {
+    Document document = shell();
+    document.title(title);
+    document.select("html").attr("lang", language);
+    return document;
+  }
+
+  private static void link(Document document, String url) {
+    if (!url.isEmpty()) {
+      document.body().appendElement("a").attr("href", url);
+    }
+  }
+
+  /** The headings and links of a Markdown text. */
+  private Document outline(String text) {
+    Document document = shell();
+    boolean isCode = false;
+    for (String line : PlainText.shorten(text, limits.textLength()).split("\\R", -1)) {
+      isCode ^= line.startsWith("```");
+      Matcher heading = HEADING.matcher(line);
+      if (!isCode && heading.matches()) {
+        document.body().appendElement("h" + heading.group(1).length()).text(heading.group(2));
+      }
+      LINK.matcher(line).results().forEach(link -> link(document, link.group(1)));
+    }
+    Element first = document.selectFirst("h1");
+    document.title(first == null ? "" : first.text());
+    return document;
+  }
+
+  private WebDocument html(String text, boolean truncated) {
+    String parsed = firstTags(text);
+    HtmlContent content =
+        HtmlContent.of(type.isXml() ? xhtml(parsed) : Jsoup.parse(parsed, address), limits);
+    return new WebDocument(
+        DocumentKind.HTML,
+        content,
+        content.text(),
+        truncated
+            || parsed.length() < text.length()
+            // A text is cut before a surrogate pair, not within it.
+            || content.text().length() >= limits.textLength() - 1,
+        List.of(),
+        null);
+  }
+
+  /**
+   * Parses XHTML. The parser for HTML also reads what is not well formed, and has no entities to
+   * expand; what differs is that empty elements close themselves, and sections of text.
+   */
+  private Document xhtml(String text) {
+    TagSet tags = TagSet.Html();
+    for (String name : CLOSING.split(" ", -1)) {
+      tags.add(tags.valueOf(name, Parser.NamespaceHtml).set(Tag.SelfClose));
+    }
+    String html = withoutSections(ENTITIES.matcher(text).replaceFirst(""));
+    return Jsoup.parse(html, address, Parser.htmlParser().tagSet(tags));
+  }
+
+  /** Escapes the text of CDATA sections, except in scripts and styles. */
+  private static String withoutSections(String text) {
+    StringBuilder plain = new StringBuilder();
+    int done = 0;
+    int start = text.indexOf(SECTION);
+    int end = text.indexOf(SECTION_END, start);
+    while (start >= 0 && end >= 0) {
+      plain.append(text, done, start);
+      String section = text.substring(start + SECTION.length(), end);
+      String before = plain.substring(Math.max(0, plain.length() - 200));
+      plain.append(SCRIPT.matcher(before).find() ? section : Entities.escape(section));
+      done = end + SECTION_END.length();
+      start = text.indexOf(SECTION, done);
+      end = text.indexOf(SECTION_END, start);
+    }
+    return plain.append(text, done, text.length()).toString();
+  }
+
+  private Document xml(String text) {
+    return Jsoup.parse(firstTags(text), address, Parser.xmlParser());
+  }
+
+  private static String firstTags(String text) {
+    int tags = 0;
+    for (int index = 0; index < text.length(); index++) {
+      if (text.charAt(index) == '<' && ++tags > TAGS_MAX) {
+        return text.substring(0, index);
+      }
+    }
+    return text;
+  }
+
+  private WebDocument feed(Feed feed, boolean truncated) {
+    Document document = shell(feed.title(), feed.language());
+    if (!feed.description().isEmpty()) {
+      document
+          .head()
+          .appendElement("meta")
+          .attr("name", "description")
+          .attr("content", feed.description());
+    }
+    feed.entries().forEach(entry -> link(document, entry.url()));
+    WebDocument read = document(DocumentKind.FEED, document, feed.text(), truncated);
+    return new WebDocument(
+        read.kind(), read.content(), read.text(), read.truncated(), feed.entries(), null);
+  }
+
+  private WebDocument sitemap(String text, boolean truncated) {
+    Document document = shell();
+    if (text.stripLeading().startsWith("<")) {
+      for (Element location : xml(text).select("*|url > *|loc, *|sitemap > *|loc")) {
+        link(document, location.ownText());
+      }
+    } else {
+      text.lines().limit(SITEMAP_LINKS_MAX).map(String::strip).forEach(url -> link(document, url));
+    }
+    HtmlContent.Limits wide = new HtmlContent.Limits(limits.textLength(), SITEMAP_LINKS_MAX, 0);
+    return new WebDocument(
+        DocumentKind.SITEMAP, HtmlContent.of(document, wide), "", truncated, List.of(), null);
+  }
+
+  private WebDocument json(String text, boolean truncated) {
+    if (text.length() > limits.textLength()) {
+      return document(DocumentKind.JSON, shell(), text, true);
+    }
+    Optional<JsonNode> json = parse(text);
+    if (json.isEmpty()) {
+      return type.essence().equals("text/html")
+          ? html(text, truncated)
+          : document(DocumentKind.TEXT, shell(), text.strip(), truncated);
+    }
+    return Feed.isFeed(json.get())
+        ? feed(Feed.of(json.get()), truncated)
+        : new WebDocument(
+            DocumentKind.JSON,
+            HtmlContent.of(shell(), limits),
+            "",
+            truncated,
+            List.of(),
+            json.get());
+  }
+
+  private static Optional<JsonNode> parse(String text) {
+    try {
+      return Optional.of(JSON.readTree(text)).filter(json -> !json.isMissingNode());
+    } catch (JacksonException malformed) {
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,552 @@
+package io.grapevine.work;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.coordination.JobRunner.RunListener;
+import io.grapevine.coordination.JobTracing;
+import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.Progress;
+import io.grapevine.job.Requirements;
+import io.grapevine.job.Usage;
+import io.grapevine.job.WorkType;
+import io.grapevine.worker.Assignment;
+import io.grapevine.worker.Readiness;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Tag("slow")
+class HandlerRunnerTest {
+  private static final Duration LONG = Duration.ofMinutes(1);
+  private static final Duration GRACE = Duration.ofMillis(100);
+  private static final int RESULT_SIZE_MAX = 1_000;
+  private static final Assignment FIRST = Runs.assignment(1);
+
+  private final Runs heard = new Runs();
+  private final CountDownLatch release = new CountDownLatch(1);
+  private final CountDownLatch entered = new CountDownLatch(1);
+  private final AtomicReference<HandlerRunner> made = new AtomicReference<>();
+
+  @AfterEach
+  void letGo() {
+    release.countDown();
+    HandlerRunner runner = made.get();
+    if (runner != null) {
+      runner.close();
+    }
+  }
+
+  private HandlerRunner runner(TestHandler.Work work) {
+    return runner(TestHandler.of(work), Duration.ofMillis(50));
+  }
+
+  private HandlerRunner runner(TestHandler handler, Duration progressInterval) {
+    HandlerRunner runner =
+        new HandlerRunner(
+            new HandlerCatalog(List.of(handler)),
+            Map.of(TestHandler.TYPE, 2),
+            new RunnerConfig(RESULT_SIZE_MAX, GRACE, progressInterval, 2));
+    made.set(runner);
+    return runner;
+  }
+
+  private void start(HandlerRunner runner, Assignment assignment, Duration limit) {
+    runner.start(assignment, TestHandler.TYPE, Runs.json("{}"), limit, heard);
+  }
+
+  private Failure failureOf(TestHandler.Work work) throws InterruptedException {
+    start(runner(work), FIRST, LONG);
+    return heard.awaitFailure();
+  }
+
+  private static WorkResult ofSize(int size) {
+    return WorkResult.of("text/plain", new byte[size]);
+  }
+
+  private static boolean awaited(CountDownLatch latch) {
+    try {
+      return latch.await(10, TimeUnit.SECONDS);
+    } catch (InterruptedException interrupt) {
+      return false;
+    }
+  }
+
+  private WorkResult blockHeedingInterrupts() throws InterruptedException {
+    entered.countDown();
+    Thread.sleep(Duration.ofMinutes(5));
+    return ofSize(1);
+  }
+
+  private WorkResult blockIgnoringInterrupts() {
+    entered.countDown();
+    boolean released = false;
+    while (!released) {
+      try {
+        released = release.await(1, TimeUnit.MINUTES);
+      } catch (InterruptedException ignored) {
+        // Just the handler that nobody wants.
+      }
+    }
+    return ofSize(1);
+  }
+
+  @Test
+  void resultIsReportedWithItsUsage() throws Exception {
+    HandlerRunner runner = runner(job -> ofSize(3));
+    runner.start(FIRST, TestHandler.TYPE, Runs.json("[12]"), LONG, heard);
+    Runs.Done done = heard.awaitDone();
+    assertThat(done.assignment()).isEqualTo(FIRST);
+    assertThat(done.result().mediaType()).isEqualTo("text/plain");
+    assertThat(done.usage().payloadSize()).isEqualTo(4);
+    assertThat(done.usage().resultSize()).isEqualTo(3);
+    assertThat(done.usage().runTime()).isBetween(Duration.ZERO, LONG);
+    assertThat(runner.running()).isZero();
+  }
+
+  @Test
+  void outputOfAnOrdinaryJobIsItsResult() throws Exception {
+    HandlerRunner runner =
+        runner(
+            job -> {
+              OutputStream output = job.output("text/plain");
+              write(output, 2);
+              write(output, 3);
+              return WorkResult.WRITTEN;
+            });
+    runner.start(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, heard);
+    Runs.Done done = heard.awaitDone();
+    assertThat(done.result()).isEqualTo(Content.of("text/plain", new byte[5]));
+    assertThat(done.usage().resultSize()).isEqualTo(5);
+  }
+
+  /** An endpoint is asked again if its answer breaks off. */
+  @Test
+  void outputThatIsBegunAgainReplacesTheFirst() throws Exception {
+    HandlerRunner runner =
+        runner(
+            job -> {
+              write(job.output("text/plain"), 2);
+              write(job.output("text/plain"), 3);
+              return WorkResult.WRITTEN;
+            });
+    runner.start(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, heard);
+    assertThat(heard.awaitDone().result().size()).isEqualTo(3);
+  }
+
+  @Test
+  void outputOfAnOrdinaryJobIsLimited() throws Exception {
+    Failure failure =
+        failureOf(
+            job -> {
+              OutputStream output = job.output("text/plain");
+              while (!job.isCancelled()) {
+                write(output, 100);
+              }
+              return WorkResult.WRITTEN;
+            });
+    assertThat(failure.detail()).contains("more than 1000 bytes");
+    assertThat(failure.retryable()).isFalse();
+  }
+
+  private static void write(OutputStream output, int size) {
+    try {
+      output.write(new byte[size]);
+    } catch (IOException refused) {
+      throw new UncheckedIOException(refused);
+    }
+  }
+
+  @Test
+  void contextDescribesTheJob() throws Exception {
+    AtomicReference<JobContext> context = new AtomicReference<>();
+    HandlerRunner runner =
+        runner(
+            job -> {
+              context.set(job);
+              assertThat(job.isCancelled()).isFalse();
+              assertThat(Thread.currentThread().isVirtual()).isFalse();
+              assertThat(job.timeLeft()).isBetween(Duration.ofSeconds(30), LONG);
+              assertThat(job.payloadAs(Numbered.class)).isEqualTo(new Numbered(7));
+              return ofSize(1);
+            });
+    runner.start(FIRST, TestHandler.TYPE, Runs.json("{\"n\":7}"), LONG, heard);
+    heard.awaitDone();
+    assertThat(context.get().attempt()).isEqualTo(FIRST.attempt());
+    assertThat(context.get().isCancelled()).isTrue();
+  }
+
+  @Test
+  @Timeout(20)
+  void handlersThatComputeLeaveTheProcessorsToVirtualThreads() throws Exception {
+    int runs = 2 * Runtime.getRuntime().availableProcessors();
+    CountDownLatch computing = new CountDownLatch(runs);
+    AtomicBoolean served = new AtomicBoolean();
+    HandlerRunner runner =
+        runner(
+            job -> {
+              computing.countDown();
+              while (!served.get() && !job.isCancelled()) {
+                Thread.onSpinWait();
+              }
+              return ofSize(served.get() ? 1 : RESULT_SIZE_MAX + 1);
+            });
+    for (int number = 1; number <= runs; number++) {
+      start(runner, Runs.assignment(number), Duration.ofSeconds(10));
+    }
+    Thread.ofVirtual()
+        .start(
+            () -> {
+              if (awaited(computing)) {
+                served.set(true);
+              }
+            });
+    for (int number = 1; number <= runs; number++) {
+      heard.awaitDone();
+    }
+  }
+
+  @Test
+  void workExceptionIsReportedAsItsFailure() throws Exception {
+    assertThat(
+            failureOf(
+                job -> {
+                  throw WorkException.permanent("never");
+                }))
+        .isEqualTo(Failure.permanent(FailureCode.WORK_FAILED, "never"));
+    assertThat(
+            failureOf(
+                job -> {
+                  throw WorkException.retryable("not now");
+                }))
+        .isEqualTo(Failure.transientFailure(FailureCode.WORK_FAILED, "not now"));
+    assertThat(
+            failureOf(
+                job -> {
+                  throw WorkException.retryable("not now").after(Duration.ofSeconds(7));
+                }))
+        .isEqualTo(new Failure(FailureCode.WORK_FAILED, "not now", true, Duration.ofSeconds(7)));
+    assertThat(
+            failureOf(
+                job -> {
+                  throw WorkException.badInput("what?");
+                }))
+        .isEqualTo(Failure.permanent(FailureCode.INPUT_REJECTED, "what?"));
+  }
+
+  @Test
+  void crashIsARetryableFailureWithoutItsStack() throws Exception {
+    Failure failure =
+        failureOf(
+            job -> {
+              throw new IllegalStateException("boom\n\tat secret.Place(X.java:1)\nthe cause");
+            });
+    assertThat(failure)
+        .isEqualTo(
+            Failure.transientFailure(
+                FailureCode.WORK_FAILED,
+                "the handler crashed: java.lang.IllegalStateException: boom\nthe cause"));
+  }
+
+  @Test
+  void errorIsARetryableFailure() throws Exception {
+    assertThat(failureOf(job -> recurse(job)).detail()).contains("StackOverflowError");
+    assertThat(
+            failureOf(
+                    job -> {
+                      throw new NoClassDefFoundError("x/Y");
+                    })
+                .detail())
+        .isEqualTo("the handler crashed: java.lang.NoClassDefFoundError: x/Y");
+    HandlerRunner runner =
+        runner(
+            job -> {
+              throw new OutOfMemoryError("Java heap space");
+            });
+    start(runner, FIRST, LONG);
+    assertThat(heard.awaitFailure().retryable()).isTrue();
+  }
+
+  @SuppressWarnings("InfiniteRecursion") // to overflow the stack
+  private static WorkResult recurse(JobContext job) {
+    return recurse(job);
+  }
+
+  @Test
+  void unreadableExceptionIsARetryableFailure() throws Exception {
+    Failure failure =
+        failureOf(
+            job -> {
+              throw new IllegalStateException() {
+                @Override
+                public String getMessage() {
+                  throw new UnsupportedOperationException();
+                }
+              };
+            });
+    assertThat(failure.retryable()).isTrue();
+    assertThat(failure.detail()).contains("cannot be read");
+  }
+
+  @Test
+  @SuppressWarnings("NullAway") // what a handler outside null-marked code may do
+  void nullResultIsARetryableFailure() throws Exception {
+    assertThat(failureOf(job -> null).detail()).contains("NullPointerException");
+  }
+
+  @Test
+  void resultSizeIsLimited() throws Exception {
+    start(runner(job -> ofSize(RESULT_SIZE_MAX)), FIRST, LONG);
+    assertThat(heard.awaitDone().result().size()).isEqualTo(RESULT_SIZE_MAX);
+    Failure failure = failureOf(job -> ofSize(RESULT_SIZE_MAX + 1));
+    assertThat(failure.retryable()).isFalse();
+    assertThat(failure.detail()).contains("1000");
+  }
+
+  @Test
+  void invalidPayloadFailsWithoutARun() throws Exception {
+    AtomicBoolean ran = new AtomicBoolean();
+    TestHandler handler =
+        new TestHandler(
+            TestHandler.TYPE,
+            "{\"properties\": {\"n\": {\"type\": \"integer\"}}}",
+            "{}",
+            1,
+            job -> {
+              ran.set(true);
+              return ofSize(1);
+            });
+    HandlerRunner runner = runner(handler, GRACE);
+    for (String payload : List.of("{\"n\": \"x\"}", "{", "", "\u0000")) {
+      runner.start(FIRST, TestHandler.TYPE, Runs.json(payload), LONG, heard);
+      Failure failure = heard.awaitFailure();
+      assertThat(failure.code()).isEqualTo(FailureCode.INPUT_REJECTED);
+      assertThat(failure.retryable()).isFalse();
+    }
+    assertThat(ran).isFalse();
+  }
+
+  @Test
+  void handlerIsInterruptedAtTheDeadline() throws Exception {
+    start(runner(job -> blockHeedingInterrupts()), FIRST, Duration.ofMillis(50));
+    Failure failure = heard.awaitFailure();
+    assertThat(failure.code()).isEqualTo(FailureCode.DEADLINE_EXCEEDED);
+    assertThat(failure.retryable()).isTrue();
+  }
+
+  @Test
+  void runFailsWhenItsTimeIsOverBeforeTheStart() throws Exception {
+    start(runner(job -> blockHeedingInterrupts()), FIRST, Duration.ZERO);
+    assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.DEADLINE_EXCEEDED);
+  }
+
+  @Test
+  void stopInterruptsTheHandler() throws Exception {
+    HandlerRunner runner = runner(job -> blockHeedingInterrupts());
+    start(runner, FIRST, LONG);
+    entered.await();
+    runner.stop(Runs.assignment(9));
+    runner.stop(FIRST);
+    runner.stop(FIRST);
+    assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
+    assertThat(heard.unexpectedEndings()).isZero();
+    assertThat(runner.abandoned()).isZero();
+  }
+
+  @Test
+  void resultOfAStoppedRunIsDropped() throws Exception {
+    CountDownLatch stopped = new CountDownLatch(1);
+    HandlerRunner runner =
+        runner(
+            job -> {
+              entered.countDown();
+              while (!job.isCancelled()) {
+                Thread.onSpinWait();
+              }
+              job.progress(99, "too late");
+              stopped.countDown();
+              return ofSize(1);
+            });
+    start(runner, FIRST, LONG);
+    entered.await();
+    runner.stop(FIRST);
+    assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
+    assertThat(stopped.getCount()).isZero();
+    assertThat(heard.progress()).isEmpty();
+    assertThat(heard.unexpectedEndings()).isZero();
+  }
+
+  @Test
+  void handlerThatIgnoresItsInterruptIsAbandoned() throws Exception {
+    HandlerRunner runner = runner(job -> blockIgnoringInterrupts());
+    start(runner, FIRST, LONG);
+    entered.await();
+    runner.stop(FIRST);
+    assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
+    assertThat(runner.abandoned()).isEqualTo(1);
+    assertThat(runner.abandonedAlive()).isEqualTo(1);
+    release.countDown();
+    await().until(() -> runner.abandonedAlive() == 0);
+    assertThat(heard.unexpectedEndings()).isZero();
+  }
+
+  @Test
+  void runsFailWhileTooManyThreadsAreAbandoned() throws Exception {
+    Semaphore inside = new Semaphore(0);
+    HandlerRunner runner =
+        runner(
+            job -> {
+              inside.release();
+              return blockIgnoringInterrupts();
+            });
+    for (int number = 1; number <= 2; number++) {
+      start(runner, Runs.assignment(number), LONG);
+      inside.acquire();
+      runner.stop(Runs.assignment(number));
+      assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
+    }
+    start(runner, Runs.assignment(3), LONG);
+    Failure failure = heard.awaitFailure();
+    assertThat(failure.detail()).contains("2 handlers that ignore their interrupts");
+    assertThat(failure.retryable()).isTrue();
+  }
+
+  @Test
+  void assignmentCannotRunTwiceAtOnce() throws Exception {
+    HandlerRunner runner = runner(job -> blockHeedingInterrupts());
+    start(runner, FIRST, LONG);
+    entered.await();
+    assertThatThrownBy(() -> start(runner, FIRST, LONG))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("runs already");
+  }
+
+  @Test
+  void disabledTypeFails() throws Exception {
+    runner(job -> ofSize(1)).start(FIRST, new WorkType("other"), Runs.json("1"), LONG, heard);
+    assertThat(heard.awaitFailure().detail()).contains("other is not done by this worker");
+  }
+
+  @Test
+  void progressIsThinnedOutAndTheLatestDelivered() throws Exception {
+    HandlerRunner runner =
+        runner(
+            TestHandler.of(
+                job -> {
+                  for (int percent = -5; percent <= 150; percent++) {
+                    job.progress(percent, "x".repeat(300));
+                  }
+                  await().until(() -> heard.progress().size() == 2);
+                  return ofSize(1);
+                }),
+            Duration.ofMillis(500));
+    start(runner, FIRST, LONG);
+    heard.awaitDone();
+    assertThat(heard.progress()).extracting(Progress::percent).containsExactly(0, 100);
+  }
+
+  @Test
+  void progressAfterTheEndIsDropped() throws Exception {
+    AtomicReference<JobContext> context = new AtomicReference<>();
+    start(
+        runner(
+            job -> {
+              context.set(job);
+              return ofSize(1);
+            }),
+        FIRST,
+        LONG);
+    heard.awaitDone();
+    context.get().progress(50, "still here");
+    assertThat(heard.progress()).isEmpty();
+  }
+
+  @Test
+  void closeEndsAllRuns() throws Exception {
+    HandlerRunner runner = runner(job -> blockHeedingInterrupts());
+    start(runner, FIRST, LONG);
+    entered.await();
+    runner.close();
+    assertThat(heard.unexpectedEndings()).isEqualTo(1);
+    assertThat(heard.awaitFailure())
+        .isEqualTo(
+            Failure.transientFailure(FailureCode.WORK_FAILED, "the worker is shutting down"));
+    start(runner, Runs.assignment(2), LONG);
+    assertThat(heard.awaitFailure().detail()).isEqualTo("the worker is shutting down");
+  }
+
+  @Test
+  void closeDoesNotWaitForAHandlerThatHangs() throws Exception {
+    HandlerRunner runner = runner(job -> blockIgnoringInterrupts());
+    start(runner, FIRST, LONG);
+    entered.await();
+    runner.close();
+    assertThat(heard.awaitFailure().detail()).isEqualTo("the worker is shutting down");
+    assertThat(runner.abandoned()).isEqualTo(1);
+  }
+
+  @Test
+  void exceptionOfTheListenerIsHarmless() throws Exception {
+    HandlerRunner runner = runner(job -> ofSize(1));
+    runner.start(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, new Deaf());
+    await().until(() -> runner.running() == 0);
+    start(runner, FIRST, LONG);
+    heard.awaitDone();
+  }
+
+  private record Numbered(int n) {}
+
+  private static final class Deaf implements RunListener {
+    @Override
+    public void progressed(Assignment assignment, Progress progress) {
+      throw new IllegalStateException("deaf");
+    }
+
+    @Override
+    public void completed(Assignment assignment, Content result, Usage usage) {
+      throw new IllegalStateException("deaf");
+    }
+
+    @Override
+    public void failed(Assignment assignment, Failure failure) {
+      throw new IllegalStateException("deaf");
+    }
+  }
+
+  @Test
+  void runnerOffDutyAcceptsNothingAndHasNoFault() {
+    LocalTime now = LocalTime.now(ZoneOffset.UTC);
+    Availability.Hours later = new Availability.Hours(now.plusHours(2), now.plusHours(3));
+    HandlerRunner runner =
+        new HandlerRunner(
+            new HandlerCatalog(List.of(TestHandler.of(_ -> WorkResult.json(1)))),
+            Map.of(TestHandler.TYPE, 2),
+            RunnerConfig.defaults(),
+            new Availability(later, false, Clock.systemUTC(), () -> 0),
+            JobTracing.NONE);
+    made.set(runner);
+
+    Readiness readiness = runner.readiness(TestHandler.TYPE, Requirements.NONE);
+
+    assertThat(readiness.obstacle()).isEqualTo(runner.offDuty().orElseThrow());
+    assertThat(readiness.isFault()).isFalse();
+  }
+}

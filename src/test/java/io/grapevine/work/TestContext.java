@@ -1,0 +1,41 @@
+package io.grapevine.work;
+
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Content;
+import java.io.ByteArrayOutputStream;
+import java.io.OutputStream;
+import java.time.Duration;
+
+/** A run without a runner, for tests of handlers. */
+public record TestContext(Content payload, Duration timeLeft, ByteArrayOutputStream written)
+    implements JobContext {
+  /** Without output yet. */
+  public TestContext(Content payload, Duration timeLeft) {
+    this(payload, timeLeft, new ByteArrayOutputStream());
+  }
+
+  /** A run with a minute of time. */
+  public static TestContext of(String json) {
+    return new TestContext(Runs.json(json), Duration.ofMinutes(1));
+  }
+
+  @Override
+  public AttemptId attempt() {
+    return Runs.assignment(3).attempt();
+  }
+
+  @Override
+  public OutputStream output(String mediaType) {
+    return written;
+  }
+
+  @Override
+  public boolean isCancelled() {
+    return false;
+  }
+
+  @Override
+  public void progress(int percent, String message) {
+    // Nobody listens.
+  }
+}

@@ -1,0 +1,280 @@
+package io.grapevine.work.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import com.sun.net.httpserver.HttpServer;
+import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.WorkType;
+import io.grapevine.work.HandlerCatalog;
+import io.grapevine.work.HandlerRunner;
+import io.grapevine.work.RunnerConfig;
+import io.grapevine.work.Runs;
+import io.grapevine.work.TestContext;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkResult;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class HttpForwardHandlerTest {
+  private static final WorkType TYPE = new WorkType("summarise");
+  private static final int ANSWER_SIZE_MAX = 1_000;
+
+  private HttpServer server;
+  private BoundedHttpClient client;
+  private final CountDownLatch end = new CountDownLatch(1);
+
+  @BeforeEach
+  void serve() throws Exception {
+    server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
+    server.start();
+    client = new BoundedHttpClient(SSLContext.getDefault(), Duration.ofSeconds(5), 8);
+  }
+
+  @AfterEach
+  void stop() {
+    end.countDown();
+    server.stop(0);
+    client.close();
+  }
+
+  private URI url() {
+    return URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/work?x=1");
+  }
+
+  private HttpForwardHandler handler(String url) throws WorkException {
+    return new HttpForwardHandler(endpoint(url, Map.of("X-Api-Key", "secret")), client);
+  }
+
+  static HttpEndpoint endpoint(String url, Map<String, String> headers) throws WorkException {
+    return new HttpEndpoint(
+        TYPE, HttpUrl.parse(url), headers, "Shortens.", "true", "1", 2, ANSWER_SIZE_MAX);
+  }
+
+  private void answer(int status, String type, byte[] body) {
+    server.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            exchange.getRequestBody().readAllBytes();
+            if (!type.isEmpty()) {
+              exchange.getResponseHeaders().set("Content-Type", type);
+            }
+            exchange.sendResponseHeaders(status, body.length == 0 ? -1 : body.length);
+            exchange.getResponseBody().write(body);
+          }
+        });
+  }
+
+  @Test
+  void streamGoesToTheOutputOfTheJob() throws Exception {
+    answer(200, "text/event-stream; charset=utf-8", "data: 1\n\n".getBytes(UTF_8));
+    TestContext job = TestContext.of("{}");
+    assertThat(handler(url().toString()).run(job)).isSameAs(WorkResult.WRITTEN);
+    assertThat(job.written().toString(UTF_8)).isEqualTo("data: 1\n\n");
+  }
+
+  private Failure failureOf(String url) {
+    return catchThrowableOfType(
+            WorkException.class, () -> handler(url).run(TestContext.of("{\"a\": 1}")))
+        .failure();
+  }
+
+  @Test
+  void payloadIsPostedAndTheResponseIsTheResult() throws Exception {
+    Map<String, List<String>> seen = new ConcurrentHashMap<>();
+    server.createContext(
+        "/work",
+        exchange -> {
+          try (exchange) {
+            seen.putAll(exchange.getRequestHeaders());
+            seen.put("line", List.of(exchange.getRequestMethod() + " " + exchange.getRequestURI()));
+            byte[] body = exchange.getRequestBody().readAllBytes();
+            exchange.getResponseHeaders().set("Content-Type", "image/png; x=y");
+            exchange.sendResponseHeaders(201, body.length);
+            exchange.getResponseBody().write(body);
+          }
+        });
+    Content result = handler(url().toString()).run(TestContext.of("{\"a\":  1}")).content();
+    assertThat(result)
+        .isEqualTo(Content.of("image/png; x=y", "{\"a\":  1}".getBytes(StandardCharsets.UTF_8)));
+    assertThat(seen.get("line")).containsExactly("POST /work?x=1");
+    assertThat(seen.get("Content-type")).containsExactly("application/json");
+    assertThat(seen.get("Grapevine-job")).containsExactly("018bcfe5-6800-7001-8000-000000000002");
+    assertThat(seen.get("Grapevine-attempt")).containsExactly("3");
+    assertThat(seen.get("X-api-key")).containsExactly("secret");
+    assertThat(seen.get("Grapevine-time-left"))
+        .singleElement()
+        .satisfies(left -> assertThat(Long.parseLong(left)).isBetween(10_001L, 60_000L));
+  }
+
+  @Test
+  void responseWithoutAMediaTypeIsBinary() throws Exception {
+    answer(204, "", new byte[0]);
+    Content result = handler(url().toString()).run(TestContext.of("1")).content();
+    assertThat(result).isEqualTo(Content.of("application/octet-stream", new byte[0]));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {400, 409, 413, 422, 451})
+  void clientErrorStatusIsBadInput(int status) {
+    answer(status, "application/json", "{\"why\":\"so\"}".getBytes(StandardCharsets.UTF_8));
+    assertThat(failureOf(url().toString()))
+        .isEqualTo(
+            Failure.permanent(
+                FailureCode.INPUT_REJECTED,
+                "the endpoint of summarise answered " + status + ": {\"why\":\"so\"}"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {302, 401, 403, 404, 405, 407, 408, 410, 425, 429, 500, 502, 503, 504})
+  void otherStatusIsRetryable(int status) {
+    answer(status, "text/html", new byte[] {'x'});
+    Failure failure = failureOf(url().toString());
+    assertThat(failure.retryable()).isTrue();
+    assertThat(failure.code()).isEqualTo(FailureCode.WORK_FAILED);
+    assertThat(failure.detail()).startsWith("the endpoint of summarise answered " + status);
+  }
+
+  @Test
+  void failureShowsTheFirstAndLastLinesOfTheResponse() {
+    String error = "Traceback\n" + "  in train\n".repeat(600) + "CUDA out of memory";
+    answer(400, "text/plain", error.getBytes(StandardCharsets.UTF_8));
+    assertThat(failureOf(url().toString()).detail())
+        .hasSize(Failure.DETAIL_LENGTH_MAX)
+        .contains(": Traceback\n  in train\n")
+        .endsWith("  in train\nCUDA out of memory");
+  }
+
+  @Test
+  void responseSizeIsLimited() throws Exception {
+    answer(200, "text/plain", new byte[ANSWER_SIZE_MAX]);
+    assertThat(handler(url().toString()).run(TestContext.of("1")).content().size())
+        .isEqualTo(ANSWER_SIZE_MAX);
+    server.removeContext("/");
+    answer(200, "text/plain", new byte[ANSWER_SIZE_MAX + 1]);
+    Failure failure = failureOf(url().toString());
+    assertThat(failure.retryable()).isFalse();
+    assertThat(failure.detail()).contains("larger than 1000 bytes");
+  }
+
+  @Test
+  void unreachableEndpointIsRetryable() throws Exception {
+    int port;
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
+      port = socket.getLocalPort();
+    }
+    Failure failure = failureOf("http://127.0.0.1:" + port + "/");
+    assertThat(failure.retryable()).isTrue();
+    assertThat(failure.detail()).endsWith("accepts no connections").doesNotContain("127.0.0.1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"", "nonsense\r\n\r\n", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nabc"})
+  void brokenResponseIsRetryable(String answer) throws Exception {
+    try (RawServer raw =
+        new RawServer((line, out) -> out.write(answer.getBytes(StandardCharsets.UTF_8)))) {
+      assertThat(failureOf(raw.url("/")).retryable()).isTrue();
+    }
+  }
+
+  @Test
+  void slowResponseEndsAtTheDeadline() throws Exception {
+    try (RawServer raw =
+        new RawServer(
+            (line, out) -> {
+              out.write("HTTP/1.1 200 OK\r\n\r\n".getBytes(StandardCharsets.UTF_8));
+              RawServer.drip(out, end);
+            })) {
+      TestContext hurried = new TestContext(Runs.json("1"), Duration.ofMillis(300));
+      assertThatThrownBy(() -> handler(raw.url("/")).run(hurried))
+          .isInstanceOf(WorkException.class)
+          .hasMessageContaining("in the time of the job");
+      assertThat(raw.disconnected().await(10, TimeUnit.SECONDS)).isTrue();
+    }
+  }
+
+  @Test
+  void interruptClosesTheConnection() throws Exception {
+    CountDownLatch asked = new CountDownLatch(1);
+    try (RawServer raw =
+        new RawServer(
+            (line, out) -> {
+              asked.countDown();
+              out.write("HTTP/1.1 200 OK\r\nX: ".getBytes(StandardCharsets.UTF_8));
+              RawServer.drip(out, end);
+            })) {
+      HttpForwardHandler handler = handler(raw.url("/"));
+      Runs heard = new Runs();
+      try (HandlerRunner runner =
+          new HandlerRunner(
+              new HandlerCatalog(List.of(handler)), Map.of(TYPE, 1), RunnerConfig.defaults())) {
+        runner.start(Runs.assignment(1), TYPE, Runs.json("1"), Duration.ofMinutes(1), heard);
+        asked.await();
+        runner.stop(Runs.assignment(1));
+        assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
+        assertThat(runner.abandoned()).isZero();
+      }
+      assertThat(raw.disconnected().await(10, TimeUnit.SECONDS)).isTrue();
+    }
+  }
+
+  @Test
+  void mediaTypeCannotInjectHeaders() throws Exception {
+    try (RawServer raw =
+        new RawServer((line, out) -> out.write(RawServer.response("200 OK", new byte[] {'1'})))) {
+      Content evil =
+          Content.of("application/json;\r\nX-Evil: 1", "1".getBytes(StandardCharsets.UTF_8));
+      handler(raw.url("/")).run(new TestContext(evil, Duration.ofSeconds(10)));
+      assertThat(raw.requests().getFirst())
+          .doesNotContain("X-Evil")
+          .contains("Content-Type: application/json\n");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"X Y,1", "X,a\u00e9", "Host,h", "content-length,5"})
+  void invalidHeadersAreRefused(String name, String value) {
+    assertThatThrownBy(() -> endpoint("http://h/", Map.of(name, value)))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining(name)
+        .hasMessageNotContaining("a\u00e9");
+  }
+
+  @Test
+  void textFormHidesTheHeaders() throws WorkException {
+    assertThat(endpoint("http://h/?key=secret", Map.of("X", "secret")).toString())
+        .doesNotContain("secret");
+  }
+
+  @Test
+  void connectionIsClosedAfterEachRequest()
+      throws IOException, WorkException, InterruptedException {
+    answer(200, "text/plain", new byte[] {1});
+    for (int round = 0; round < 30; round++) {
+      handler(url().toString()).run(TestContext.of("1"));
+    }
+  }
+}

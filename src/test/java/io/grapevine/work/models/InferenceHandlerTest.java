@@ -1,0 +1,351 @@
+package io.grapevine.work.models;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.grapevine.job.Comparison;
+import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.Model;
+import io.grapevine.job.Requirement;
+import io.grapevine.job.Requirements;
+import io.grapevine.work.HandlerCatalog;
+import io.grapevine.work.HandlerRunner;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.RunnerConfig;
+import io.grapevine.work.Runs;
+import io.grapevine.work.TestContext;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkResult;
+import io.grapevine.work.http.BoundedHttpClient;
+import io.grapevine.work.http.HttpUrl;
+import io.grapevine.worker.Readiness;
+import java.io.ByteArrayOutputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class InferenceHandlerTest {
+  private static final int ANSWER_SIZE_MAX = 1_000;
+  private static final String CHAT = "/v1/chat/completions";
+  private static final String EVENT = "data: {\"choices\":[{\"delta\":{\"content\":\"x\"}}]}\n\n";
+
+  private FakeServer server;
+  private BoundedHttpClient client;
+  private final CountDownLatch end = new CountDownLatch(1);
+
+  @BeforeEach
+  void serve() throws Exception {
+    server = FakeServer.withModel("m");
+    client = new BoundedHttpClient(SSLContext.getDefault(), Duration.ofSeconds(5), 8);
+  }
+
+  @AfterEach
+  void stop() {
+    end.countDown();
+    server.close();
+    client.close();
+  }
+
+  /** A handler that looks at its servers in the thread that asks. */
+  private InferenceHandler handler(FakeServer... servers) throws WorkException {
+    List<HttpUrl> urls = new ArrayList<>();
+    for (FakeServer each : servers) {
+      urls.add(each.url());
+    }
+    return new InferenceHandler(client, urls, "sk-1", 1, ANSWER_SIZE_MAX, Runnable::run);
+  }
+
+  private static String payload(String url, String body) {
+    return "{'url':'%s','conversation':'c','body':%s}".formatted(url, body).replace('\'', '"');
+  }
+
+  private static TestContext job(String url, String body) {
+    return TestContext.of(payload(url, body));
+  }
+
+  private static TestContext streamed() {
+    return job(CHAT, "{'model':'m','stream':true}");
+  }
+
+  private static Requirements wanted(String model) {
+    return new Requirements(List.of(new Requirement("model", Comparison.EQUALS, model)), List.of());
+  }
+
+  private Failure failure(JobContext job) throws WorkException {
+    InferenceHandler handler = handler(server);
+    return catchThrowableOfType(WorkException.class, () -> handler.run(job)).failure();
+  }
+
+  @Test
+  void workerWithoutAModelServerIsNotReady() throws Exception {
+    assertThat(handler().readiness(Requirements.NONE).obstacle()).isNotNull();
+    FakeServer empty = new FakeServer().json("/v1/models", "{\"data\":[]}");
+    try (empty) {
+      assertThat(handler(empty).readiness(Requirements.NONE).obstacle()).isNotNull();
+    }
+    assertThat(handler(server).readiness(Requirements.NONE)).isEqualTo(Readiness.READY);
+    assertThat(handler(server, server).models()).containsExactly(new Model("m").loaded());
+  }
+
+  @Test
+  void bidNamesTheWantedModelAndItsRunTime() throws Exception {
+    InferenceHandler handler = handler(server);
+    assertThat(handler.readiness(wanted("other")).attributes().values()).isEmpty();
+    Readiness cold = handler.readiness(wanted("m:latest"));
+    assertThat(cold.attributes().values()).isEqualTo(Map.of("model", "m:latest"));
+    assertThat(cold.runTime()).isNull();
+    server.json(CHAT, "{\"usage\":{\"completion_tokens\":20}}");
+    handler.run(job(CHAT, "{'model':'m'}"));
+    Readiness warm = handler.readiness(wanted("m"));
+    assertThat(warm.attributes().values()).isEqualTo(Map.of("model", "m"));
+    assertThat(warm.runTime()).isNotNull();
+  }
+
+  @Test
+  void answeredModelCountsAsLoaded() throws Exception {
+    try (FakeServer ollama = new FakeServer()) {
+      ollama
+          .json("/api/version", "{\"version\":\"0.40\"}")
+          .json("/api/tags", "{\"models\":[{\"name\":\"m:latest\"}]}")
+          .json("/api/ps", "{\"models\":[]}")
+          .stream(CHAT, out -> out.write(EVENT.repeat(20).getBytes(UTF_8)));
+      InferenceHandler handler = handler(ollama);
+      handler.run(streamed());
+      assertThat(handler.models()).containsExactly(new Model("m:latest").loaded());
+    }
+  }
+
+  @Test
+  void wholeAnswerIsTheResult() throws Exception {
+    server.json(CHAT, "{\"choices\": []}");
+    WorkResult result = handler(server).run(job(CHAT, "{'model':'m:latest','x':1.50}"));
+    assertThat(result).isEqualTo(WorkResult.of(Content.JSON, "{\"choices\": []}".getBytes(UTF_8)));
+    assertThat(server.requests()).last().isEqualTo(CHAT + " {\"model\":\"m\",\"x\":1.5}");
+  }
+
+  @Test
+  void streamLeavesAsItComes() throws Exception {
+    CountDownLatch first = new CountDownLatch(1);
+    server.stream(
+        CHAT,
+        out -> {
+          out.write(EVENT.getBytes(UTF_8));
+          out.flush();
+          first.await();
+          out.write("data: [DONE]\n\n".getBytes(UTF_8));
+        });
+    ByteArrayOutputStream output =
+        new ByteArrayOutputStream() {
+          @Override
+          public synchronized void write(byte[] source, int offset, int length) {
+            super.write(source, offset, length);
+            first.countDown();
+          }
+        };
+    TestContext job = new TestContext(streamed().payload(), Duration.ofMinutes(1), output);
+    assertThat(handler(server).run(job)).isSameAs(WorkResult.WRITTEN);
+    assertThat(output).hasToString(EVENT + "data: [DONE]\n\n");
+  }
+
+  @Test
+  void ollamaCallIsTranslatedForOtherServers() throws Exception {
+    String last =
+        "data: {\"choices\":[{\"delta\":{},\"finish_reason\":\"stop\"}]}\n\ndata: [DONE]\n\n";
+    server.stream(CHAT, out -> out.write((": hello\n\n" + EVENT + last).getBytes(UTF_8)));
+    TestContext job = job("/api/chat", "{'model':'m','messages':[{'role':'user','content':'Hi'}]}");
+    assertThat(handler(server).run(job)).isSameAs(WorkResult.WRITTEN);
+    assertThat(job.written().toString(UTF_8).lines())
+        .hasSize(2)
+        .first()
+        .asString()
+        .contains("\"message\":{\"role\":\"assistant\",\"content\":\"x\"}");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "400, {\"error\":{\"message\":\"no tools\"}}, no tools",
+    "400, {\"error\":\"no tools\"}, no tools",
+    "422, no tools, no tools"
+  })
+  void faultOfTheClientIsFinal(int status, String body, String message) throws Exception {
+    server.answer(CHAT, status, Map.of(), body);
+    assertThat(failure(streamed()))
+        .isEqualTo(Failure.permanent(FailureCode.INPUT_REJECTED, message));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {401, 403})
+  void refusedKeyMovesTheJobAndIsNotQuoted(int status) throws Exception {
+    server.answer(CHAT, status, Map.of(), "{\"error\":\"Received sk-1\"}");
+    Failure failure = failure(streamed());
+    assertThat(failure.retryable()).isTrue();
+    assertThat(failure.detail()).contains("grapevine.inference.key").doesNotContain("sk-1");
+  }
+
+  @Test
+  void modelServerGetsItsKey() throws Exception {
+    server.json(CHAT, "{}");
+    handler(server).run(job(CHAT, "{'model':'m'}"));
+    assertThat(server.authorizations()).isNotEmpty().containsOnly("Bearer sk-1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {404, 429, 500, 503})
+  void otherFailureMovesTheJob(int status) throws Exception {
+    server.answer(CHAT, status, Map.of(), "{\"error\":\"not now\"}");
+    Failure failure = failure(streamed());
+    assertThat(failure.retryable()).isTrue();
+    assertThat(failure.detail()).endsWith(status + ": not now");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "data: {\"error\":{\"message\":\"out of memory\"}}\n\n",
+        "{\"error\":\"x\"}\n"
+      })
+  void streamWithoutAnAnswerMovesTheJob(String body) throws Exception {
+    server.stream(CHAT, out -> out.write(body.getBytes(UTF_8)));
+    TestContext job = streamed();
+    assertThat(failure(job).retryable()).isTrue();
+    assertThat(job.written().size()).isZero();
+  }
+
+  @Test
+  void modelOfShowMayBeAName() throws Exception {
+    TestContext job = job("/api/show", "{'model':'','name':'m'}");
+    assertThat(handler(server).run(job).content().isJson()).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "messages; {'type':'image_url','image_url':{'url':'http://10.0.0.1/'}}",
+        "input; {'type':'input_image','image_url':'file:///etc/passwd'}"
+      })
+  void modelServerFetchesNoImages(String member, String part) throws Exception {
+    String body =
+        "{'model':'m','%s':[{'content':'a'},{'output':[],'content':[%s]}]}".formatted(member, part);
+    assertThat(failure(job(CHAT, body)).detail()).contains("data: URL");
+    server.json(CHAT, "{}");
+    handler(server).run(job(CHAT, body.replaceAll("http:[^']*|file:[^']*", "data:image/png,x")));
+  }
+
+  @Test
+  void modelServerCallsNoTools() throws Exception {
+    String body = "{'model':'m','tools':[{'type':'mcp','server_url':'http://10.0.0.1/'}]}";
+    assertThat(failure(job("/v1/responses", body)).detail()).contains("no other addresses");
+  }
+
+  @Test
+  void missingModelMovesTheJob() throws Exception {
+    assertThat(failure(job(CHAT, "{'model':'other'}")).retryable()).isTrue();
+    assertThat(failure(job(CHAT, "{}")).retryable()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void serverThatStartsAgainGetsNoJobs(boolean isClosed) throws Exception {
+    InferenceHandler handler = handler(server);
+    assertThat(handler.models()).hasSize(1);
+    if (isClosed) {
+      server.close();
+    } else {
+      server.answer("/props", 503, Map.of(), "").answer(CHAT, 503, Map.of(), "");
+    }
+    Failure failure =
+        catchThrowableOfType(WorkException.class, () -> handler.run(streamed())).failure();
+    assertThat(failure.retryable()).isTrue();
+    assertThat(handler.readiness(wanted("m")).obstacle()).contains("starting");
+    assertThat(handler.models()).hasSize(1);
+  }
+
+  @Test
+  void answerHasALimit() throws Exception {
+    server.json(CHAT, "1".repeat(ANSWER_SIZE_MAX + 1));
+    assertThat(failure(job(CHAT, "{'model':'m'}")).retryable()).isFalse();
+    server.stream(CHAT, out -> out.write(("data:" + "1".repeat(2 << 20)).getBytes(UTF_8)));
+    Failure failure = failure(job("/api/chat", "{'model':'m','messages':[1]}"));
+    assertThat(failure.detail()).contains("too long");
+  }
+
+  @Test
+  void freeServerGetsTheRequest() throws Exception {
+    CountDownLatch busy = new CountDownLatch(1);
+    try (FakeServer second = FakeServer.withModel("m")) {
+      InferenceHandler handler = handler(server, second);
+      server.stream(
+          CHAT,
+          out -> {
+            busy.countDown();
+            end.await();
+          });
+      second.json(CHAT, "{}");
+      CompletableFuture<WorkException> first =
+          CompletableFuture.supplyAsync(
+              () -> catchThrowableOfType(WorkException.class, () -> handler.run(streamed())));
+      busy.await();
+      assertThat(handler.run(job(CHAT, "{'model':'m'}")).content().size()).isEqualTo(2);
+      end.countDown();
+      assertThat(first.join()).hasMessageContaining("empty");
+    }
+  }
+
+  @Test
+  void modelHasTheSlotsOfAllServersThatHaveIt() throws Exception {
+    try (FakeServer large = FakeServer.withModel("m").json("/props", "{\"total_slots\":4}");
+        FakeServer other = FakeServer.withModel("n")) {
+      InferenceHandler handler = handler(server, large, other);
+      assertThat(handler.readiness(wanted("m")).slots()).isEqualTo(5);
+      assertThat(handler.readiness(wanted("n")).slots()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void interruptStopsTheModelServer() throws Exception {
+    CountDownLatch begun = new CountDownLatch(1);
+    server.stream(
+        CHAT,
+        out -> {
+          while (!end.await(5, TimeUnit.MILLISECONDS)) {
+            out.write(EVENT.getBytes(UTF_8));
+            out.flush();
+            begun.countDown();
+          }
+        });
+    InferenceHandler handler = handler(server);
+    Runs heard = new Runs();
+    try (HandlerRunner runner =
+        new HandlerRunner(
+            new HandlerCatalog(List.of(handler)),
+            Map.of(InferenceHandler.TYPE, 1),
+            RunnerConfig.defaults())) {
+      runner.start(
+          Runs.assignment(1),
+          InferenceHandler.TYPE,
+          streamed().payload(),
+          Duration.ofMinutes(1),
+          heard);
+      begun.await();
+      runner.stop(Runs.assignment(1));
+      assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
+    }
+    assertThat(server.disconnected().await(10, TimeUnit.SECONDS)).isTrue();
+  }
+}
