@@ -701,19 +701,6 @@
       </build>
     </profile>
     <profile>
-      <!-- ./mvnw -Pcorretto-crypto package [-Dcorretto-crypto.platform=…] puts native Ed25519 into the jar: docs/develop/benchmarks.md -->
-      <id>corretto-crypto</id>
-      <dependencies>
-        <dependency>
-          <groupId>software.amazon.cryptools</groupId>
-          <artifactId>AmazonCorrettoCryptoProvider</artifactId>
-          <version>${corretto-crypto.version}</version>
-          <classifier>${corretto-crypto.platform}</classifier>
-          <scope>runtime</scope>
-        </dependency>
-      </dependencies>
-    </profile>
-    <profile>
       <!-- ./mvnw -q -Pbenchmark [-Dbenchmark=StackBenchmark] [-Dbenchmark.options=…] measures and prints -->
       <id>benchmark</id>
       <properties>

@@ -16,7 +16,6 @@ import io.grapevine.libp2p.gossip.GossipConfig;
 import io.grapevine.libp2p.gossip.MeshSizes;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.HostConfig;
-import io.grapevine.libp2p.identity.Ed25519;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
@@ -214,12 +213,8 @@ final class PeerFactory {
       if (!location.announce().isEmpty()) {
         host.announceAddresses(location.announce());
       }
-      LOG.debug(
-          "Peer {} listens at {}; Ed25519 by {}; {}",
-          host.peerId(),
-          host.addresses(),
-          Ed25519.library(),
-          host.limits());
+      LOG.debug("Peer {} listens at {}; {}", host.peerId(), host.addresses(), host.limits());
+
       return host;
     } catch (MalformedException wrong) {
       results.close();

@@ -1,6 +1,5 @@
 package io.grapevine.config;
 
-import io.grapevine.libp2p.identity.Ed25519;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -55,7 +54,6 @@ final class SettingNames {
 
   SettingNames() {
     // The libp2p stack reads this one as a system property, without Spring.
-    settings.add(new Setting(ConfigurationPropertyName.of(Ed25519.PROPERTY), "java.lang.String"));
     try (InputStream file = SettingNames.class.getResourceAsStream(METADATA)) {
       if (file == null) {
         throw new IllegalStateException(METADATA + " is missing; build with ./mvnw");

@@ -18,12 +18,10 @@ public final class KeyPair {
   private final byte[] seed;
   private final byte[] rawPublicKey;
   private final PublicKey publicKey;
-  private final Ed25519.Signer signer;
 
   private KeyPair(byte[] seed) {
     this.seed = seed;
-    this.rawPublicKey = Ed25519.chosen().publicKey(seed);
-    this.signer = Ed25519.chosen().signer(seed, rawPublicKey);
+    this.rawPublicKey = Ed25519.publicKey(seed);
     try {
       this.publicKey = PublicKey.decode(new KeyMessage(KeyType.ED25519, rawPublicKey).encode());
     } catch (MalformedException e) {
@@ -83,7 +81,7 @@ public final class KeyPair {
 
   /** The Ed25519 signature of the message, 64 bytes. */
   public byte[] sign(byte[] message) {
-    return signer.sign(message);
+    return Ed25519.sign(seed, rawPublicKey, message);
   }
 
   @Override

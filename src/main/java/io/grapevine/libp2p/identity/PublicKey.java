@@ -78,7 +78,7 @@ public final class PublicKey {
     byte[] raw = message.keyBytes();
     Verifier verifier =
         switch (message.type()) {
-          case ED25519 -> ed25519(raw);
+          case ED25519 -> Ed25519.verifier(raw);
           case RSA -> ForeignKeys.rsa(raw);
           case ECDSA -> ForeignKeys.ecdsa(raw);
           case SECP256K1 ->
@@ -87,13 +87,6 @@ public final class PublicKey {
     PublicKey key = new PublicKey(message.type(), message.encode(), verifier);
     DECODED.set(place, key);
     return key;
-  }
-
-  private static Verifier ed25519(byte[] raw) throws MalformedException {
-    if (raw.length != Ed25519.PUBLIC_KEY_BYTES) {
-      throw new MalformedException("Ed25519 key has " + raw.length + " bytes, not 32");
-    }
-    return Ed25519.chosen().verifier(raw);
   }
 
   /**

@@ -16,13 +16,8 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Every available Ed25519 library passes the same vectors and agrees with the others. */
+/** Signatures match the vectors of RFC 8032 and the JDK. */
 class Ed25519Test {
-
-  private static final Ed25519 BOUNCY_CASTLE = Ed25519.choose("bouncycastle");
-
-  /** The fastest is BouncyCastle again where the native library does not load. */
-  private static final List<Ed25519> LIBRARIES = List.of(Ed25519.choose(""), BOUNCY_CASTLE);
 
   /** Order of the group, RFC 8032 section 5.1. */
   private static final BigInteger ORDER =
@@ -37,41 +32,27 @@ class Ed25519Test {
       byte[] publicKey = HexFormat.of().parseHex(row[1]);
       byte[] message = row[2].equals("-") ? new byte[0] : HexFormat.of().parseHex(row[2]);
       byte[] signature = HexFormat.of().parseHex(row[3]);
-      for (Ed25519 library : LIBRARIES) {
-        assertThat(library.publicKey(seed)).isEqualTo(publicKey);
-        assertThat(library.signer(seed, publicKey).sign(message)).isEqualTo(signature);
-        assertThat(library.verifier(publicKey).verify(message, signature)).isTrue();
-      }
+      assertThat(Ed25519.publicKey(seed)).isEqualTo(publicKey);
+      assertThat(Ed25519.sign(seed, publicKey, message)).isEqualTo(signature);
+      assertThat(Ed25519.verifier(publicKey).verify(message, signature)).isTrue();
     }
   }
 
   @Test
-  void libraryCanBeForced() {
-    assertThat(BOUNCY_CASTLE.name()).isEqualTo("BouncyCastle");
-    assertThatThrownBy(() -> Ed25519.choose("abacus"))
-        .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining(Ed25519.PROPERTY);
-  }
-
-  @Test
-  void librariesAgreeWithTheJdkOnRandomInput() {
+  void libraryAgreesWithTheJdkOnRandomInput() {
     Randomised.runs(40)
         .check(
             random -> {
               byte[] seed = Randomised.bytes(random, 32, 32);
               byte[] message = Randomised.bytes(random, 0, 500);
-              byte[] publicKey = BOUNCY_CASTLE.publicKey(seed);
-              byte[] signature = BOUNCY_CASTLE.signer(seed, publicKey).sign(message);
+              byte[] publicKey = Ed25519.publicKey(seed);
+              byte[] signature = Ed25519.sign(seed, publicKey, message);
               byte[] changed = signature.clone();
               changed[random.nextInt(64)] ^= (byte) (1 << random.nextInt(8));
-              for (Ed25519 library : LIBRARIES) {
-                assertThat(library.publicKey(seed)).isEqualTo(publicKey);
-                assertThat(library.signer(seed, publicKey).sign(message)).isEqualTo(signature);
-                PublicKey.Verifier verifier = library.verifier(publicKey);
-                assertThat(verifier.verify(message, signature)).isTrue();
-                assertThat(verifier.verify(message, changed)).isFalse();
-                assertThat(verifiedByTheJdk(publicKey, message, signature)).isTrue();
-              }
+              PublicKey.Verifier verifier = Ed25519.verifier(publicKey);
+              assertThat(verifier.verify(message, signature)).isTrue();
+              assertThat(verifier.verify(message, changed)).isFalse();
+              assertThat(verifiedByTheJdk(publicKey, message, signature)).isTrue();
             });
   }
 
@@ -91,26 +72,22 @@ class Ed25519Test {
         .check(
             random -> {
               byte[] seed = Randomised.bytes(random, 32, 32);
-              byte[] publicKey = BOUNCY_CASTLE.publicKey(seed);
-              byte[] signature = BOUNCY_CASTLE.signer(seed, publicKey).sign(seed);
+              byte[] publicKey = Ed25519.publicKey(seed);
+              byte[] signature = Ed25519.sign(seed, publicKey, seed);
               byte[] malleable = signature.clone();
               writeS(malleable, readS(signature).add(ORDER));
-              for (Ed25519 library : LIBRARIES) {
-                assertThat(library.verifier(publicKey).verify(seed, malleable)).isFalse();
-              }
+              assertThat(Ed25519.verifier(publicKey).verify(seed, malleable)).isFalse();
             });
   }
 
   @Test
   void libraryRefusesSignaturesOfOtherLengthsWithoutThrowing() throws Exception {
     byte[] seed = new byte[32];
-    byte[] publicKey = BOUNCY_CASTLE.publicKey(seed);
-    byte[] signature = BOUNCY_CASTLE.signer(seed, publicKey).sign(seed);
+    byte[] publicKey = Ed25519.publicKey(seed);
+    byte[] signature = Ed25519.sign(seed, publicKey, seed);
     for (int length : new int[] {0, 1, 32, 63, 65, 128}) {
       byte[] changed = Arrays.copyOf(signature, length);
-      for (Ed25519 library : LIBRARIES) {
-        assertThat(library.verifier(publicKey).verify(seed, changed)).isFalse();
-      }
+      assertThat(Ed25519.verifier(publicKey).verify(seed, changed)).isFalse();
     }
   }
 
@@ -119,9 +96,7 @@ class Ed25519Test {
     // y = 2 has no x on the curve.
     byte[] noPoint = new byte[32];
     noPoint[0] = 2;
-    for (Ed25519 library : LIBRARIES) {
-      assertThatThrownBy(() -> library.verifier(noPoint)).isInstanceOf(MalformedException.class);
-    }
+    assertThatThrownBy(() -> Ed25519.verifier(noPoint)).isInstanceOf(MalformedException.class);
   }
 
   @Test
@@ -146,11 +121,9 @@ class Ed25519Test {
           key[i] = y.shiftRight(8 * i).byteValue();
         }
         key[31] |= (byte) sign;
-        for (Ed25519 library : LIBRARIES) {
-          assertThatThrownBy(() -> library.verifier(key))
-              .as("%s, y = %s", library.name(), y)
-              .isInstanceOf(MalformedException.class);
-        }
+        assertThatThrownBy(() -> Ed25519.verifier(key))
+            .as("y = %s", y)
+            .isInstanceOf(MalformedException.class);
       }
     }
   }
