@@ -293,6 +293,15 @@
   <build>
     <!-- Without a version, so that commands in the documentation hold for every one; the manifest has it. -->
     <finalName>grapevine</finalName>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
+        <directory>openapi</directory>
+        <targetPath>io/grapevine/rest</targetPath>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -8,7 +8,6 @@ info:
   version: "1"
 servers:
 - url: /
-  description: Generated server url
 tags:
 - name: jobs
   description: Submit and follow jobs.

@@ -42,7 +42,6 @@ logging:
     org.springframework.boot.tomcat: warn
     org.springframework.boot.web.context.servlet: warn
     org.springframework.boot.actuate.endpoint.web: warn
-    org.springdoc.api: warn
     # What the store has to say of itself is said by io.grapevine.storage.
     com.zaxxer.hikari: error
     org.sqlite: off
@@ -96,12 +95,8 @@ management:
 
 springdoc:
   api-docs:
-    version: openapi_3_1
-    path: /v3/api-docs
-    enabled: true
-  packages-to-scan: io.grapevine.rest
-  override-with-generic-response: false
-  default-produces-media-type: application/json
+    # The contract is written by hand, and io.grapevine.rest.ContractController serves it.
+    enabled: false
   swagger-ui:
     path: /swagger-ui.html
     enabled: true

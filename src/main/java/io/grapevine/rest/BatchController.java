@@ -9,26 +9,14 @@ import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Refusal;
-import io.grapevine.job.SelectionPolicy;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
-import io.grapevine.rest.Parameters.PageCursor;
-import io.grapevine.rest.Parameters.PageLimit;
 import io.grapevine.rest.model.BatchView;
 import io.grapevine.rest.model.Page;
 import io.grapevine.rest.model.Views;
 import io.grapevine.rest.model.WaitText;
 import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.rest.problem.Problems;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.Parameter;
-import io.swagger.v3.oas.annotations.enums.ParameterIn;
-import io.swagger.v3.oas.annotations.media.Content;
-import io.swagger.v3.oas.annotations.media.ExampleObject;
-import io.swagger.v3.oas.annotations.media.Schema;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +38,6 @@ import org.springframework.web.bind.annotation.RestController;
 /** Batches: submit, look up, list, cancel. Crawls are batches that grow, and share these calls. */
 @RestController
 @RequestMapping(produces = MediaType.APPLICATION_JSON_VALUE)
-@Tag(name = "batches")
 final class BatchController {
   static final String PATH = "/api/v1/batches";
 
@@ -73,61 +60,11 @@ final class BatchController {
   @PostMapping(
       path = PATH,
       consumes = {ShareFormat.ITEMS_MEDIA_TYPE, MediaType.APPLICATION_JSON_VALUE})
-  @Operation(
-      operationId = "submitBatch",
-      summary = "Submit up to 10 000 items of one type as one request",
-      description =
-          "The body has one item per line, each a JSON value of at most 1 MiB that fits the schema"
-              + " of the work type; or it is one JSON document with the members type and items. If"
-              + " an item is wrong, nothing is submitted. Several workers share the items.",
-      parameters = {
-        @Parameter(
-            name = "type",
-            in = ParameterIn.QUERY,
-            description = "Work type; required unless the body has it.",
-            example = "echo",
-            schema = @Schema(type = "string")),
-        @Parameter(
-            name = "delivery",
-            in = ParameterIn.QUERY,
-            description = "As for a job, for each item.",
-            schema =
-                @Schema(
-                    type = "string",
-                    allowableValues = {"AT_LEAST_ONCE", "AT_MOST_ONCE"})),
-        @Parameter(
-            name = "policy",
-            in = ParameterIn.QUERY,
-            description = "How to choose the workers, as for a job.",
-            schema = @Schema(implementation = SelectionPolicy.class))
-      },
-      requestBody =
-          @io.swagger.v3.oas.annotations.parameters.RequestBody(
-              required = true,
-              // Generated clients send the first one.
-              content = {
-                @Content(
-                    mediaType = MediaType.APPLICATION_JSON_VALUE,
-                    schema = @Schema(ref = "#/components/schemas/BatchSubmission"),
-                    examples =
-                        @ExampleObject(
-                            name = "echo",
-                            value = "{\"type\":\"echo\",\"items\":[{\"n\":1},{\"n\":2}]}")),
-                @Content(
-                    mediaType = ShareFormat.ITEMS_MEDIA_TYPE,
-                    schema = @Schema(type = "string"),
-                    examples = @ExampleObject(name = "echo", value = "{\"n\":1}\n{\"n\":2}\n"))
-              }))
-  @SubmissionCall
-  @SubmissionCall.Options
-  @Problems(ProblemType.INVALID_BATCH)
   ResponseEntity<BatchView> submit(
-      @Parameter(hidden = true) HttpServletRequest request,
+      HttpServletRequest request,
       @RequestBody(required = false) byte @Nullable [] body,
-      @SubmissionCall.Key @RequestHeader("Idempotency-Key") @Nullable String idempotencyKey,
-      @Parameter(description = WaitPreference.DESCRIPTION, example = "wait=20")
-          @RequestHeader("Prefer")
-          @Nullable String prefer) {
+      @RequestHeader("Idempotency-Key") @Nullable String idempotencyKey,
+      @RequestHeader("Prefer") @Nullable String prefer) {
     JobRequest batch =
         reader.batch(
             request,
@@ -139,23 +76,15 @@ final class BatchController {
   }
 
   @GetMapping({PATH + "/{id}", CrawlController.PATH + "/{id}"})
-  @Operation(operationId = "getBatch", summary = "Show a batch")
-  @Problems({ProblemType.BATCH_NOT_FOUND, ProblemType.REQUESTER_UNREACHABLE})
-  BatchView find(@PathVariable @Schema(format = "uuid") String id) {
+  BatchView find(@PathVariable String id) {
     return view(batch(id));
   }
 
   @GetMapping(PATH)
-  @Operation(
-      operationId = "listBatches",
-      summary = "List the batches that were submitted to this peer",
-      description = "The newest first.")
-  @Problems(ProblemType.INVALID_REQUEST)
   Page.Batches list(
-      @Parameter(description = "Only batches of this work type, such as echo.") @RequestParam
-          @Nullable String type,
-      @PageLimit @RequestParam @Nullable String limit,
-      @PageCursor @RequestParam @Nullable String cursor) {
+      @RequestParam @Nullable String type,
+      @RequestParam @Nullable String limit,
+      @RequestParam @Nullable String cursor) {
     JobPage page =
         page(
             Parameters.workType(type), Parameters.jobId("cursor", cursor), Parameters.limit(limit));
@@ -164,16 +93,7 @@ final class BatchController {
 
   @PostMapping({PATH + "/{id}/cancel", CrawlController.PATH + "/{id}/cancel"})
   @ResponseStatus(HttpStatus.ACCEPTED)
-  @Operation(
-      operationId = "cancelBatch",
-      summary = "Cancel a batch",
-      description = "Items that have a result keep it.")
-  @Problems({
-    ProblemType.BATCH_NOT_FOUND,
-    ProblemType.JOB_FINISHED,
-    ProblemType.REQUESTER_UNREACHABLE
-  })
-  BatchView cancel(@PathVariable @Schema(format = "uuid") String id) {
+  BatchView cancel(@PathVariable String id) {
     return view(submissions.cancel(batch(id).id()).orElseThrow(() -> Parameters.batchNotFound(id)));
   }
 

@@ -7,13 +7,6 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.rest.problem.Problems;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.Parameter;
-import io.swagger.v3.oas.annotations.media.Content;
-import io.swagger.v3.oas.annotations.media.Schema;
-import io.swagger.v3.oas.annotations.responses.ApiResponse;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -33,7 +26,6 @@ import org.springframework.web.bind.annotation.RestController;
  * read from the journal when the client has the last.
  */
 @RestController
-@Tag(name = "batches")
 final class BatchResultsController {
 
   /** Longest wait for memory that other clients use. */
@@ -54,50 +46,13 @@ final class BatchResultsController {
   @GetMapping(
       path = {BatchController.PATH + "/{id}/results", CrawlController.PATH + "/{id}/results"},
       produces = ShareFormat.ITEMS_MEDIA_TYPE)
-  @Operation(
-      operationId = "getBatchResults",
-      summary = "Read the results of the items",
-      description =
-          "One line for each item that is over, in the order in which workers returned their"
-              + " shares: {\"item\":7,\"result\":…},"
-              + " {\"item\":7,\"mediaType\":\"…\",\"base64\":\"…\"} if the result is not JSON, or"
-              + " {\"item\":7,\"failure\":{…}}. Items are counted from 1. A page of a"
-              + " crawl without a result has its url too.",
-      responses =
-          @ApiResponse(
-              responseCode = "200",
-              description = "The lines.",
-              content =
-                  @Content(
-                      mediaType = ShareFormat.ITEMS_MEDIA_TYPE,
-                      schema = @Schema(type = "string"))))
-  @Problems({
-    ProblemType.BATCH_NOT_FOUND,
-    ProblemType.INVALID_REQUEST,
-    ProblemType.OVERLOADED,
-    ProblemType.REQUESTER_UNREACHABLE,
-    ProblemType.TOO_MANY_STREAMS
-  })
   void results(
-      @PathVariable @Schema(format = "uuid") String id,
-      @Parameter(description = "true: continue until the end, with an empty line now and then.")
-          @Schema(type = "boolean", defaultValue = "false")
-          @RequestParam(defaultValue = "false")
-          boolean follow,
-      @Parameter(description = "true: only the items that failed.")
-          @Schema(type = "boolean", defaultValue = "false")
-          @RequestParam(defaultValue = "false")
-          boolean failed,
-      @Parameter(
-              description =
-                  "Item of the last line that the client has, to get only the lines after it. All"
-                      + " lines come again if the peer has restarted since, or if the batch ended"
-                      + " long ago.")
-          @Schema(type = "integer", minimum = "1")
-          @RequestParam
-          @Nullable String after,
+      @PathVariable String id,
+      @RequestParam(defaultValue = "false") boolean follow,
+      @RequestParam(defaultValue = "false") boolean failed,
+      @RequestParam @Nullable String after,
       HttpServletRequest request,
-      @Parameter(hidden = true) HttpServletResponse response)
+      HttpServletResponse response)
       throws IOException, InterruptedException {
     int last = after == null ? 0 : (int) Parameters.number("after", after, 1, BatchItem.NUMBER_MAX);
     send(

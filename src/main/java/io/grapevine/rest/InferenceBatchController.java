@@ -12,7 +12,6 @@ import io.grapevine.rest.model.BatchView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.work.models.InferenceHandler;
-import io.swagger.v3.oas.annotations.Hidden;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -36,7 +35,6 @@ import tools.jackson.databind.node.ObjectNode;
  * The calls for batches of OpenAI's API (github.com/openai/openai-openapi). They show batches of
  * the work type {@code inference}, and store nothing beside these.
  */
-@Hidden
 @RestController
 @RequestMapping(InferenceBatchController.PATH)
 final class InferenceBatchController {

@@ -11,7 +11,6 @@ import io.grapevine.job.ShareFormat;
 import io.grapevine.rest.UploadedFiles.Upload;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import io.swagger.v3.oas.annotations.Hidden;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -40,7 +39,6 @@ import tools.jackson.databind.node.ObjectNode;
  * The calls for files of OpenAI's API, for batches only. A client uploads the requests; the files
  * with the responses and the errors are views of the batch, and have its id.
  */
-@Hidden
 @RestController
 @RequestMapping(InferenceFileController.PATH)
 final class InferenceFileController {

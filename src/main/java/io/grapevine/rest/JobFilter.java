@@ -3,27 +3,12 @@ package io.grapevine.rest;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobStatus;
-import io.swagger.v3.oas.annotations.Parameter;
-import io.swagger.v3.oas.annotations.media.Schema;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /** The filters that the list of jobs and the stream of all jobs have in common, as text. */
-record JobFilter(
-    @Parameter(
-            description = "Only jobs in this state.",
-            schema = @Schema(implementation = JobStatus.class))
-        @Nullable String status,
-    @Parameter(
-            description = "Only jobs of this work type, such as echo.",
-            schema = @Schema(implementation = String.class))
-        @Nullable String type,
-    @Parameter(
-            description = "Only jobs whose latest attempt is at this peer: its id or its name.",
-            schema = @Schema(implementation = String.class))
-        @Nullable String worker) {
+record JobFilter(@Nullable String status, @Nullable String type, @Nullable String worker) {
 
   /** The query for jobs that also have the labels in the request. */
   JobQuery toQuery(

@@ -9,12 +9,6 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.rest.problem.Problems;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.headers.Header;
-import io.swagger.v3.oas.annotations.media.Schema;
-import io.swagger.v3.oas.annotations.responses.ApiResponse;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.Base64;
 import java.util.Set;
@@ -37,7 +31,6 @@ import org.springframework.web.bind.annotation.RestController;
  * types as a file.
  */
 @RestController
-@Tag(name = "jobs")
 final class JobResultController {
   /** Content of other peers runs no script and is isolated from this peer's pages. */
   static final String STRANGERS_POLICY = "sandbox; default-src 'none'";
@@ -58,27 +51,7 @@ final class JobResultController {
   }
 
   @GetMapping(JobController.PATH + "/{id}/result")
-  @Operation(
-      operationId = "getJobResult",
-      summary = "Fetch the result",
-      description = "The bytes as the worker delivered them, with its media type.",
-      responses =
-          @ApiResponse(
-              responseCode = "200",
-              description = "The result.",
-              headers = @Header(name = "ETag", description = "SHA-256 of the bytes."),
-              content =
-                  @io.swagger.v3.oas.annotations.media.Content(
-                      mediaType = "*/*",
-                      schema = @Schema(type = "string", format = "binary"))))
-  @Problems({
-    ProblemType.JOB_NOT_FOUND,
-    ProblemType.NO_RESULT,
-    ProblemType.OVERLOADED,
-    ProblemType.REQUESTER_UNREACHABLE
-  })
-  ResponseEntity<Resource> result(
-      @PathVariable @Schema(format = "uuid") String id, HttpServletRequest request) {
+  ResponseEntity<Resource> result(@PathVariable String id, HttpServletRequest request) {
     JobId jobId = Parameters.jobId(id);
     Job job = service.find(jobId).orElseThrow(() -> Parameters.jobNotFound(id));
     ContentRange content = service.result(jobId, 0, 0).orElseThrow(() -> noResult(job));
@@ -86,30 +59,7 @@ final class JobResultController {
   }
 
   @GetMapping(JobController.PATH + "/{id}/payload")
-  @Operation(
-      operationId = "getJobPayload",
-      summary = "Fetch the payload",
-      description =
-          "The bytes as they were submitted. Only the client that submitted the job gets them, and"
-              + " only from the peer that stores the job. No client gets the payload of a live"
-              + " job.",
-      responses =
-          @ApiResponse(
-              responseCode = "200",
-              description = "The payload.",
-              headers = @Header(name = "ETag", description = "SHA-256 of the bytes."),
-              content =
-                  @io.swagger.v3.oas.annotations.media.Content(
-                      mediaType = "*/*",
-                      schema = @Schema(type = "string", format = "binary"))))
-  @Problems({
-    ProblemType.JOB_NOT_FOUND,
-    ProblemType.PAYLOAD_PRIVATE,
-    ProblemType.OVERLOADED,
-    ProblemType.REQUESTER_UNREACHABLE
-  })
-  ResponseEntity<Resource> payload(
-      @PathVariable @Schema(format = "uuid") String id, HttpServletRequest request) {
+  ResponseEntity<Resource> payload(@PathVariable String id, HttpServletRequest request) {
     JobId jobId = Parameters.jobId(id);
     JobSpec job = service.find(jobId).orElseThrow(() -> Parameters.jobNotFound(id)).spec();
     if (job.delivery() == Delivery.LIVE) {

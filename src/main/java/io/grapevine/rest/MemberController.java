@@ -11,10 +11,6 @@ import io.grapevine.rest.model.MemberView;
 import io.grapevine.rest.model.Page;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.rest.problem.Problems;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.Parameter;
-import io.swagger.v3.oas.annotations.tags.Tag;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -30,7 +26,6 @@ import org.springframework.web.bind.annotation.RestController;
 
 /** The members of the private network. */
 @RestController
-@Tag(name = "network")
 final class MemberController {
   private final CoordinationService service;
   private final NetworkMembers members;
@@ -42,11 +37,6 @@ final class MemberController {
 
   @PostMapping(path = "/api/v1/network/invitations", produces = MediaType.APPLICATION_JSON_VALUE)
   @ResponseStatus(HttpStatus.CREATED)
-  @Operation(
-      operationId = "inviteMachine",
-      summary = "Invite a machine to the network",
-      description = "The line works for any number of machines until one is removed.")
-  @Problems(ProblemType.NETWORK_KEY_FIXED)
   InvitationView invite() {
     try {
       return InvitationView.of(members.invite());
@@ -56,10 +46,6 @@ final class MemberController {
   }
 
   @GetMapping(path = "/api/v1/network/members", produces = MediaType.APPLICATION_JSON_VALUE)
-  @Operation(
-      operationId = "listMembers",
-      summary = "List the members of the network",
-      description = "Includes members that are off, if this peer knows them.")
   Page.Members list() {
     PeerId self = service.names().self();
     Set<PeerId> connected = connected();
@@ -87,15 +73,7 @@ final class MemberController {
       path = "/api/v1/network/members/{peerId}",
       produces = MediaType.APPLICATION_JSON_VALUE)
   @ResponseStatus(HttpStatus.NO_CONTENT)
-  @Operation(
-      operationId = "removeMember",
-      summary = "Remove a machine from the network",
-      description =
-          "The other members get a new key and disconnect the machine. Members that are off do so"
-              + " when they are back.")
-  @Problems({ProblemType.INVALID_REQUEST, ProblemType.NOT_FOUND, ProblemType.NETWORK_KEY_FIXED})
-  void remove(
-      @Parameter(description = "Peer id of the machine.") @PathVariable("peerId") String peerId) {
+  void remove(@PathVariable("peerId") String peerId) {
     PeerId peer;
     try {
       peer = PeerId.parse(peerId);

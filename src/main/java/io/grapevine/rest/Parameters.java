@@ -12,14 +12,8 @@ import io.grapevine.rest.access.Access;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ValidationError;
-import io.swagger.v3.oas.annotations.Parameter;
-import io.swagger.v3.oas.annotations.media.Schema;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
-import java.lang.annotation.ElementType;
-import java.lang.annotation.Retention;
-import java.lang.annotation.RetentionPolicy;
-import java.lang.annotation.Target;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
@@ -38,26 +32,6 @@ final class Parameters {
   private static final int CLIENT_LENGTH_MAX = 128;
 
   private Parameters() {}
-
-  /** Describes the size of a page, which {@link #limit} reads. */
-  @Parameter(
-      description = "Most items in the page.",
-      schema =
-          @Schema(
-              type = "integer",
-              format = "int32",
-              minimum = "1",
-              maximum = "" + LIMIT_MAX,
-              defaultValue = "" + LIMIT_DEFAULT))
-  @Target(ElementType.PARAMETER)
-  @Retention(RetentionPolicy.RUNTIME)
-  @interface PageLimit {}
-
-  /** Describes where a page begins. */
-  @Parameter(description = "The nextCursor of the page before.")
-  @Target(ElementType.PARAMETER)
-  @Retention(RetentionPolicy.RUNTIME)
-  @interface PageCursor {}
 
   /** A text that is not an id names no job, so the response is the same as for an unknown one. */
   static JobId jobId(String text) {

@@ -52,7 +52,7 @@ final class SubmissionReader {
 
   /** Reads an example, so that the first client does not wait until the classes are loaded. */
   SubmissionReader() {
-    job(Examples.ECHO_CHOOSY.getBytes(UTF_8), "", null);
+    job("{\"type\":\"echo\",\"payload\":{},\"timeout\":\"PT10S\"}".getBytes(UTF_8), "", null);
   }
 
   /**

@@ -2,28 +2,19 @@ package io.grapevine.rest;
 
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ValidationError;
-import io.swagger.v3.oas.annotations.Operation;
-import io.swagger.v3.oas.annotations.Parameters;
-import io.swagger.v3.oas.annotations.enums.ParameterIn;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
-import java.lang.reflect.RecordComponent;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.stream.Stream;
-import org.springdoc.core.annotations.ParameterObject;
-import org.springframework.core.MethodParameter;
 import org.springframework.stereotype.Component;
-import org.springframework.web.bind.annotation.RequestParam;
-import org.springframework.web.method.HandlerMethod;
 import org.springframework.web.servlet.HandlerInterceptor;
+import org.springframework.web.servlet.HandlerMapping;
 import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
 /**
  * Refuses unknown query parameters. A list would otherwise ignore a misspelt filter and return
- * everything, and a job would run without the options that belong into its body. Calls without
- * parameters that are no part of the contract are not checked.
+ * everything, and a job would run without the options that belong into its body. Calls outside of
+ * the contract are not checked.
  */
 @Component
 final class UnknownParameters implements HandlerInterceptor, WebMvcConfigurer {
@@ -36,13 +27,11 @@ final class UnknownParameters implements HandlerInterceptor, WebMvcConfigurer {
   @Override
   public boolean preHandle(
       HttpServletRequest request, HttpServletResponse response, Object handler) {
-    if (request.getQueryString() != null && handler instanceof HandlerMethod call) {
-      Set<String> known = known(call);
-      Operation own = call.getMethodAnnotation(Operation.class);
-      // Reading the parameters would consume a body that is declared as a form.
-      if (!known.isEmpty() || (own != null && !own.hidden())) {
-        check(request.getParameterMap().keySet(), known);
-      }
+    if (request.getQueryString() != null
+        && request.getAttribute(HandlerMapping.BEST_MATCHING_PATTERN_ATTRIBUTE)
+            instanceof String path) {
+      Contract.queryParameters(request.getMethod(), path)
+          .ifPresent(known -> check(request.getParameterMap().keySet(), known));
     }
     return true;
   }
@@ -59,27 +48,5 @@ final class UnknownParameters implements HandlerInterceptor, WebMvcConfigurer {
                         : "; those are " + String.join(", ", known))));
       }
     }
-  }
-
-  /** Those that Spring reads, and those that the call reads itself and declares in the contract. */
-  private static Set<String> known(HandlerMethod call) {
-    Set<String> known = new TreeSet<>();
-    for (MethodParameter parameter : call.getMethodParameters()) {
-      if (parameter.hasParameterAnnotation(RequestParam.class)) {
-        known.add(parameter.getParameter().getName());
-      } else if (parameter.hasParameterAnnotation(ParameterObject.class)) {
-        for (RecordComponent component : parameter.getParameterType().getRecordComponents()) {
-          known.add(component.getName());
-        }
-      }
-    }
-    Operation operation = call.getMethodAnnotation(Operation.class);
-    Parameters shared = call.getMethodAnnotation(Parameters.class);
-    Stream.concat(
-            operation == null ? Stream.empty() : Stream.of(operation.parameters()),
-            shared == null ? Stream.empty() : Stream.of(shared.value()))
-        .filter(declared -> declared.in() == ParameterIn.QUERY)
-        .forEach(declared -> known.add(declared.name()));
-    return known;
   }
 }

@@ -14,8 +14,6 @@ import org.jspecify.annotations.Nullable;
  * requires, unknown preferences are ignored, and the first of repeated ones counts.
  */
 final class WaitPreference {
-  /** Describes the header in the contract. */
-  static final String DESCRIPTION = "wait=N: wait up to N seconds for the outcome (RFC 7240).";
 
   private static final Pattern WAIT = Pattern.compile("wait\\s*=\\s*\"?(\\d{1,9})\"?(\\s*;.*)?");
 

@@ -25,17 +25,7 @@ class OpenApiContractTest extends RestTest {
   void committedContractEqualsTheServedOne() throws Exception {
     HttpResponse<String> response = get("/v3/api-docs.yaml");
     assertThat(response.statusCode()).isEqualTo(200);
-    if (Boolean.getBoolean("openapi.renew")) {
-      Files.createDirectories(COMMITTED.getParent());
-      Files.writeString(COMMITTED, response.body(), UTF_8);
-    }
-
-    assertThat(response.body())
-        .as(
-            "%s differs from what the controllers say; if the difference is intended, renew it"
-                + " with: ./mvnw test -Dtest=OpenApiContractTest -Dopenapi.renew=true",
-            COMMITTED)
-        .isEqualTo(Files.exists(COMMITTED) ? Files.readString(COMMITTED, UTF_8) : "");
+    assertThat(response.body()).isEqualTo(Files.readString(COMMITTED, UTF_8));
   }
 
   @Test

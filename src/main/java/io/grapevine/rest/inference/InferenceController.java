@@ -16,7 +16,6 @@ import io.grapevine.rest.Submissions;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.work.models.InferenceHandler;
-import io.swagger.v3.oas.annotations.Hidden;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -33,7 +32,6 @@ import org.springframework.web.bind.annotation.RestController;
  * Has language models answer. A machine that has served the conversation before is preferred, since
  * its cache is warm.
  */
-@Hidden
 @RestController
 final class InferenceController {
 

@@ -10,7 +10,6 @@ import io.grapevine.rest.ModelDirectory;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
-import io.swagger.v3.oas.annotations.Hidden;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -21,7 +20,6 @@ import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
 
 /** Lists the language models of all machines. */
-@Hidden
 @RestController
 final class ModelController {
   /** The release whose API is answered here. Clients look at it to see what they can use. */

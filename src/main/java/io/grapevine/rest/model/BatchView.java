@@ -11,7 +11,6 @@ import io.grapevine.job.Refusal;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.model.JobView.FailureView;
 import io.grapevine.rest.model.JobView.RefusalView;
-import io.swagger.v3.oas.annotations.media.Schema;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,34 +20,26 @@ import org.jspecify.annotations.Nullable;
 
 /** The state of a batch, as JSON. */
 @JsonInclude(JsonInclude.Include.NON_NULL)
-@Schema(
-    name = "Batch",
-    description = "The state of a batch: many items of one work type in one request.")
 public record BatchView(
-    @Schema(format = "uuid") String id,
-    @Schema(example = "echo") String type,
-    @Schema(description = "Whether it is a crawl, whose items are pages.") boolean crawl,
-    @Schema(
-            description =
-                "RUNNING from the first share on. SUCCEEDED if every item has a result, FAILED if"
-                    + " some have none. A crawl has SUCCEEDED if any page has a result.")
-        JobStatus status,
+    String id,
+    String type,
+    boolean crawl,
+    JobStatus status,
     SortedMap<String, String> labels,
     Instant submittedAt,
-    @Schema(description = "Absent until the batch is over.") @Nullable Instant finishedAt,
-    @Schema(description = "Id of the peer that accepted the batch.") String requester,
-    @Schema(description = "Name of the requester; null if unknown.") @Nullable String requesterName,
-    @Schema(description = "Number of items.") int items,
-    @Schema(description = "Items that wait.") int queued,
-    @Schema(description = "Items that are at a worker, or will be soon.") int running,
-    @Schema(description = "Items with a result.") int succeeded,
-    @Schema(description = "Items that failed and are not retried.") int failed,
-    @Schema(description = "Shares of the batch that were given to workers so far.") int shares,
-    @Schema(description = "Workers that delivered results.") int workers,
-    @Schema(description = "Why items wait, as a sentence for people.") @Nullable String waitsFor,
-    @Schema(description = "Why workers do not take the items that wait: their latest answers.")
-        List<RefusalView> refusals,
-    @Schema(description = "Why not every item has a result.") @Nullable FailureView failure) {
+    @Nullable Instant finishedAt,
+    String requester,
+    @Nullable String requesterName,
+    int items,
+    int queued,
+    int running,
+    int succeeded,
+    int failed,
+    int shares,
+    int workers,
+    @Nullable String waitsFor,
+    List<RefusalView> refusals,
+    @Nullable FailureView failure) {
 
   /**
    * The view of a batch.

@@ -11,35 +11,27 @@ import io.grapevine.job.RefusalReason;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.model.JobView.FailureView;
 import io.grapevine.rest.model.JobView.ProgressView;
-import io.swagger.v3.oas.annotations.media.Schema;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /** An entry in the history of a job. All members but the first three depend on the kind. */
 @JsonInclude(JsonInclude.Include.NON_NULL)
-@Schema(
-    name = "JobEvent",
-    description =
-        "An entry in the history of a job. Its kind decides which optional members it has.")
 public record EventView(
-    @Schema(description = "Counts from 1; the id in the live stream.") int sequence,
+    int sequence,
     Kind kind,
     Instant at,
-    @Schema(description = "Peers that got the offer; 0 if none could be reached yet.")
-        @Nullable Integer recipients,
-    @Schema(description = "The worker that refused, was chosen or delivered.")
-        @Nullable String worker,
-    @Schema(description = "Name of that worker.") @Nullable String workerName,
-    @Schema(description = "Of a refusal.") @Nullable RefusalReason reason,
-    @Schema(description = "Attempt, counted from 1.") @Nullable Integer attempt,
-    @Schema(description = "Of the attempt.") @Nullable ProgressView progress,
-    @Schema(description = "Why the attempt ended.") @Nullable AttemptEnd end,
-    @Schema(description = "For people.") @Nullable String detail,
-    @Schema(description = "The peer that took the job over.") @Nullable String requester,
-    @Schema(description = "Name of that requester.") @Nullable String requesterName,
-    @Schema(description = "The outcome.") @Nullable JobStatus status,
-    @Schema(description = "Why there is no result. Of an attempt, only if no other worker tries.")
-        @Nullable FailureView failure) {
+    @Nullable Integer recipients,
+    @Nullable String worker,
+    @Nullable String workerName,
+    @Nullable RefusalReason reason,
+    @Nullable Integer attempt,
+    @Nullable ProgressView progress,
+    @Nullable AttemptEnd end,
+    @Nullable String detail,
+    @Nullable String requester,
+    @Nullable String requesterName,
+    @Nullable JobStatus status,
+    @Nullable FailureView failure) {
 
   /** The view of the entry at a place in the history, counted from 1. */
   public static EventView of(int sequence, JobEvent event, PeerNames names) {

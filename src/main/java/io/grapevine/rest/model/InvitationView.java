@@ -2,20 +2,10 @@ package io.grapevine.rest.model;
 
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.membership.Invitation;
-import io.swagger.v3.oas.annotations.media.Schema;
 import org.jspecify.annotations.Nullable;
 
 /** A line that lets machines join. */
-@Schema(
-    name = "Invitation",
-    description =
-        "A line that lets machines join the network. Keep it as secret as a password. It is valid"
-            + " until a machine is removed.")
-public record InvitationView(
-    @Schema(description = "The line.") String line,
-    @Schema(description = "Command to run on the new machine.") String command,
-    @Schema(description = "What to correct first; null if nothing is wrong.")
-        @Nullable String warning) {
+public record InvitationView(String line, String command, @Nullable String warning) {
 
   public static InvitationView of(Invitation invitation) {
     String line = invitation.toLine();

@@ -19,7 +19,6 @@ import io.grapevine.job.ScoredBid;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.libp2p.peer.PeerId;
-import io.swagger.v3.oas.annotations.media.Schema;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,66 +33,35 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The state of a job, as JSON. */
-@Schema(name = "Job", description = "The state of a job.")
 public record JobView(
     UUID id,
-    @Schema(example = "echo") String type,
-    @Schema(
-            description =
-                "QUEUED: it waits for a worker. SOLICITING: it is the next of its kind, and an"
-                    + " offer is out. DIALING: a worker was chosen. RUNNING: a worker has the job."
-                    + " The others are outcomes and final.")
-        JobStatus status,
-    @Schema(example = "{\"team\":\"search\"}") SortedMap<String, String> labels,
+    String type,
+    JobStatus status,
+    SortedMap<String, String> labels,
     Instant submittedAt,
-    @Schema(description = "Time of the outcome.") @Nullable Instant finishedAt,
-    @Schema(description = "Peer to which the job was submitted.") String requester,
-    @Schema(description = "Name of the requester; null if unknown.") @Nullable String requesterName,
-    @Schema(description = "Worker of the latest attempt.") @Nullable String worker,
-    @Schema(description = "Name of the worker; null if unknown.") @Nullable String workerName,
-    @Schema(pattern = Views.DURATION, example = "PT30S") @Nullable String timeout,
+    @Nullable Instant finishedAt,
+    String requester,
+    @Nullable String requesterName,
+    @Nullable String worker,
+    @Nullable String workerName,
+    @Nullable String timeout,
     @Nullable Integer maxAttempts,
     @Nullable Delivery delivery,
-    @Schema(description = "Requirements on the worker; null for none.")
-        @Nullable RequirementsView requirements,
-    @Schema(description = "How to choose the worker; null for the policy of the requester.")
-        @Nullable SelectionPolicy policy,
+    @Nullable RequirementsView requirements,
+    @Nullable SelectionPolicy policy,
     @Nullable Priority priority,
-    @Schema(description = "Whether a second worker may start when the first is slow.")
-        boolean hedged,
-    @Schema(
-            description = "Time for one attempt; null for the time that the job has left.",
-            pattern = Views.DURATION,
-            example = "PT10S")
-        @Nullable String attemptTimeout,
-    @Schema(description = "The only workers that may run it; empty for any.") List<String> workers,
-    @Schema(
-            description = "Time from submission to the first award; null before.",
-            pattern = Views.DURATION,
-            example = "PT0.002S")
-        @Nullable String queuedFor,
-    @Schema(
-            description = "What a job without a worker waits for, in a sentence; null in lists.",
-            example = "gpu-box is busy until about 14:05 CET. 3 such jobs wait.")
-        @Nullable String waitsFor,
-    @Schema(description = "Progress of the latest attempt; null if none runs.")
-        @Nullable ProgressView progress,
-    @Schema(description = "Attempts in the order of their start.") List<AttemptView> attempts,
-    @Schema(
-            description =
-                "The workers that were considered for each attempt, the chosen one first.")
-        List<BidView> bids,
-    @Schema(description = "Workers that know the type and would not do a job that none did.")
-        List<RefusalView> refusals,
-    @Schema(description = "Why there is no result; only with an outcome other than SUCCEEDED.")
-        @Nullable FailureView failure,
-    @Schema(description = "What the worker delivered; only with SUCCEEDED.")
-        @Nullable ResultView result,
-    @Schema(
-            description =
-                "True if the requester cannot be reached. Then the answer has only what the outcome"
-                    + " told all peers; everything else is null or empty.")
-        boolean outcomeOnly) {
+    boolean hedged,
+    @Nullable String attemptTimeout,
+    List<String> workers,
+    @Nullable String queuedFor,
+    @Nullable String waitsFor,
+    @Nullable ProgressView progress,
+    List<AttemptView> attempts,
+    List<BidView> bids,
+    List<RefusalView> refusals,
+    @Nullable FailureView failure,
+    @Nullable ResultView result,
+    boolean outcomeOnly) {
 
   /** Names of all members. */
   public static final Set<String> MEMBERS =
@@ -218,21 +186,16 @@ public record JobView(
     return waited.isNegative() ? Duration.ZERO : waited;
   }
 
-  @Schema(name = "Attempt", description = "One try at one worker.")
   public record AttemptView(
-      @Schema(description = "Counts from 1.") int number,
+      int number,
       String worker,
-      @Schema(description = "Name of the worker; null if unknown.") @Nullable String workerName,
-      @Schema(description = "When its bid was chosen.") Instant awardedAt,
-      @Schema(
-              description =
-                  "When the worker accepted the job; or, if that is not known, when the attempt was"
-                      + " given up.")
-          @Nullable Instant startedAt,
-      @Schema(description = "When the attempt ended.") @Nullable Instant endedAt,
-      @Schema(description = "Why it ended.") @Nullable AttemptEnd end,
-      @Schema(description = "Details for people; may be empty.") String detail,
-      @Schema(description = "The latest progress report.") @Nullable ProgressView progress) {
+      @Nullable String workerName,
+      Instant awardedAt,
+      @Nullable Instant startedAt,
+      @Nullable Instant endedAt,
+      @Nullable AttemptEnd end,
+      String detail,
+      @Nullable ProgressView progress) {
     static AttemptView of(Job.Attempt attempt, PeerNames names) {
       return new AttemptView(
           attempt.id().number(),
@@ -247,23 +210,13 @@ public record JobView(
     }
   }
 
-  @Schema(name = "Bid", description = "A worker that was considered for an attempt.")
   public record BidView(
-      @Schema(description = "The attempt for which it was considered.") int attempt,
+      int attempt,
       String worker,
-      @Schema(description = "Name of the worker; null if unknown.") @Nullable String workerName,
-      @Schema(
-              description =
-                  "Seconds in which the result was expected from there; lower is better. 0 if no"
-                      + " such run was known.",
-              example = "0.25")
-          double score,
-      @Schema(
-              description =
-                  "CHOSEN: has the job, or delivered the result. FAILED: was chosen and failed."
-                      + " BUSY: held no slot for it. REJECTED: another one was better.")
-          BidVerdict verdict,
-      @Schema(description = "Slots that the worker held for such jobs.") int freeSlots,
+      @Nullable String workerName,
+      double score,
+      BidVerdict verdict,
+      int freeSlots,
       LoadView load) {
 
     static Stream<BidView> of(Job.Attempt attempt, PeerNames names) {
@@ -296,12 +249,8 @@ public record JobView(
     }
   }
 
-  @Schema(name = "Refusal", description = "A worker's refusal to bid for a job.")
   public record RefusalView(
-      String worker,
-      @Schema(description = "Name of the worker; null if unknown.") @Nullable String workerName,
-      RefusalReason reason,
-      @Schema(description = "For people; may be empty.") String detail) {
+      String worker, @Nullable String workerName, RefusalReason reason, String detail) {
     static RefusalView of(Refusal refusal, PeerNames names) {
       return new RefusalView(
           refusal.worker().toString(),
@@ -311,11 +260,7 @@ public record JobView(
     }
   }
 
-  @Schema(name = "Progress", description = "Progress of an attempt.")
-  public record ProgressView(
-      @Schema(minimum = "0", maximum = "100") int percent,
-      @Schema(description = "For people; may be empty.") String message,
-      @Schema(description = "When the requester received it.") Instant at) {
+  public record ProgressView(int percent, String message, Instant at) {
     static @Nullable ProgressView of(@Nullable Progress progress, @Nullable Instant at) {
       return progress == null || at == null
           ? null
@@ -323,16 +268,7 @@ public record JobView(
     }
   }
 
-  @Schema(name = "Failure", description = "Why a job did not succeed.")
-  public record FailureView(
-      @Schema(description = "For programs.") FailureCode code,
-      @Schema(description = "For people: what happened and what to do.") String detail,
-      @Schema(
-              description =
-                  "Whether the same request may succeed if it is submitted again. False if it would"
-                      + " fail again, if the client cancelled it, and if it may run only once and"
-                      + " may have run.")
-          boolean retryable) {
+  public record FailureView(FailureCode code, String detail, boolean retryable) {
     static @Nullable FailureView of(@Nullable Failure failure) {
       return failure == null
           ? null
@@ -340,13 +276,7 @@ public record JobView(
     }
   }
 
-  @Schema(name = "Load", description = "Load of a worker, as it reports it.")
-  public record LoadView(
-      @Schema(description = "Running attempts.") int running,
-      @Schema(description = "Slots that are held for requesters.") int reserved,
-      @Schema(description = "Most attempts that run at once.") int slots,
-      @Schema(description = "Share of the processors in use, 0 to 1.") double cpu,
-      @Schema(description = "Share of the memory in use, 0 to 1.") double memory) {
+  public record LoadView(int running, int reserved, int slots, double cpu, double memory) {
     static LoadView of(Load load) {
       return new LoadView(load.running(), load.reserved(), load.slots(), load.cpu(), load.memory());
     }

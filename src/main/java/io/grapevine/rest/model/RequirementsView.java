@@ -3,12 +3,10 @@ package io.grapevine.rest.model;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
-import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Requirements on the worker; {@link SubmissionSchema} describes them. */
-@Schema(name = "Requirements")
 public record RequirementsView(@Nullable List<Item> hard, @Nullable List<Item> soft) {
 
   static @Nullable RequirementsView of(Requirements requirements) {
@@ -19,7 +17,6 @@ public record RequirementsView(@Nullable List<Item> hard, @Nullable List<Item> s
             requirements.soft().stream().map(Item::of).toList());
   }
 
-  @Schema(name = "Requirement")
   public record Item(String attribute, Comparison is, String value) {
     static Item of(Requirement requirement) {
       return new Item(requirement.attribute(), requirement.comparison(), requirement.value());

@@ -4,7 +4,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.ContentRange;
 import io.grapevine.job.Job;
 import io.grapevine.job.Receipt;
-import io.swagger.v3.oas.annotations.media.Schema;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,22 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param digest absent in lists: the one in the receipt has a key
  * @param json absent in lists, if it is not JSON, or if it is larger than {@link #JSON_SIZE_MAX}
  */
-@Schema(
-    name = "Result",
-    description = "The result of a job; its bytes are at /api/v1/jobs/{id}/result.")
 public record ResultView(
-    @Schema(description = "Null in lists.", example = "application/json")
-        @Nullable String mediaType,
-    @Schema(description = "Size in bytes.") long size,
-    @Schema(
-            description = "SHA-256 of the bytes, in hexadecimal. Null in lists.",
-            example = "44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a")
-        @Nullable String digest,
-    @Schema(
-            description =
-                "The result itself if it is JSON of at most 64 KiB, as the worker wrote it. Null in"
-                    + " lists.")
-        @Nullable RawJson json) {
+    @Nullable String mediaType, long size, @Nullable String digest, @Nullable RawJson json) {
 
   /** Largest JSON that is shown inside of a job, in bytes. */
   public static final int JSON_SIZE_MAX = 64 * 1024;

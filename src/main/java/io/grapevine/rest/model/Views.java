@@ -6,12 +6,6 @@ import org.jspecify.annotations.Nullable;
 
 /** What several views share. */
 public final class Views {
-  /**
-   * Form of durations in the contract: ISO 8601, with fractions of a second. JSON Schema's own
-   * format {@code duration} has none (RFC 3339 appendix A), so that it cannot be stated.
-   */
-  public static final String DURATION =
-      "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$";
 
   private Views() {}
 

@@ -1,7 +1,6 @@
 package io.grapevine.rest.problem;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.swagger.v3.oas.annotations.media.Schema;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -12,20 +11,13 @@ import org.jspecify.annotations.Nullable;
  * @param errors the parts of the request that are wrong; absent if there are none to name
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
-@Schema(description = "The body of every error, as RFC 9457 defines it.")
 public record Problem(
-    @Schema(
-            description = "Relative reference that identifies the type of problem; a closed list.",
-            example = "/problems/job-not-found")
-        String type,
-    @Schema(description = "The same for each problem of a type.", example = "Job not found")
-        String title,
-    @Schema(description = "HTTP status of the answer.", example = "404") int status,
-    @Schema(description = "What happened and what to do.") String detail,
-    @Schema(description = "Id of this occurrence in the log of the peer.")
-        @Nullable String instance,
-    @Schema(description = "The parts of the request that are wrong.")
-        @Nullable List<ValidationError> errors) {
+    String type,
+    String title,
+    int status,
+    String detail,
+    @Nullable String instance,
+    @Nullable List<ValidationError> errors) {
 
   static Problem of(ProblemType type, String detail) {
     return of(ProblemException.of(type, detail));

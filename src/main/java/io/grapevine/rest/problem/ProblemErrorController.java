@@ -1,6 +1,5 @@
 package io.grapevine.rest.problem;
 
-import io.swagger.v3.oas.annotations.Hidden;
 import jakarta.servlet.RequestDispatcher;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -15,7 +14,6 @@ import org.springframework.web.bind.annotation.RestController;
  * Answers errors that the servlet container dispatches: those of filters, and of requests that
  * never reached a handler. Replaces Boot's controller and its HTML page.
  */
-@Hidden
 @RestController
 final class ProblemErrorController implements ErrorController {
 

@@ -1,7 +1,6 @@
 package io.grapevine.rest.problem;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.swagger.v3.oas.annotations.media.Schema;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,15 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param detail what is expected
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
-@Schema(name = "Fault", description = "An error in a request.")
 public record ValidationError(
-    @Schema(
-            description = "JSON Pointer (RFC 6901) into the body; empty for the whole.",
-            example = "/payload/url")
-        @Nullable String pointer,
-    @Schema(description = "Name of the query or path parameter.") @Nullable String parameter,
-    @Schema(description = "Name of the header field.") @Nullable String header,
-    @Schema(description = "What is expected there.") String detail) {
+    @Nullable String pointer, @Nullable String parameter, @Nullable String header, String detail) {
 
   public static ValidationError at(String pointer, String detail) {
     return new ValidationError(pointer, null, null, detail);

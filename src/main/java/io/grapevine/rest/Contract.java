@@ -1,0 +1,71 @@
+package io.grapevine.rest;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.toCollection;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.yaml.snakeyaml.Yaml;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * The OpenAPI contract: {@code openapi/grapevine.yaml}, which the build copies beside this class.
+ */
+public final class Contract {
+  private static final String TEXT = read();
+  private static final JsonNode TREE = JsonMapper.shared().valueToTree(new Yaml().load(TEXT));
+
+  private Contract() {}
+
+  private static String read() {
+    try (InputStream file = requireNonNull(Contract.class.getResourceAsStream("grapevine.yaml"))) {
+      return new String(file.readAllBytes(), UTF_8);
+    } catch (IOException broken) {
+      throw new UncheckedIOException(broken);
+    }
+  }
+
+  /** The file with its comments, for a client that sees this peer at the given path. */
+  static String yaml(String serverPath) {
+    return TEXT.replace("- url: /\n", "- url: " + serverPath + "\n");
+  }
+
+  /** The same as JSON. */
+  static JsonNode json(String serverPath) {
+    JsonNode copy = TREE.deepCopy();
+    copy.withObject("/servers/0").put("url", serverPath);
+    return copy;
+  }
+
+  /**
+   * The names of a call's query parameters, sorted.
+   *
+   * @param path a template such as {@code /api/v1/jobs/{id}}
+   * @return empty if the contract does not have the call
+   */
+  static Optional<Set<String>> queryParameters(String method, String path) {
+    return TREE.path("paths")
+        .path(path)
+        .optional(method.equals("HEAD") ? "get" : method.toLowerCase(Locale.ROOT))
+        .map(
+            call ->
+                call.path("parameters")
+                    .valueStream()
+                    .map(Contract::resolve)
+                    .filter(parameter -> parameter.path("in").asString().equals("query"))
+                    .map(parameter -> parameter.path("name").asString())
+                    .collect(toCollection(TreeSet::new)));
+  }
+
+  /** The target of a reference; any other node itself. */
+  static JsonNode resolve(JsonNode node) {
+    return node.has("$ref") ? TREE.requiredAt(node.path("$ref").asString().substring(1)) : node;
+  }
+}

@@ -1,0 +1,49 @@
+package io.grapevine.rest;
+
+import jakarta.servlet.http.HttpServletRequest;
+import org.springdoc.core.configuration.SpringDocConfiguration;
+import org.springdoc.core.properties.SpringDocConfigProperties;
+import org.springdoc.core.providers.ObjectMapperProvider;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.http.MediaType;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.databind.JsonNode;
+
+/** Serves the contract to Swagger UI and to generators of clients. */
+@RestController
+final class ContractController {
+  @GetMapping(path = "/v3/api-docs", produces = MediaType.APPLICATION_JSON_VALUE)
+  JsonNode json(HttpServletRequest request) {
+    return Contract.json(serverPath(request));
+  }
+
+  @GetMapping(path = "/v3/api-docs.yaml", produces = "application/vnd.oai.openapi")
+  String yaml(HttpServletRequest request) {
+    return Contract.yaml(serverPath(request));
+  }
+
+  private static String serverPath(HttpServletRequest request) {
+    return request.getContextPath().isEmpty() ? "/" : request.getContextPath();
+  }
+
+  /** The beans that springdoc needs to serve Swagger UI while its generator is off. */
+  @Configuration(proxyBeanMethods = false)
+  static class SwaggerUiConfiguration {
+    @Bean
+    SpringDocConfiguration springDocConfiguration() {
+      return new SpringDocConfiguration();
+    }
+
+    @Bean
+    SpringDocConfigProperties springDocConfigProperties() {
+      return new SpringDocConfigProperties();
+    }
+
+    @Bean
+    ObjectMapperProvider springDocObjectMappers(SpringDocConfigProperties properties) {
+      return new ObjectMapperProvider(properties);
+    }
+  }
+}
