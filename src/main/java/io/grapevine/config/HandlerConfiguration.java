@@ -1,7 +1,6 @@
 package io.grapevine.config;
 
 import io.grapevine.job.WorkType;
-import io.grapevine.work.HandlerCatalog;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.echo.EchoHandler;
@@ -10,6 +9,7 @@ import io.grapevine.work.http.HttpEndpoint;
 import io.grapevine.work.http.HttpForwardHandler;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.models.InferenceHandler;
+import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.web.NameResolver;
 import io.grapevine.work.web.WebScrapeHandler;
 import java.security.NoSuchAlgorithmException;

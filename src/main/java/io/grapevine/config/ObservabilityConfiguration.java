@@ -20,7 +20,7 @@ import io.grapevine.observability.PeerGauges;
 import io.grapevine.observability.Spans;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
-import io.grapevine.work.HandlerCatalog;
+import io.grapevine.work.runner.HandlerCatalog;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.tracing.Tracer;

@@ -2,8 +2,8 @@ package io.grapevine.config;
 
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.PeerHttp;
-import io.grapevine.coordination.SharedPace;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.job.SharedPace;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.libp2p.host.Host;

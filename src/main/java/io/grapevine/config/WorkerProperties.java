@@ -3,7 +3,7 @@ package io.grapevine.config;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.work.Availability;
+import io.grapevine.work.runner.Availability;
 import io.grapevine.worker.RequesterRules;
 import io.grapevine.worker.ResultSpill;
 import io.grapevine.worker.WorkerConfig;

@@ -10,7 +10,7 @@ import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.SubmissionSchema;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ValidationError;
-import io.grapevine.work.JsonSchema;
+import io.grapevine.work.runner.JsonSchema;
 import jakarta.servlet.http.HttpServletRequest;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;

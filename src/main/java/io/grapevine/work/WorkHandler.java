@@ -2,9 +2,9 @@ package io.grapevine.work;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.Model;
+import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
-import io.grapevine.worker.Readiness;
 import java.util.List;
 
 /**

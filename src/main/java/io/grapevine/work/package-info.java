@@ -1,9 +1,7 @@
 /**
- * Runs jobs on a worker. A work type implements {@link io.grapevine.work.WorkHandler}. {@link
- * io.grapevine.work.HandlerCatalog} has all handlers and checks payloads against their schemas.
- * {@link io.grapevine.work.HandlerRunner} runs each attempt and reports how it ended. {@link
- * io.grapevine.work.FileResultStore} keeps results until their requester has them. The packages
- * {@code echo}, {@code scrape}, {@code http} and {@code inference} have the built-in work types.
+ * The interface of work types: implement {@link io.grapevine.work.WorkHandler}. With the values in
+ * {@code job}, it is all that a work type knows of its peer. The built-in work types in {@code
+ * echo}, {@code http}, {@code web} and {@code models} use it like any other.
  */
 @NullMarked
 package io.grapevine.work;

@@ -8,6 +8,7 @@ import io.grapevine.job.Bid;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Load;
 import io.grapevine.job.Offer;
+import io.grapevine.job.Readiness;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.Requirement;

@@ -1,6 +1,7 @@
 package io.grapevine.worker;
 
 import io.grapevine.job.Offer;
+import io.grapevine.job.Readiness;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;

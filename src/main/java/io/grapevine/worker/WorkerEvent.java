@@ -6,6 +6,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Progress;
+import io.grapevine.job.Readiness;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;

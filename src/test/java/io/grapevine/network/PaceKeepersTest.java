@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.coordination.KnownPeer;
-import io.grapevine.coordination.SharedPace;
 import io.grapevine.job.Announcement;
+import io.grapevine.job.SharedPace;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;

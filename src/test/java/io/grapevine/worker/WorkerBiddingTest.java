@@ -13,6 +13,7 @@ import io.grapevine.job.Bid;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Load;
 import io.grapevine.job.Offer;
+import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.Sampling;

@@ -14,6 +14,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Progress;
+import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.WorkType;

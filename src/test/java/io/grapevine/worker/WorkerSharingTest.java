@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.Bid;
 import io.grapevine.job.Comparison;
+import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirement;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.Settings;

@@ -1,12 +1,12 @@
 package io.grapevine.work.http;
 
+import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
-import io.grapevine.worker.Readiness;
 import java.io.IOException;
 
 /**

@@ -1,6 +1,6 @@
 package io.grapevine.work.web;
 
-import io.grapevine.coordination.SharedPace;
+import io.grapevine.job.SharedPace;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.BoundedHttpClient;

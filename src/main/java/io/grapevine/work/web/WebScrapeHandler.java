@@ -1,15 +1,15 @@
 package io.grapevine.work.web;
 
-import io.grapevine.coordination.SharedPace;
 import io.grapevine.job.Attributes;
+import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
+import io.grapevine.job.SharedPace;
 import io.grapevine.job.WorkType;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.web.page.PlainText;
-import io.grapevine.worker.Readiness;
 import java.net.InetAddress;
 import java.util.Map;
 import java.util.Set;

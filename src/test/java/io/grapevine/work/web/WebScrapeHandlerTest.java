@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.work.HandlerCatalog;
-import io.grapevine.work.HandlerRunner;
-import io.grapevine.work.RunnerConfig;
 import io.grapevine.work.Runs;
 import io.grapevine.work.http.RawServer;
+import io.grapevine.work.runner.HandlerCatalog;
+import io.grapevine.work.runner.HandlerRunner;
+import io.grapevine.work.runner.RunnerConfig;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package io.grapevine.work;
+package io.grapevine.work.runner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,6 +7,8 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
+import io.grapevine.work.Runs;
+import io.grapevine.work.WorkResult;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,4 +1,4 @@
-package io.grapevine.work;
+package io.grapevine.work.runner;
 
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;

@@ -1,4 +1,4 @@
-package io.grapevine.work;
+package io.grapevine.work.runner;
 
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.WorkCatalog;
@@ -6,6 +6,7 @@ import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.Content;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
+import io.grapevine.work.WorkHandler;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Collections;

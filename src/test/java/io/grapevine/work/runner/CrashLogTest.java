@@ -1,4 +1,4 @@
-package io.grapevine.work;
+package io.grapevine.work.runner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.grapevine.work;
+package io.grapevine.work.runner;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;

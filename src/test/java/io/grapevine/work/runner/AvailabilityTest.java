@@ -1,8 +1,8 @@
-package io.grapevine.work;
+package io.grapevine.work.runner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.work.Availability.Hours;
+import io.grapevine.work.runner.Availability.Hours;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,4 +1,4 @@
-package io.grapevine.work;
+package io.grapevine.work.runner;
 
 import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.JobTracing;
@@ -8,12 +8,14 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Model;
+import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkHandler;
 import io.grapevine.worker.Assignment;
-import io.grapevine.worker.Readiness;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

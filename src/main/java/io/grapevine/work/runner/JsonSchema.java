@@ -1,4 +1,4 @@
-package io.grapevine.work;
+package io.grapevine.work.runner;
 
 import com.networknt.schema.Error;
 import com.networknt.schema.ExecutionContext;

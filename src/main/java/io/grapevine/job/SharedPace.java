@@ -1,11 +1,10 @@
-package io.grapevine.coordination;
+package io.grapevine.job;
 
-import io.grapevine.job.WorkType;
 import java.time.Duration;
 
 /**
- * Port: a pace that all workers of a work type keep together, such as that of the requests to one
- * web site. Safe for use by many threads.
+ * A pace that all workers of a work type keep together, such as that of the requests to one web
+ * site. Safe for use by many threads.
  */
 @FunctionalInterface
 public interface SharedPace {

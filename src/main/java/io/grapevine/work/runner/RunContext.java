@@ -1,5 +1,6 @@
-package io.grapevine.work;
+package io.grapevine.work.runner;
 
+import io.grapevine.work.JobContext;
 import java.io.OutputStream;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

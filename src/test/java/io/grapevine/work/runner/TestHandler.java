@@ -1,6 +1,10 @@
-package io.grapevine.work;
+package io.grapevine.work.runner;
 
 import io.grapevine.job.WorkType;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkHandler;
+import io.grapevine.work.WorkResult;
 
 /** A handler that is one lambda. */
 record TestHandler(WorkType type, String payloadSchema, String example, int concurrency, Work work)

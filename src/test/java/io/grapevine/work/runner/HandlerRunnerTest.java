@@ -1,4 +1,4 @@
-package io.grapevine.work;
+package io.grapevine.work.runner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,11 +10,15 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Progress;
+import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.Runs;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkResult;
 import io.grapevine.worker.Assignment;
-import io.grapevine.worker.Readiness;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;

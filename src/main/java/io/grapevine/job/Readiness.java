@@ -1,6 +1,5 @@
-package io.grapevine.worker;
+package io.grapevine.job;
 
-import io.grapevine.job.Attributes;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

@@ -1,10 +1,11 @@
-package io.grapevine.work;
+package io.grapevine.work.runner;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.TraceParent;
+import io.grapevine.work.WorkException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;

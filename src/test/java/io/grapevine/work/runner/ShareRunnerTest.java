@@ -1,4 +1,4 @@
-package io.grapevine.work;
+package io.grapevine.work.runner;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,6 +10,9 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.work.Runs;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkResult;
 import io.grapevine.worker.Assignment;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,10 +1,11 @@
-package io.grapevine.work;
+package io.grapevine.work.runner;
 
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.work.WorkException;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.List;

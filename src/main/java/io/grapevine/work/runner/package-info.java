@@ -1,0 +1,9 @@
+/**
+ * Adapter: runs work types. {@link io.grapevine.work.runner.HandlerCatalog} has all handlers and
+ * checks payloads against their schemas. {@link io.grapevine.work.runner.HandlerRunner} runs each
+ * attempt and reports how it ended.
+ */
+@NullMarked
+package io.grapevine.work.runner;
+
+import org.jspecify.annotations.NullMarked;
