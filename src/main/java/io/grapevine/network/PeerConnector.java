@@ -2,8 +2,8 @@ package io.grapevine.network;
 
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.job.WorkType;
-import io.grapevine.libp2p.host.MonotonicClock;
 import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.host.UptimeClock;
 import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.AddressScope;
@@ -56,7 +56,7 @@ final class PeerConnector {
   private final PeeringConfig config;
   private final Set<WorkType> ownTypes;
   private final NetworkObserver observer;
-  private final InstantSource clock = new MonotonicClock();
+  private final InstantSource clock = new UptimeClock();
   private final Map<WorkType, Instant> offeredTypes = new ConcurrentHashMap<>();
   private final Set<Thread> dials = ConcurrentHashMap.newKeySet();
   private final Thread thread;

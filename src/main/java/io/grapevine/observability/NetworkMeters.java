@@ -19,7 +19,7 @@ import static io.grapevine.observability.GrapevineMeter.STREAMS_OPENED;
 import static io.grapevine.observability.GrapevineMeter.tag;
 
 import io.grapevine.libp2p.gossip.GossipCounter;
-import io.grapevine.libp2p.host.Refusal;
+import io.grapevine.libp2p.host.HostRefusal;
 import io.grapevine.network.NetworkObserver;
 import io.grapevine.network.Topics;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -88,7 +88,7 @@ public final class NetworkMeters implements NetworkObserver {
   }
 
   @Override
-  public void refused(Refusal reason) {
+  public void refused(HostRefusal reason) {
     NETWORK_REFUSALS.increment(registry, tag(reason.kind()), tag(reason));
   }
 

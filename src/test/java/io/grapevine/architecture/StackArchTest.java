@@ -30,7 +30,7 @@ class StackArchTest {
   private static final Set<String> WALL_CLOCK_READERS =
       Set.of(
           "io.grapevine.libp2p.host.Host",
-          "io.grapevine.libp2p.host.MonotonicClock",
+          "io.grapevine.libp2p.host.UptimeClock",
           "io.grapevine.libp2p.pubsub.PubSub");
 
   private static final Map<String, Set<String>> WALL_CLOCK =

@@ -3,7 +3,7 @@ package io.grapevine.interop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.libp2p.host.Refusal;
+import io.grapevine.libp2p.host.HostRefusal;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import java.io.IOException;
 import java.time.Duration;
@@ -133,7 +133,8 @@ abstract class ConnectionSuite extends InteropSuite {
     assertThat(own.host().ping(foreign().id(), LIMIT)).isPositive();
     JsonNode answer = foreign().command("ping", own.id(), Map.of());
     assertThat(answer.path("roundTripMillis").asInt(-1)).isNotNegative();
-    assertThat(own.refusals()).doesNotContain(Refusal.PROTOCOL_VIOLATION, Refusal.HANDLER_FAILED);
+    assertThat(own.refusals())
+        .doesNotContain(HostRefusal.PROTOCOL_VIOLATION, HostRefusal.HANDLER_FAILED);
   }
 
   private JsonNode identityAtForeign(OwnPeer own) throws IOException {

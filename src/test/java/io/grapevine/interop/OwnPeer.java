@@ -7,8 +7,8 @@ import io.grapevine.libp2p.gossip.GossipCounter;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.HostConfig;
 import io.grapevine.libp2p.host.HostObserver;
+import io.grapevine.libp2p.host.HostRefusal;
 import io.grapevine.libp2p.host.ProtocolBinding;
-import io.grapevine.libp2p.host.Refusal;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.StreamHandler;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -45,7 +45,7 @@ final class OwnPeer implements AutoCloseable {
 
   private final Host host;
   private final List<String> opened = new CopyOnWriteArrayList<>();
-  private final List<Refusal> refusals = new CopyOnWriteArrayList<>();
+  private final List<HostRefusal> refusals = new CopyOnWriteArrayList<>();
   private final List<String> rejected = new CopyOnWriteArrayList<>();
   private final List<String> ended = new CopyOnWriteArrayList<>();
   private final List<ReceivedMessage> received = new CopyOnWriteArrayList<>();
@@ -124,7 +124,7 @@ final class OwnPeer implements AutoCloseable {
     return opened;
   }
 
-  List<Refusal> refusals() {
+  List<HostRefusal> refusals() {
     return refusals;
   }
 
@@ -234,7 +234,7 @@ final class OwnPeer implements AutoCloseable {
     }
 
     @Override
-    public void refused(Refusal reason) {
+    public void refused(HostRefusal reason) {
       refusals.add(reason);
     }
   }

@@ -11,7 +11,7 @@ import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ReservationId;
 import io.grapevine.ledger.LedgerStats;
 import io.grapevine.libp2p.gossip.GossipCounter;
-import io.grapevine.libp2p.host.Refusal;
+import io.grapevine.libp2p.host.HostRefusal;
 import io.grapevine.libp2p.resources.ResourceLimits;
 import io.grapevine.libp2p.resources.ResourceSnapshot;
 import io.grapevine.testing.FakeCoordinationService.Peers;
@@ -73,7 +73,7 @@ class OtherMetersTest {
     meters.bytesIn(10);
     meters.bytesIn(5);
     meters.bytesOut(7);
-    meters.refused(Refusal.GATED);
+    meters.refused(HostRefusal.GATED);
 
     assertThat(count("grapevine.connections.opened", "direction", "outbound")).isEqualTo(1);
     assertThat(count("grapevine.streams.opened", "protocol", "/grapevine/1/bid")).isEqualTo(2);

@@ -35,24 +35,24 @@ record BootstrapAddress(Multiaddr address) {
   }
 
   /** The candidates behind this address at this moment; queries the resolver for a name. */
-  List<Candidate> candidates(NameResolver resolver)
+  List<DialCandidate> candidates(DnsResolver resolver)
       throws UnknownHostException, MalformedException {
     if (address.ip().isPresent()) {
-      return List.of(Candidate.ofAddress(address, Source.BOOTSTRAP));
+      return List.of(DialCandidate.ofAddress(address, Source.BOOTSTRAP));
     }
     List<Multiaddr> places = isDnsAddr(address) ? resolveTexts(resolver) : resolve(resolver);
     Optional<byte[]> peer = address.peerIdBytes();
     if (peer.isPresent() && !isDnsAddr(address)) {
-      return List.of(Candidate.ofPeer(PeerId.decode(peer.get()), places, Source.BOOTSTRAP));
+      return List.of(DialCandidate.ofPeer(PeerId.decode(peer.get()), places, Source.BOOTSTRAP));
     }
-    List<Candidate> candidates = new ArrayList<>();
+    List<DialCandidate> candidates = new ArrayList<>();
     for (Multiaddr place : places) {
-      candidates.add(Candidate.ofAddress(place, Source.DNS));
+      candidates.add(DialCandidate.ofAddress(place, Source.DNS));
     }
     return candidates;
   }
 
-  private List<Multiaddr> resolve(NameResolver resolver) throws UnknownHostException {
+  private List<Multiaddr> resolve(DnsResolver resolver) throws UnknownHostException {
     MultiaddrProtocol family = address.components().getFirst().protocol();
     int port = address.tcpPort().orElseThrow();
     return resolver.resolve(address.host().orElseThrow()).stream()
@@ -71,7 +71,7 @@ record BootstrapAddress(Multiaddr address) {
   }
 
   /** The addresses in TXT records that can be dialled. */
-  List<Multiaddr> resolveTexts(NameResolver resolver) throws UnknownHostException {
+  List<Multiaddr> resolveTexts(DnsResolver resolver) throws UnknownHostException {
     List<Multiaddr> found = new ArrayList<>();
     List<Multiaddr> names = new ArrayList<>(List.of(address));
     for (int i = 0; i < names.size() && i < LOOKUPS_MAX; i++) {

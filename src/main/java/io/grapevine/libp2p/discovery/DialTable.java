@@ -50,7 +50,7 @@ final class DialTable {
   private final Map<Target, Entry> entries = new LinkedHashMap<>();
 
   private static final class Entry {
-    private Candidate candidate;
+    private DialCandidate candidate;
     private Instant lastOffered;
     private Instant dueAt;
     private boolean inFlight;
@@ -58,7 +58,7 @@ final class DialTable {
     private @Nullable PeerId answered;
     private Instant answeredAt = Instant.EPOCH;
 
-    Entry(Candidate candidate, Instant now) {
+    Entry(DialCandidate candidate, Instant now) {
       this.candidate = candidate;
       lastOffered = now;
       dueAt = now;
@@ -68,12 +68,12 @@ final class DialTable {
       return candidate.source();
     }
 
-    void offered(Candidate again, Instant now) {
+    void offered(DialCandidate again, Instant now) {
       lastOffered = now;
       LinkedHashSet<Multiaddr> addresses = new LinkedHashSet<>(again.addresses());
       addresses.addAll(candidate.addresses());
       candidate =
-          new Candidate(
+          new DialCandidate(
               candidate.target(),
               addresses.stream().limit(ADDRESSES_MAX).toList(),
               again.source().compareTo(source()) < 0 ? again.source() : source());
@@ -112,7 +112,7 @@ final class DialTable {
   }
 
   /** Adds or refreshes a candidate. A full table keeps the better ones. */
-  void offer(Candidate candidate, Instant now) {
+  void offer(DialCandidate candidate, Instant now) {
     if (candidate.addresses().isEmpty()) {
       return;
     }
@@ -120,7 +120,7 @@ final class DialTable {
       // Perhaps another process with a copy of this host's key, which the handshake detects.
       for (Multiaddr address : candidate.addresses()) {
         offer(
-            new Candidate(new Target.ToAddress(address), List.of(address), candidate.source()),
+            new DialCandidate(new Target.ToAddress(address), List.of(address), candidate.source()),
             now);
       }
       return;
@@ -134,7 +134,7 @@ final class DialTable {
   }
 
   /** The candidates to dial now. Each counts as running until its result is recorded. */
-  List<Candidate> due(Connected connected, Instant now) {
+  List<DialCandidate> due(Connected connected, Instant now) {
     removeStale(now);
     Set<Multiaddr> placesUnderWay = new HashSet<>();
     int underWay = 0;
@@ -145,7 +145,7 @@ final class DialTable {
       }
     }
     int wanted = config.connectionsTarget() - connected.peers().size() - underWay;
-    List<Candidate> dials = new ArrayList<>();
+    List<DialCandidate> dials = new ArrayList<>();
     for (Entry entry : inOrder()) {
       List<Multiaddr> addresses = entry.candidate.addresses();
       boolean hasRoom = underWay + dials.size() < config.dialsMax();

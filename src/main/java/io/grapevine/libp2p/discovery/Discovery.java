@@ -2,7 +2,7 @@ package io.grapevine.libp2p.discovery;
 
 import io.grapevine.libp2p.host.DialException;
 import io.grapevine.libp2p.host.Host;
-import io.grapevine.libp2p.host.MonotonicClock;
+import io.grapevine.libp2p.host.UptimeClock;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
@@ -47,7 +47,7 @@ public final class Discovery implements AutoCloseable {
 
   private final DiscoveryConfig config;
   private final LocalPeer local;
-  private final NameResolver resolver;
+  private final DnsResolver resolver;
   private final InstantSource clock;
   private final Optional<Mdns> mdns;
   private final CountDownLatch closed = new CountDownLatch(1);
@@ -56,7 +56,7 @@ public final class Discovery implements AutoCloseable {
   /** The latest failures of configured addresses. */
   private final Map<Target, Failure> unreached = new ConcurrentHashMap<>();
 
-  private record Failure(Candidate candidate, String why) {
+  private record Failure(DialCandidate candidate, String why) {
     String places() {
       return candidate.addresses().stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
@@ -71,7 +71,7 @@ public final class Discovery implements AutoCloseable {
   private boolean loggedForeign;
 
   private Discovery(
-      DiscoveryConfig config, LocalPeer local, NameResolver resolver, InstantSource clock) {
+      DiscoveryConfig config, LocalPeer local, DnsResolver resolver, InstantSource clock) {
     SecureRandom random = new SecureRandom();
     this.config = config;
     this.local = local;
@@ -90,11 +90,11 @@ public final class Discovery implements AutoCloseable {
    * @param host a started host; the caller closes it after this
    */
   public static Discovery start(Host host, DiscoveryConfig config) {
-    return start(config, new HostAdapter(host), new SystemResolver(), new MonotonicClock());
+    return start(config, new HostAdapter(host), new SystemResolver(), new UptimeClock());
   }
 
   static Discovery start(
-      DiscoveryConfig config, LocalPeer local, NameResolver resolver, InstantSource clock) {
+      DiscoveryConfig config, LocalPeer local, DnsResolver resolver, InstantSource clock) {
     Discovery discovery = new Discovery(config, local, resolver, clock);
     local.onDisconnected(
         peer -> discovery.change(() -> discovery.table.disconnected(peer, clock.instant())));
@@ -181,7 +181,7 @@ public final class Discovery implements AutoCloseable {
             : config.resolveInterval()));
   }
 
-  private void offer(Candidate candidate) {
+  private void offer(DialCandidate candidate) {
     change(() -> table.offer(candidate, clock.instant()));
   }
 
@@ -209,7 +209,7 @@ public final class Discovery implements AutoCloseable {
   /** Starts the dials that are due, then waits for a change or the next due time. */
   private void dialDue() throws InterruptedException {
     LocalPeer.Connected connected = local.connected();
-    List<Candidate> known =
+    List<DialCandidate> known =
         connected.peers().size() < config.connectionsTarget() ? local.known() : List.of();
     lock.lockInterruptibly();
     try {
@@ -228,14 +228,14 @@ public final class Discovery implements AutoCloseable {
     }
   }
 
-  private Thread start(Candidate candidate) {
+  private Thread start(DialCandidate candidate) {
     Thread thread = Thread.ofVirtual().name("discovery-dial-one").unstarted(() -> dial(candidate));
     dials.add(thread);
     thread.start();
     return thread;
   }
 
-  private void dial(Candidate candidate) {
+  private void dial(DialCandidate candidate) {
     Target target = candidate.target();
     try {
       PeerId answered = local.dial(candidate, config.dialLimit());
@@ -254,7 +254,7 @@ public final class Discovery implements AutoCloseable {
     }
   }
 
-  private void failed(Candidate candidate, IOException cause) {
+  private void failed(DialCandidate candidate, IOException cause) {
     Target target = candidate.target();
     boolean isConfigured = candidate.source() == Source.BOOTSTRAP;
     if (isConfigured) {
@@ -282,7 +282,7 @@ public final class Discovery implements AutoCloseable {
     }
   }
 
-  private static String describe(Candidate candidate) {
+  private static String describe(DialCandidate candidate) {
     return switch (candidate.target()) {
       case Target.ToAddress(Multiaddr address) -> "Address " + address;
       case Target.ToPeer(PeerId peer) -> "Peer " + peer + " at " + candidate.addresses();

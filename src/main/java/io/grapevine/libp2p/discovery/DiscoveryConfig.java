@@ -25,7 +25,7 @@ public record DiscoveryConfig(
     int connectionsTarget,
     int dialsMax,
     Duration dialLimit,
-    Backoff backoff,
+    DialBackoff backoff,
     Duration resolveInterval,
     Duration resolveIntervalAlone,
     int candidatesMax) {
@@ -58,7 +58,7 @@ public record DiscoveryConfig(
         Math.min(20, peersMax),
         8,
         Duration.ofSeconds(10),
-        new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(1)),
+        new DialBackoff(Duration.ofSeconds(1), Duration.ofMinutes(1)),
         Duration.ofSeconds(30),
         Duration.ofSeconds(3),
         1024);

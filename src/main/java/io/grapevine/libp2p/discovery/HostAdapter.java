@@ -59,14 +59,14 @@ record HostAdapter(Host host, LinkedHashSet<PeerId> configured) implements Local
    * another peer would answer.
    */
   @Override
-  public List<Candidate> known() {
+  public List<DialCandidate> known() {
     PeerStore store = host.peerStore();
     Set<Multiaddr> own = Set.copyOf(host.addresses());
     return store.peers().reversed().stream()
         .filter(peer -> !store.protocols(peer).isEmpty() && !host.isConnected(peer))
         .map(
             peer ->
-                Candidate.ofPeer(
+                DialCandidate.ofPeer(
                     peer,
                     store.addresses(peer).stream().filter(place -> !own.contains(place)).toList(),
                     Source.KNOWN))
@@ -76,7 +76,7 @@ record HostAdapter(Host host, LinkedHashSet<PeerId> configured) implements Local
   }
 
   @Override
-  public PeerId dial(Candidate candidate, Duration limit) throws IOException {
+  public PeerId dial(DialCandidate candidate, Duration limit) throws IOException {
     PeerId answered =
         switch (candidate.target()) {
           case Target.ToAddress(Multiaddr address) -> connect(address, limit);

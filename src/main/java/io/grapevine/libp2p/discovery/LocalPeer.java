@@ -27,10 +27,10 @@ interface LocalPeer {
   record Connected(PeerId self, Set<PeerId> peers, Set<Multiaddr> places) {}
 
   /** Peers that were connected before and may be dialled again. */
-  List<Candidate> known();
+  List<DialCandidate> known();
 
   /** Dials a candidate, no longer than the limit; returns the peer that answered. */
-  PeerId dial(Candidate candidate, Duration limit) throws IOException;
+  PeerId dial(DialCandidate candidate, Duration limit) throws IOException;
 
   /** Adds a listener for peers whose last connection has ended. */
   void onDisconnected(Consumer<PeerId> listener);

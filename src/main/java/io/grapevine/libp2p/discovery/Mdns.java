@@ -39,7 +39,7 @@ final class Mdns implements AutoCloseable {
 
   private final LocalPeer local;
   private final Supplier<Set<InetAddress>> links;
-  private final Consumer<Candidate> found;
+  private final Consumer<DialCandidate> found;
   private final String name;
   private final Map<InetAddress, Responder> responders = new LinkedHashMap<>();
 
@@ -57,7 +57,7 @@ final class Mdns implements AutoCloseable {
   Mdns(
       LocalPeer local,
       Supplier<Set<InetAddress>> links,
-      Consumer<Candidate> found,
+      Consumer<DialCandidate> found,
       RandomGenerator random) {
     this.local = local;
     this.links = links;

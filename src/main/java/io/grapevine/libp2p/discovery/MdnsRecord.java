@@ -96,7 +96,7 @@ final class MdnsRecord {
   }
 
   /** The peers in a record that was received on this link. */
-  static List<Candidate> candidates(byte[] record, InetAddress link) {
+  static List<DialCandidate> candidates(byte[] record, InetAddress link) {
     Map<PeerId, List<Multiaddr>> found = new LinkedHashMap<>();
     for (Multiaddr address : decode(record)) {
       Optional<byte[]> peer = address.peerIdBytes();
@@ -110,8 +110,8 @@ final class MdnsRecord {
         }
       }
     }
-    List<Candidate> candidates = new ArrayList<>();
-    found.forEach((id, places) -> candidates.add(Candidate.ofPeer(id, places, Source.MDNS)));
+    List<DialCandidate> candidates = new ArrayList<>();
+    found.forEach((id, places) -> candidates.add(DialCandidate.ofPeer(id, places, Source.MDNS)));
     return candidates;
   }
 

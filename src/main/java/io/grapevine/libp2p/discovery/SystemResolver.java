@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * keeps addresses for {@code networkaddress.cache.ttl} seconds (30 unless set), which bounds how
  * soon a new peer behind a name is seen.
  */
-final class SystemResolver implements NameResolver {
+final class SystemResolver implements DnsResolver {
   /** Waits at most 2 s for each try, twice the wait of the one before. */
   private static final String FIRST_WAIT_MILLIS = "2000";
 

@@ -9,7 +9,7 @@ import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.libp2p.pnet.PrivateNetwork;
 import io.grapevine.libp2p.resources.AccessList;
 import io.grapevine.libp2p.resources.LimitReached;
-import io.grapevine.libp2p.resources.Reservation;
+import io.grapevine.libp2p.resources.Permit;
 import io.grapevine.libp2p.transport.CloseReason;
 import io.grapevine.libp2p.transport.ConnectionListener;
 import io.grapevine.libp2p.transport.ForeignNetworkException;
@@ -68,13 +68,13 @@ final class Connector implements ConnectionListener {
   void accepted(Socket socket) {
     Multiaddr address = Multiaddr.ofTcp(socket.getInetAddress(), socket.getPort());
     if (!access.allows(socket.getInetAddress())) {
-      host.refusals().refused(Refusal.GATED, address);
+      host.refusals().refused(HostRefusal.GATED, address);
       Sockets.closeQuietly(socket);
       return;
     }
     try {
       host.resources().requireConnection(false);
-      Reservation handshake = host.resources().handshake(socket.getInetAddress());
+      Permit handshake = host.resources().handshake(socket.getInetAddress());
       Thread.ofVirtual()
           .name("libp2p-upgrade")
           .start(
@@ -94,7 +94,7 @@ final class Connector implements ConnectionListener {
     try {
       connection = upgrader.accepted(socket, network.keys(), host.times().handshake(), this);
     } catch (IOException | RuntimeException e) {
-      host.refusals().failed(Refusal.HANDSHAKE_FAILED);
+      host.refusals().failed(HostRefusal.HANDSHAKE_FAILED);
       LOG.debug("handshake with {} failed", address, e);
       return;
     }
@@ -216,7 +216,7 @@ final class Connector implements ConnectionListener {
       throw new DialException(Reason.SELF, address + " is this peer itself");
     }
     if (!access.allows(peer)) {
-      host.refusals().refused(Refusal.GATED, peer);
+      host.refusals().refused(HostRefusal.GATED, peer);
       connection.abort();
       throw new DialException(Reason.LIMIT, peer + " is denied");
     }
@@ -224,7 +224,7 @@ final class Connector implements ConnectionListener {
         new PeerLink(connection, address.withoutPeer(), host.self(), reserve(connection, address));
     if (!link.isAdmittedBy(network)) {
       // Not logged: a removed machine may try for days.
-      host.refusals().failed(Refusal.GATED);
+      host.refusals().failed(HostRefusal.GATED);
       link.release();
       connection.abort();
       throw new DialException(Reason.LIMIT, peer + " is no longer a member of this network");
@@ -240,7 +240,7 @@ final class Connector implements ConnectionListener {
     return link;
   }
 
-  private Reservation reserve(MuxConnection connection, Multiaddr address) throws DialException {
+  private Permit reserve(MuxConnection connection, Multiaddr address) throws DialException {
     PeerId peer = connection.remotePeer();
     try {
       return host.resources()
@@ -269,13 +269,13 @@ final class Connector implements ConnectionListener {
       case VIOLATION ->
           host.refusals()
               .refused(
-                  Refusal.PROTOCOL_VIOLATION,
+                  HostRefusal.PROTOCOL_VIOLATION,
                   connection.remotePeer()
                       + " broke the protocol of its connection: "
                       + reason.detail());
       case UNRESPONSIVE ->
           host.refusals()
-              .refused(Refusal.UNRESPONSIVE, connection.remotePeer() + " " + reason.detail());
+              .refused(HostRefusal.UNRESPONSIVE, connection.remotePeer() + " " + reason.detail());
       case LOCAL, REMOTE, FAILED -> LOG.debug("{} ended: {}", connection, reason.detail());
     }
   }
@@ -285,10 +285,10 @@ final class Connector implements ConnectionListener {
     switch (refusal) {
       case LIMIT ->
           host.refusals()
-              .refused(Refusal.STREAM_LIMIT, "too many streams are open on the " + connection);
+              .refused(HostRefusal.STREAM_LIMIT, "too many streams are open on the " + connection);
       case BUFFER ->
           host.refusals()
-              .refused(Refusal.BUFFER_LIMIT, "too many bytes are unread on the " + connection);
+              .refused(HostRefusal.BUFFER_LIMIT, "too many bytes are unread on the " + connection);
     }
   }
 

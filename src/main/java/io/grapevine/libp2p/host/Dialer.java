@@ -4,7 +4,7 @@ import io.grapevine.libp2p.host.DialException.Reason;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.LimitReached;
-import io.grapevine.libp2p.resources.Reservation;
+import io.grapevine.libp2p.resources.Permit;
 import io.grapevine.libp2p.transport.Sockets;
 import java.io.IOException;
 import java.util.List;
@@ -55,14 +55,14 @@ final class Dialer {
 
   /** Dials an address, whichever peer answers there. */
   PeerLink dial(Multiaddr address, Deadline deadline) throws IOException {
-    try (Reservation _ = reserve()) {
+    try (Permit _ = reserve()) {
       return new Race(Optional.empty(), deadline).run(List.of(address));
     } catch (InterruptedException e) {
       throw Sockets.interrupted(e);
     }
   }
 
-  private Reservation reserve() throws DialException {
+  private Permit reserve() throws DialException {
     try {
       host.resources().requireConnection(true);
       return host.resources().dial();
@@ -75,7 +75,7 @@ final class Dialer {
   private void run(PeerId peer, List<Multiaddr> addresses, CompletableFuture<PeerLink> result) {
     Deadline deadline = Deadline.after(host.times().dial());
     boolean permitted = false;
-    try (Reservation _ = reserve()) {
+    try (Permit _ = reserve()) {
       permitted = dials.tryAcquire(deadline.left().toNanos(), TimeUnit.NANOSECONDS);
       if (!permitted) {
         throw new DialException(Reason.LIMIT, "too many dials are running");

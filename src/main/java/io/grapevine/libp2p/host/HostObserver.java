@@ -21,5 +21,5 @@ public interface HostObserver {
   default void bytesOut(long bytes) {}
 
   /** Something was refused. */
-  default void refused(Refusal reason) {}
+  default void refused(HostRefusal reason) {}
 }

@@ -3,7 +3,7 @@ package io.grapevine.libp2p.host;
 import io.grapevine.libp2p.multistream.MultistreamSelect;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.LimitReached;
-import io.grapevine.libp2p.resources.Reservation;
+import io.grapevine.libp2p.resources.Permit;
 import io.grapevine.libp2p.transport.DeadlineInput;
 import io.grapevine.libp2p.transport.MuxStream;
 import java.io.IOException;
@@ -27,12 +27,12 @@ final class InboundStreams {
    * returned, so that neither streams nor handlers accumulate.
    */
   private static final class Lease {
-    private final List<Reservation> reserved = new ArrayList<>(2);
+    private final List<Permit> reserved = new ArrayList<>(2);
     private boolean ended;
     private boolean handled;
 
-    synchronized void add(Reservation reservation) {
-      reserved.add(reservation);
+    synchronized void add(Permit permit) {
+      reserved.add(permit);
     }
 
     synchronized void ended() {
@@ -47,7 +47,7 @@ final class InboundStreams {
 
     private void release() {
       if (ended && handled) {
-        reserved.forEach(Reservation::close);
+        reserved.forEach(Permit::close);
       }
     }
   }
@@ -78,7 +78,7 @@ final class InboundStreams {
     } catch (LimitReached e) {
       refuse(mux, e);
     } catch (IOException | RuntimeException e) {
-      count(Refusal.NEGOTIATION_FAILED, mux);
+      count(HostRefusal.NEGOTIATION_FAILED, mux);
       mux.reset();
       LOG.debug("negotiation on {} failed", mux, e);
     } finally {
@@ -119,13 +119,13 @@ final class InboundStreams {
   }
 
   private void failed(MuxStream mux, String id, Exception cause) {
-    count(Refusal.HANDLER_FAILED, mux);
+    count(HostRefusal.HANDLER_FAILED, mux);
     mux.reset();
     LOG.debug("the handler of {} failed on {}", id, mux, cause);
   }
 
   /** Does not count streams that end because their connection does. */
-  private void count(Refusal reason, MuxStream mux) {
+  private void count(HostRefusal reason, MuxStream mux) {
     if (mux.connection().usable()) {
       host.refusals().failed(reason);
     }

@@ -4,7 +4,7 @@ import io.grapevine.libp2p.host.DialException.Reason;
 import io.grapevine.libp2p.multistream.MultistreamSelect;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.LimitReached;
-import io.grapevine.libp2p.resources.Reservation;
+import io.grapevine.libp2p.resources.Permit;
 import io.grapevine.libp2p.transport.DeadlineInput;
 import io.grapevine.libp2p.transport.MuxStream;
 import java.io.IOException;
@@ -79,9 +79,9 @@ final class OutboundStreams {
   }
 
   private MuxStream reserve(PeerId peer, Opening opening) throws IOException {
-    Reservation reservation;
+    Permit permit;
     try {
-      reservation = host.resources().outboundStream(peer);
+      permit = host.resources().outboundStream(peer);
     } catch (LimitReached e) {
       host.refusals().refused(e);
       throw new DialException(Reason.LIMIT, String.valueOf(e.getMessage()), e);
@@ -90,11 +90,11 @@ final class OutboundStreams {
     try {
       MuxStream mux = opening.run();
       opened = true;
-      mux.onEnd(reservation::close);
+      mux.onEnd(permit::close);
       return mux;
     } finally {
       if (!opened) {
-        reservation.close();
+        permit.close();
       }
     }
   }

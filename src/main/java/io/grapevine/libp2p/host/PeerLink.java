@@ -3,7 +3,7 @@ package io.grapevine.libp2p.host;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PrivateNetwork;
-import io.grapevine.libp2p.resources.Reservation;
+import io.grapevine.libp2p.resources.Permit;
 import io.grapevine.libp2p.transport.MuxConnection;
 import java.time.Duration;
 import java.util.Arrays;
@@ -12,20 +12,20 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A connection in the table, with its address and its reservation. */
+/** A connection in the table, with its address and its permit. */
 final class PeerLink {
   private final MuxConnection connection;
   private final Multiaddr address;
   private final PeerId self;
-  private final Reservation reserved;
+  private final Permit reserved;
 
   /** When draining began, by the monotonic clock; 0 before. */
   private final AtomicLong drainingSince = new AtomicLong();
 
   /**
-   * @param reserved the reservation of the connection; {@link #release} closes it
+   * @param reserved the permit of the connection; {@link #release} closes it
    */
-  PeerLink(MuxConnection connection, Multiaddr address, PeerId self, Reservation reserved) {
+  PeerLink(MuxConnection connection, Multiaddr address, PeerId self, Permit reserved) {
     this.reserved = reserved;
     this.connection = connection;
     this.address = address;

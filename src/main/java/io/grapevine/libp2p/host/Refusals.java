@@ -19,10 +19,10 @@ final class Refusals {
   private static final long INTERVAL_NANOS = Duration.ofSeconds(30).toNanos();
 
   private final HostObserver observer;
-  private final Map<Refusal, Unlogged> unlogged = new EnumMap<>(Refusal.class);
+  private final Map<HostRefusal, Unlogged> unlogged = new EnumMap<>(HostRefusal.class);
 
   /** When the last line of a reason was written. */
-  private final Map<Refusal, Long> loggedAt = new EnumMap<>(Refusal.class);
+  private final Map<HostRefusal, Long> loggedAt = new EnumMap<>(HostRefusal.class);
 
   /**
    * Refusals of one reason that are not logged yet.
@@ -37,7 +37,7 @@ final class Refusals {
    *
    * @param within at least a second
    */
-  record Line(Refusal reason, long count, Duration within, Object detail) {}
+  record Line(HostRefusal reason, long count, Duration within, Object detail) {}
 
   Refusals(HostObserver observer) {
     this.observer = observer;
@@ -45,11 +45,11 @@ final class Refusals {
 
   /** Counts and logs what was beyond a limit. */
   void refused(LimitReached limit) {
-    refused(Refusal.of(limit.limit()), limit);
+    refused(HostRefusal.of(limit.limit()), limit);
   }
 
   /** Counts and logs a refusal. */
-  void refused(Refusal reason, Object detail) {
+  void refused(HostRefusal reason, Object detail) {
     observer.refused(reason);
     synchronized (this) {
       Unlogged before = unlogged.getOrDefault(reason, new Unlogged(0, 0, detail));
@@ -58,7 +58,7 @@ final class Refusals {
   }
 
   /** Counts a failure that is part of normal operation. */
-  void failed(Refusal reason) {
+  void failed(HostRefusal reason) {
     observer.refused(reason);
   }
 
@@ -96,7 +96,7 @@ final class Refusals {
     return lines;
   }
 
-  private static Level level(Refusal reason) {
+  private static Level level(HostRefusal reason) {
     return switch (reason) {
       case TRIMMED, GATED, UNRESPONSIVE -> Level.INFO;
       default -> Level.WARN;

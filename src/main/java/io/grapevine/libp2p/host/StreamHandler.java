@@ -8,7 +8,7 @@ public interface StreamHandler {
   /**
    * Serves one stream and may block. A stream is closed in order when this returns, so a long-lived
    * stream is served for as long as this runs; when it throws, the stream is reset and counted as
-   * {@link Refusal#HANDLER_FAILED}.
+   * {@link HostRefusal#HANDLER_FAILED}.
    */
   void handle(Stream stream) throws IOException;
 }

@@ -83,7 +83,7 @@ final class Trimmer {
     for (PeerLink link : leastUseful(candidates, kept.size() - config.downTo())) {
       if (link.drain()) {
         refusals.refused(
-            Refusal.TRIMMED,
+            HostRefusal.TRIMMED,
             "%d connections are open, and the one with %s is little used"
                 .formatted(kept.size(), link.peer()));
       }

@@ -32,7 +32,7 @@ public final class Resources {
    */
   private record Scope(Limit limit, @Nullable Object of) {}
 
-  /** One count that a reservation raises by one, up to a maximum. */
+  /** One count that a permit raises by one, up to a maximum. */
   private record Share(Scope scope, int max) {
     Share(Limit limit, int max) {
       this(new Scope(limit, null), max);
@@ -74,7 +74,7 @@ public final class Resources {
   }
 
   /** Reserves an inbound handshake, as soon as its socket is accepted. */
-  public Reservation handshake(InetAddress from) throws LimitReached {
+  public Permit handshake(InetAddress from) throws LimitReached {
     SourceAddress source = SourceAddress.of(from);
     int max = limits.connections().handshakes();
     int held = used(new Scope(Limit.HANDSHAKES_PER_SOURCE, source));
@@ -99,7 +99,7 @@ public final class Resources {
    *
    * @param source the address of the other end; empty if this host dialled it
    */
-  public Reservation connection(PeerId peer, Optional<InetAddress> source) throws LimitReached {
+  public Permit connection(PeerId peer, Optional<InetAddress> source) throws LimitReached {
     ResourceLimits.Connections counts = limits.connections();
     List<Share> shares = connectionShares(source.isEmpty());
     shares.add(new Share(Limit.CONNECTIONS_PER_PEER, peer, counts.perPeer()));
@@ -122,13 +122,13 @@ public final class Resources {
   }
 
   /** Reserves a dial, waiting time included. */
-  public Reservation dial() throws LimitReached {
+  public Permit dial() throws LimitReached {
     ResourceLimits.Connections counts = limits.connections();
     return reserve(List.of(new Share(Limit.DIALS, counts.dials() + counts.waitingDials())));
   }
 
   /** Reserves a stream that a peer has opened. */
-  public Reservation inboundStream(PeerId peer) throws LimitReached {
+  public Permit inboundStream(PeerId peer) throws LimitReached {
     ResourceLimits.Streams counts = limits.streams();
     return reserve(
         List.of(
@@ -141,8 +141,7 @@ public final class Resources {
    *
    * @param peerMax how many streams of the protocol the peer may have open
    */
-  public Reservation inboundProtocol(PeerId peer, String protocol, int peerMax)
-      throws LimitReached {
+  public Permit inboundProtocol(PeerId peer, String protocol, int peerMax) throws LimitReached {
     PeerProtocol both = new PeerProtocol(peer, protocol);
     return reserve(
         List.of(
@@ -151,7 +150,7 @@ public final class Resources {
   }
 
   /** Reserves a stream that this host opens to a peer. */
-  public Reservation outboundStream(PeerId peer) throws LimitReached {
+  public Permit outboundStream(PeerId peer) throws LimitReached {
     ResourceLimits.Streams counts = limits.streams();
     return reserve(
         List.of(
@@ -160,7 +159,7 @@ public final class Resources {
   }
 
   /** Raises all counts by one, or none. */
-  private Reservation reserve(List<Share> shares) throws LimitReached {
+  private Permit reserve(List<Share> shares) throws LimitReached {
     for (int i = 0; i < shares.size(); i++) {
       Share share = shares.get(i);
       int[] before = new int[1];
@@ -175,7 +174,7 @@ public final class Resources {
         throw new LimitReached(share.scope().limit(), before[0], share.scope().of());
       }
     }
-    return new Reservation(() -> release(shares));
+    return new Permit(() -> release(shares));
   }
 
   private void release(List<Share> shares) {

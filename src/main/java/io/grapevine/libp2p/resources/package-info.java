@@ -2,10 +2,9 @@
  * The limits of what other peers can make a host hold, and how much of them is used. One {@link
  * io.grapevine.libp2p.resources.Resources} belongs to one host and counts for the whole host, for
  * each peer, each source address and each protocol. Connections, handshakes, dials and streams are
- * counted one by one: a caller that takes one gets a {@link
- * io.grapevine.libp2p.resources.Reservation} to be closed, or a {@link
- * io.grapevine.libp2p.resources.LimitReached} that names the limit. Nothing here waits, logs or
- * reads a clock.
+ * counted one by one: a caller that takes one gets a {@link io.grapevine.libp2p.resources.Permit}
+ * to be closed, or a {@link io.grapevine.libp2p.resources.LimitReached} that names the limit.
+ * Nothing here waits, logs or reads a clock.
  *
  * <p>Bytes are shared out by {@link io.grapevine.libp2p.resources.ByteBudget}: a peer may hold no
  * more than is still free. A remote may send what its windows allow, and all windows together are

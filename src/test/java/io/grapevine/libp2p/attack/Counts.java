@@ -2,7 +2,7 @@ package io.grapevine.libp2p.attack;
 
 import io.grapevine.libp2p.gossip.GossipCounter;
 import io.grapevine.libp2p.host.HostObserver;
-import io.grapevine.libp2p.host.Refusal;
+import io.grapevine.libp2p.host.HostRefusal;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
 import java.util.Map;
 import java.util.StringJoiner;
@@ -17,7 +17,7 @@ final class Counts implements HostObserver, PubSubObserver {
 
   private final Map<String, LongAdder> counts = new ConcurrentHashMap<>();
 
-  long of(Refusal reason) {
+  long of(HostRefusal reason) {
     return of(reason.name());
   }
 
@@ -31,7 +31,7 @@ final class Counts implements HostObserver, PubSubObserver {
   }
 
   @Override
-  public void refused(Refusal reason) {
+  public void refused(HostRefusal reason) {
     add(reason.name(), 1);
   }
 

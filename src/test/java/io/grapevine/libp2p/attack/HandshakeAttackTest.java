@@ -3,7 +3,7 @@ package io.grapevine.libp2p.attack;
 import static io.grapevine.libp2p.attack.Arena.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.libp2p.host.Refusal;
+import io.grapevine.libp2p.host.HostRefusal;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,9 +65,9 @@ class HandshakeAttackTest {
           eventually(
               () ->
                   assertThat(
-                          refused(Refusal.HALF_OPEN_LIMIT)
-                              + refused(Refusal.HALF_OPEN_PER_SOURCE_LIMIT)
-                              + refused(Refusal.HANDSHAKE_FAILED))
+                          refused(HostRefusal.HALF_OPEN_LIMIT)
+                              + refused(HostRefusal.HALF_OPEN_PER_SOURCE_LIMIT)
+                              + refused(HostRefusal.HANDSHAKE_FAILED))
                       .isGreaterThanOrEqualTo(sockets));
         });
   }
@@ -114,7 +114,7 @@ class HandshakeAttackTest {
             drip.atOnce(rubbish);
             eventually(() -> assertThat(drip.isCutOff()).isTrue());
           }
-          assertThat(refused(Refusal.HANDSHAKE_FAILED)).isGreaterThanOrEqualTo(sockets);
+          assertThat(refused(HostRefusal.HANDSHAKE_FAILED)).isGreaterThanOrEqualTo(sockets);
         });
   }
 
@@ -128,7 +128,7 @@ class HandshakeAttackTest {
           Drip drip = arena.enter(new Drip(Wire.connect(arena.target.socketAddress(), 1)));
           drip.atOnce(Wire.concat(Wire.multistream(), length));
           eventually(() -> assertThat(drip.isCutOff()).isTrue());
-          assertThat(refused(Refusal.HANDSHAKE_FAILED)).isOne();
+          assertThat(refused(HostRefusal.HANDSHAKE_FAILED)).isOne();
         });
   }
 
@@ -141,7 +141,7 @@ class HandshakeAttackTest {
           Drip drip = arena.enter(new Drip(Wire.connect(arena.target.socketAddress(), 1)));
           drip.atOnce(Wire.concat(Wire.multistream(), Wire.repeat(proposal(), 10_000)));
           eventually(() -> assertThat(drip.isCutOff()).isTrue());
-          assertThat(refused(Refusal.HANDSHAKE_FAILED)).isOne();
+          assertThat(refused(HostRefusal.HANDSHAKE_FAILED)).isOne();
         });
   }
 
@@ -151,7 +151,7 @@ class HandshakeAttackTest {
     return java.util.Arrays.copyOfRange(both, header.length, both.length);
   }
 
-  private long refused(Refusal reason) {
+  private long refused(HostRefusal reason) {
     return arena.target.counts.of(reason);
   }
 }

@@ -3,7 +3,7 @@ package io.grapevine.libp2p.attack;
 import static io.grapevine.libp2p.attack.Arena.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.libp2p.host.Refusal;
+import io.grapevine.libp2p.host.HostRefusal;
 import io.grapevine.libp2p.host.Stream;
 import java.io.IOException;
 import java.util.List;
@@ -52,8 +52,8 @@ class MultiplexerAttackTest {
             }
           }
           eventually(() -> assertThat(attacker.resets.get()).isGreaterThanOrEqualTo(streams));
-          assertThat(refused(Refusal.STREAM_LIMIT)).isPositive();
-          assertThat(refused(Refusal.NEGOTIATION_FAILED)).isPositive();
+          assertThat(refused(HostRefusal.STREAM_LIMIT)).isPositive();
+          assertThat(refused(HostRefusal.NEGOTIATION_FAILED)).isPositive();
           theOthersAreServed();
         });
   }
@@ -72,7 +72,9 @@ class MultiplexerAttackTest {
           assertThat(sent).isLessThan(100_000);
           eventually(
               () ->
-                  assertThat(refused(Refusal.PROTOCOL_VIOLATION) + refused(Refusal.UNRESPONSIVE))
+                  assertThat(
+                          refused(HostRefusal.PROTOCOL_VIOLATION)
+                              + refused(HostRefusal.UNRESPONSIVE))
                       .isOne());
           theOthersAreServed();
         });
@@ -101,7 +103,7 @@ class MultiplexerAttackTest {
               arena.measure();
             }
           }
-          assertThat(refused(Refusal.STREAMS_PER_PEER_LIMIT)).isPositive();
+          assertThat(refused(HostRefusal.STREAMS_PER_PEER_LIMIT)).isPositive();
           theOthersAreServed();
         });
   }
@@ -156,7 +158,8 @@ class MultiplexerAttackTest {
             attacker.send(frames);
             attacker.awaitCutOff();
           }
-          eventually(() -> assertThat(refused(Refusal.PROTOCOL_VIOLATION)).isEqualTo(connections));
+          eventually(
+              () -> assertThat(refused(HostRefusal.PROTOCOL_VIOLATION)).isEqualTo(connections));
           theOthersAreServed();
         });
   }
@@ -171,7 +174,7 @@ class MultiplexerAttackTest {
           attacker.sendPlain(new byte[] {0, 20, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10});
           attacker.sendPlain(new byte[64]);
           attacker.awaitCutOff();
-          eventually(() -> assertThat(refused(Refusal.PROTOCOL_VIOLATION)).isOne());
+          eventually(() -> assertThat(refused(HostRefusal.PROTOCOL_VIOLATION)).isOne());
           theOthersAreServed();
         });
   }
@@ -204,7 +207,7 @@ class MultiplexerAttackTest {
           if (Scale.full()) {
             // By then the buffers of the sockets are full, too.
             assertThat(taken).isLessThan(messages);
-            eventually(() -> assertThat(refused(Refusal.UNRESPONSIVE)).isOne());
+            eventually(() -> assertThat(refused(HostRefusal.UNRESPONSIVE)).isOne());
           }
           theOthersAreServed();
         });
@@ -258,7 +261,7 @@ class MultiplexerAttackTest {
     }
   }
 
-  private long refused(Refusal reason) {
+  private long refused(HostRefusal reason) {
     return arena.target.counts.of(reason);
   }
 }

@@ -9,7 +9,7 @@ import io.grapevine.libp2p.gossip.GossipConfig;
 import io.grapevine.libp2p.gossip.GossipCounter;
 import io.grapevine.libp2p.gossip.GossipTimes;
 import io.grapevine.libp2p.host.HostConfig;
-import io.grapevine.libp2p.host.Refusal;
+import io.grapevine.libp2p.host.HostRefusal;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.transport.MuxStream;
 import java.io.IOException;
@@ -97,7 +97,8 @@ class SlowReaderTest {
               one.output().flush();
               assertThat(one.input().read()).isEqualTo(i);
             }
-            assertThat(arena.target.counts.of(Refusal.STREAMS_PER_PROTOCOL_LIMIT)).isEqualTo(100);
+            assertThat(arena.target.counts.of(HostRefusal.STREAMS_PER_PROTOCOL_LIMIT))
+                .isEqualTo(100);
             theOthersAreServed(arena);
           });
     }

@@ -13,32 +13,33 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class BootstrapAddressTest {
-  private static final NameResolver THREE =
+  private static final DnsResolver THREE =
       name -> List.of(ip("192.0.2.1"), ip("192.0.2.2"), ip("2001:db8::1"));
 
   private static InetAddress ip(String literal) throws UnknownHostException {
     return InetAddress.getByName(literal);
   }
 
-  private static List<Candidate> candidates(String text, NameResolver resolver) throws Exception {
+  private static List<DialCandidate> candidates(String text, DnsResolver resolver)
+      throws Exception {
     return new BootstrapAddress(address(text)).candidates(resolver);
   }
 
-  private static Candidate dns(String text) throws Exception {
-    return Candidate.ofAddress(address(text), Source.DNS);
+  private static DialCandidate dns(String text) throws Exception {
+    return DialCandidate.ofAddress(address(text), Source.DNS);
   }
 
   @Test
   void literalAddressStaysAsItIs() throws Exception {
-    NameResolver never =
+    DnsResolver never =
         name -> {
           throw new UnknownHostException("asked for " + name);
         };
     Multiaddr place = address("/ip4/192.0.2.9/tcp/4001");
     assertThat(candidates(place.toString(), never))
-        .containsExactly(Candidate.ofAddress(place, Source.BOOTSTRAP));
+        .containsExactly(DialCandidate.ofAddress(place, Source.BOOTSTRAP));
     assertThat(candidates(place.withPeer(peer("a").toMultihash()).toString(), never))
-        .containsExactly(Candidate.ofPeer(peer("a"), List.of(place), Source.BOOTSTRAP));
+        .containsExactly(DialCandidate.ofPeer(peer("a"), List.of(place), Source.BOOTSTRAP));
   }
 
   @Test
@@ -63,7 +64,7 @@ class BootstrapAddressTest {
     String text = "/dns4/one.example/tcp/4001/p2p/" + peer("a");
     assertThat(candidates(text, THREE))
         .containsExactly(
-            Candidate.ofPeer(
+            DialCandidate.ofPeer(
                 peer("a"),
                 List.of(address("/ip4/192.0.2.1/tcp/4001"), address("/ip4/192.0.2.2/tcp/4001")),
                 Source.BOOTSTRAP));

@@ -35,7 +35,7 @@ class DialTableTest {
             target,
             dialsMax,
             Duration.ofSeconds(10),
-            new Backoff(INITIAL, MAX),
+            new DialBackoff(INITIAL, MAX),
             Duration.ofSeconds(30),
             Duration.ofSeconds(3),
             candidatesMax);
@@ -47,7 +47,7 @@ class DialTableTest {
   }
 
   private List<Target> due() {
-    return table.due(connected(), now).stream().map(Candidate::target).toList();
+    return table.due(connected(), now).stream().map(DialCandidate::target).toList();
   }
 
   private void pass(Duration time) {
@@ -88,7 +88,7 @@ class DialTableTest {
     for (int failures = 1; failures <= 12; failures++) {
       assertThat(due()).containsExactly(to(1));
       assertThat(table.failed(to(1), now)).isEqualTo(failures);
-      Duration ceiling = new Backoff(INITIAL, MAX).ceiling(failures);
+      Duration ceiling = new DialBackoff(INITIAL, MAX).ceiling(failures);
       Instant next = table.nextDue(connected(), now.minusMillis(1)).orElseThrow();
       assertThat(Duration.between(now, next)).isBetween(Duration.ZERO, ceiling);
       pass(ceiling);
@@ -130,7 +130,7 @@ class DialTableTest {
   @Test
   void tableDialsItsOwnIdAtOtherAddresses() {
     places.add(place(1));
-    table.offer(Candidate.ofPeer(SELF, List.of(place(1), place(2)), Source.MDNS), now);
+    table.offer(DialCandidate.ofPeer(SELF, List.of(place(1), place(2)), Source.MDNS), now);
     assertThat(due()).containsExactly(to(2));
     table.succeeded(to(2), SELF, now);
     pass(Duration.ofMinutes(1));
@@ -162,7 +162,7 @@ class DialTableTest {
   void tableSlowsDownForAPeerThatComesAndGoes() {
     PeerId flapping = peer("flapping");
     Target target = new Target.ToPeer(flapping);
-    table.offer(Candidate.ofPeer(flapping, List.of(place(1)), Source.BOOTSTRAP), now);
+    table.offer(DialCandidate.ofPeer(flapping, List.of(place(1)), Source.BOOTSTRAP), now);
     int dials = 0;
     for (int second = 0; second < 600; second++) {
       if (due().contains(target)) {
@@ -248,9 +248,9 @@ class DialTableTest {
   void tableKeepsTheLatestAddressesOfAPeer() {
     PeerId moving = peer("moving");
     for (int i = 1; i <= 12; i++) {
-      table.offer(Candidate.ofPeer(moving, List.of(place(i)), Source.MDNS), now);
+      table.offer(DialCandidate.ofPeer(moving, List.of(place(i)), Source.MDNS), now);
     }
-    List<Candidate> dials = table.due(connected(), now);
+    List<DialCandidate> dials = table.due(connected(), now);
     assertThat(dials).hasSize(1);
     assertThat(dials.getFirst().addresses())
         .hasSize(DialTable.ADDRESSES_MAX)
@@ -269,7 +269,7 @@ class DialTableTest {
   @Test
   void addressIsDialledOnceThoughItIsAlsoKnownByItsPeer() {
     Target byPeer = new Target.ToPeer(peer("a"));
-    table.offer(Candidate.ofPeer(peer("a"), List.of(place(1), place(9)), Source.KNOWN), now);
+    table.offer(DialCandidate.ofPeer(peer("a"), List.of(place(1), place(9)), Source.KNOWN), now);
     table.offer(at(1, Source.DNS), now);
     assertThat(due()).containsExactly(to(1));
     table.failed(to(1), now);

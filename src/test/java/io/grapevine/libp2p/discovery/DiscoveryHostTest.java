@@ -24,7 +24,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
 class DiscoveryHostTest {
-  private static final NameResolver LOOPBACK =
+  private static final DnsResolver LOOPBACK =
       name -> List.of(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}));
 
   private final List<AutoCloseable> opened = new ArrayList<>();
@@ -48,7 +48,7 @@ class DiscoveryHostTest {
             20,
             8,
             Duration.ofSeconds(5),
-            new Backoff(Duration.ofMillis(50), Duration.ofMillis(200)),
+            new DialBackoff(Duration.ofMillis(50), Duration.ofMillis(200)),
             Duration.ofMillis(100),
             Duration.ofMillis(50),
             1024);

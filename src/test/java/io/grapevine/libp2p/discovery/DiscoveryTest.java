@@ -29,10 +29,10 @@ class DiscoveryTest {
   private @Nullable Discovery discovery;
 
   private void start(Multiaddr... bootstrap) {
-    start(new Backoff(Duration.ofMillis(5), Duration.ofMillis(40)), bootstrap);
+    start(new DialBackoff(Duration.ofMillis(5), Duration.ofMillis(40)), bootstrap);
   }
 
-  private void start(Backoff backoff, Multiaddr... bootstrap) {
+  private void start(DialBackoff backoff, Multiaddr... bootstrap) {
     DiscoveryConfig config =
         new DiscoveryConfig(
             List.of(bootstrap),
@@ -72,7 +72,7 @@ class DiscoveryTest {
   @Test
   void unreachedAddressIsForgottenOnceItAnswers() {
     Duration never = Duration.ofHours(1);
-    start(new Backoff(never, never), place(1));
+    start(new DialBackoff(never, never), place(1));
     Discovery running = Objects.requireNonNull(discovery);
     await().until(() -> !running.unreached().isEmpty());
 
@@ -94,7 +94,7 @@ class DiscoveryTest {
   @Test
   void discoverySlowsDownForAPeerThatHangsUpEachTime() {
     local.listen(place(1), peer("a"));
-    start(new Backoff(Duration.ofMillis(10), Duration.ofSeconds(20)), place(1));
+    start(new DialBackoff(Duration.ofMillis(10), Duration.ofSeconds(20)), place(1));
     await()
         .pollInterval(Duration.ofMillis(1))
         .atMost(Duration.ofSeconds(5))
@@ -124,7 +124,7 @@ class DiscoveryTest {
   @Test
   void discoveryDialsPeersThatTheHostHasKnown() {
     local.listen(place(5), peer("old"));
-    local.remember(Candidate.ofPeer(peer("old"), List.of(place(5)), Source.KNOWN));
+    local.remember(DialCandidate.ofPeer(peer("old"), List.of(place(5)), Source.KNOWN));
     start();
     await().until(() -> local.connectedPeers().contains(peer("old")));
   }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class DnsAddrTest {
   private static final String PEERS = "_dnsaddr.peers.example";
 
-  private record Records(Map<String, List<String>> texts) implements NameResolver {
+  private record Records(Map<String, List<String>> texts) implements DnsResolver {
     @Override
     public List<InetAddress> resolve(String name) throws UnknownHostException {
       throw new UnknownHostException(name);
@@ -50,8 +50,8 @@ class DnsAddrTest {
 
     assertThat(new BootstrapAddress(address("/dnsaddr/peers.example")).candidates(records))
         .containsExactly(
-            Candidate.ofAddress(address("/ip4/192.0.2.1/tcp/4001"), Source.DNS),
-            Candidate.ofAddress(address(named), Source.DNS));
+            DialCandidate.ofAddress(address("/ip4/192.0.2.1/tcp/4001"), Source.DNS),
+            DialCandidate.ofAddress(address(named), Source.DNS));
   }
 
   @Test

@@ -22,7 +22,7 @@ final class FakeLocalPeer implements LocalPeer {
   private final Map<Multiaddr, PeerId> network = new LinkedHashMap<>();
   private final Set<PeerId> connected = new HashSet<>();
   private final List<Consumer<PeerId>> listeners = new CopyOnWriteArrayList<>();
-  private final List<Candidate> known = new CopyOnWriteArrayList<>();
+  private final List<DialCandidate> known = new CopyOnWriteArrayList<>();
   private int dials;
 
   FakeLocalPeer() {
@@ -49,7 +49,7 @@ final class FakeLocalPeer implements LocalPeer {
     listeners.forEach(listener -> listener.accept(peer));
   }
 
-  void remember(Candidate candidate) {
+  void remember(DialCandidate candidate) {
     known.add(candidate);
   }
 
@@ -77,12 +77,12 @@ final class FakeLocalPeer implements LocalPeer {
   }
 
   @Override
-  public List<Candidate> known() {
+  public List<DialCandidate> known() {
     return known;
   }
 
   @Override
-  public synchronized PeerId dial(Candidate dial, Duration limit) throws IOException {
+  public synchronized PeerId dial(DialCandidate dial, Duration limit) throws IOException {
     dials++;
     for (Multiaddr address : dial.addresses()) {
       PeerId who = network.get(address);
@@ -96,7 +96,7 @@ final class FakeLocalPeer implements LocalPeer {
     throw new DialException(DialException.Reason.REFUSED, "no peer listens");
   }
 
-  private static boolean isWanted(Candidate dial, PeerId who) {
+  private static boolean isWanted(DialCandidate dial, PeerId who) {
     return dial.target().equals(new Target.ToPeer(who));
   }
 

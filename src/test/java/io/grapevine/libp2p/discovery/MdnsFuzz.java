@@ -37,7 +37,7 @@ public final class MdnsFuzz implements FuzzTarget {
     List<Multiaddr> writable = new ArrayList<>(addresses);
     writable.removeIf(address -> address.toString().length() > 247);
     Claims.equal(writable, MdnsRecord.decode(MdnsRecord.encode(addresses)), "record written back");
-    for (Candidate candidate : MdnsRecord.candidates(input, InetAddress.getByAddress(LINK))) {
+    for (DialCandidate candidate : MdnsRecord.candidates(input, InetAddress.getByAddress(LINK))) {
       for (Multiaddr place : candidate.addresses()) {
         Claims.that(place.isPlainTcp() && place.peerIdBytes().isEmpty(), "not plain: " + place);
         InetAddress ip = place.ip().orElseThrow();

@@ -26,8 +26,8 @@ class MdnsIT {
   @Test
   void twoPeersOnOneLinkFindEachOther() throws IOException {
     assumeTrue(multicastWorks(), "no multicast on the loopback link of this machine");
-    List<Candidate> foundByOne = new CopyOnWriteArrayList<>();
-    List<Candidate> foundByTwo = new CopyOnWriteArrayList<>();
+    List<DialCandidate> foundByOne = new CopyOnWriteArrayList<>();
+    List<DialCandidate> foundByTwo = new CopyOnWriteArrayList<>();
     FakeLocalPeer one = new FakeLocalPeer(peer("one"), address("/ip4/127.0.0.1/tcp/5001"));
     FakeLocalPeer two = new FakeLocalPeer(peer("two"), address("/ip4/0.0.0.0/tcp/5002"));
     Random random = new Random(3);
@@ -44,8 +44,8 @@ class MdnsIT {
     }
   }
 
-  private static Candidate candidate(String name, int port) {
-    return Candidate.ofPeer(
+  private static DialCandidate candidate(String name, int port) {
+    return DialCandidate.ofPeer(
         peer(name), List.of(address("/ip4/127.0.0.1/tcp/" + port)), Source.MDNS);
   }
 

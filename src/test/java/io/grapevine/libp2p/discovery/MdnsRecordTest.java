@@ -115,8 +115,8 @@ class MdnsRecordTest {
             "dnsaddr=" + withPeer(place(3), "b"));
     assertThat(MdnsRecord.candidates(record, LINK))
         .containsExactly(
-            Candidate.ofPeer(peer("a"), List.of(place(2)), Source.MDNS),
-            Candidate.ofPeer(peer("b"), List.of(place(3)), Source.MDNS));
+            DialCandidate.ofPeer(peer("a"), List.of(place(2)), Source.MDNS),
+            DialCandidate.ofPeer(peer("b"), List.of(place(3)), Source.MDNS));
   }
 
   @Test

@@ -28,9 +28,9 @@ final class Peers {
     return address("/ip4/192.0.2." + number + "/tcp/4001");
   }
 
-  static Candidate at(int number, Source source) {
+  static DialCandidate at(int number, Source source) {
     try {
-      return Candidate.ofAddress(place(number), source);
+      return DialCandidate.ofAddress(place(number), source);
     } catch (MalformedException e) {
       throw new IllegalArgumentException(e);
     }

@@ -247,7 +247,7 @@ class ConnectionsTest {
       }
     }
 
-    await().until(() -> observer.refusals(Refusal.CONNECTION_LIMIT) == 2);
+    await().until(() -> observer.refusals(HostRefusal.CONNECTION_LIMIT) == 2);
     assertThat(server.connections()).hasSize(2);
   }
 
@@ -260,7 +260,7 @@ class ConnectionsTest {
 
     assertFails(Reason.LIMIT, () -> Hosts.connect(server, denied));
     Hosts.connect(denied, server);
-    await().until(() -> observer.refusals(Refusal.GATED) == 1);
+    await().until(() -> observer.refusals(HostRefusal.GATED) == 1);
     assertThat(server.connections()).isEmpty();
     await().until(() -> denied.connections().isEmpty());
   }
@@ -281,8 +281,8 @@ class ConnectionsTest {
         socket.getOutputStream().write(19);
         silent.add(socket);
       }
-      await().until(() -> observer.refusals(Refusal.HALF_OPEN_PER_SOURCE_LIMIT) >= 100);
-      await().until(() -> observer.refusals(Refusal.HANDSHAKE_FAILED) >= 8);
+      await().until(() -> observer.refusals(HostRefusal.HALF_OPEN_PER_SOURCE_LIMIT) >= 100);
+      await().until(() -> observer.refusals(HostRefusal.HANDSHAKE_FAILED) >= 8);
 
       Host client = hosts.start();
       await().ignoreExceptions().until(() -> connects(client, server));
@@ -314,7 +314,7 @@ class ConnectionsTest {
           .until(
               () -> {
                 // Checked first, since writing fails once the server has closed the connection.
-                boolean cutOff = observer.refusals(Refusal.HANDSHAKE_FAILED) == 1;
+                boolean cutOff = observer.refusals(HostRefusal.HANDSHAKE_FAILED) == 1;
                 if (!cutOff) {
                   socket.getOutputStream().write(bytes[sent.getAndIncrement()]);
                 }

@@ -5,14 +5,14 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Counts what a host reports. */
 final class CountingObserver implements HostObserver {
-  private final Map<Refusal, Integer> refusals = new ConcurrentHashMap<>();
+  private final Map<HostRefusal, Integer> refusals = new ConcurrentHashMap<>();
 
-  int refusals(Refusal reason) {
+  int refusals(HostRefusal reason) {
     return refusals.getOrDefault(reason, 0);
   }
 
   @Override
-  public void refused(Refusal reason) {
+  public void refused(HostRefusal reason) {
     refusals.merge(reason, 1, Integer::sum);
   }
 }

@@ -34,7 +34,7 @@ class HostAccessTest {
         .isThrownBy(() -> Hosts.connect(guarded, other))
         .satisfies(e -> assertThat(e.reason()).isEqualTo(DialException.Reason.LIMIT));
     assertThatExceptionOfType(DialException.class).isThrownBy(() -> Hosts.connect(other, guarded));
-    await().until(() -> observer.refusals(Refusal.GATED) == 1);
+    await().until(() -> observer.refusals(HostRefusal.GATED) == 1);
     assertThat(guarded.connections()).isEmpty();
     assertThat(guarded.resources().handshakes()).isZero();
   }
@@ -60,7 +60,7 @@ class HostAccessTest {
     assertThatExceptionOfType(DialException.class)
         .isThrownBy(() -> Hosts.connect(guarded, stranger));
     Hosts.connect(stranger, guarded);
-    await().until(() -> observer.refusals(Refusal.GATED) == 1);
+    await().until(() -> observer.refusals(HostRefusal.GATED) == 1);
     assertThat(guarded.connectedPeers()).containsExactly(friend.peerId());
   }
 

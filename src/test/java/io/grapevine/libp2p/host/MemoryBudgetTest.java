@@ -54,7 +54,7 @@ class MemoryBudgetTest {
       }
     }
 
-    await().until(() -> counts.refusals(Refusal.BUFFER_LIMIT) > 0);
+    await().until(() -> counts.refusals(HostRefusal.BUFFER_LIMIT) > 0);
     assertThat(server.bufferedBytes())
         .isLessThanOrEqualTo(2 * MIB + GREEDY * ByteAccount.STEP_BYTES);
     assertThat(server.resources().bufferedBytes()).isBetween(MIB / 2L, 2L * MIB);

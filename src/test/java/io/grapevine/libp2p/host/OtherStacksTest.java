@@ -59,6 +59,6 @@ class OtherStacksTest {
     }
     await().until(() -> server.connections().getFirst().streams() == 0);
     assertThat(client.ping(server.peerId(), SOON)).isPositive();
-    assertThat(counts.refusals(Refusal.HANDLER_FAILED)).isZero();
+    assertThat(counts.refusals(HostRefusal.HANDLER_FAILED)).isZero();
   }
 }

@@ -17,38 +17,38 @@ class RefusalsTest {
 
   @Test
   void logHasTheFirstRefusalAtOnceAndFurtherOnesTogether() {
-    refusals.refused(Refusal.HALF_OPEN_LIMIT, "first");
+    refusals.refused(HostRefusal.HALF_OPEN_LIMIT, "first");
     assertThat(refusals.due(5 * SECOND))
-        .containsExactly(line(Refusal.HALF_OPEN_LIMIT, 1, 1, "first"));
+        .containsExactly(line(HostRefusal.HALF_OPEN_LIMIT, 1, 1, "first"));
     for (int i = 0; i < 311; i++) {
-      refusals.refused(Refusal.HALF_OPEN_LIMIT, "one of many");
+      refusals.refused(HostRefusal.HALF_OPEN_LIMIT, "one of many");
       assertThat(refusals.due(6 * SECOND)).isEmpty();
     }
-    refusals.refused(Refusal.HALF_OPEN_LIMIT, "last");
+    refusals.refused(HostRefusal.HALF_OPEN_LIMIT, "last");
     assertThat(refusals.due(34 * SECOND)).isEmpty();
     assertThat(refusals.due(35 * SECOND))
-        .containsExactly(line(Refusal.HALF_OPEN_LIMIT, 312, 30, "last"));
+        .containsExactly(line(HostRefusal.HALF_OPEN_LIMIT, 312, 30, "last"));
     assertThat(refusals.due(100 * SECOND)).isEmpty();
   }
 
   @Test
   void logKeepsReasonsApart() {
-    refusals.refused(Refusal.GATED, "a");
+    refusals.refused(HostRefusal.GATED, "a");
     assertThat(refusals.due(0)).hasSize(1);
-    refusals.refused(Refusal.GATED, "b");
-    refusals.refused(Refusal.STREAM_LIMIT, "c");
-    assertThat(refusals.due(SECOND)).containsExactly(line(Refusal.STREAM_LIMIT, 1, 1, "c"));
+    refusals.refused(HostRefusal.GATED, "b");
+    refusals.refused(HostRefusal.STREAM_LIMIT, "c");
+    assertThat(refusals.due(SECOND)).containsExactly(line(HostRefusal.STREAM_LIMIT, 1, 1, "c"));
   }
 
   @Test
   void logBeginsAnewAfterAQuietTime() {
-    refusals.refused(Refusal.GATED, "a");
+    refusals.refused(HostRefusal.GATED, "a");
     assertThat(refusals.due(0)).hasSize(1);
-    refusals.refused(Refusal.GATED, "b");
-    assertThat(refusals.due(3600 * SECOND)).containsExactly(line(Refusal.GATED, 1, 1, "b"));
+    refusals.refused(HostRefusal.GATED, "b");
+    assertThat(refusals.due(3600 * SECOND)).containsExactly(line(HostRefusal.GATED, 1, 1, "b"));
   }
 
-  private static Refusals.Line line(Refusal reason, long times, long seconds, Object detail) {
+  private static Refusals.Line line(HostRefusal reason, long times, long seconds, Object detail) {
     return new Refusals.Line(reason, times, Duration.ofSeconds(seconds), detail);
   }
 }

@@ -120,7 +120,7 @@ class StreamsTest {
       open.add(openStalled());
     }
 
-    await().until(() -> serverCounts.refusals(Refusal.STREAMS_PER_PROTOCOL_LIMIT) == 1);
+    await().until(() -> serverCounts.refusals(HostRefusal.STREAMS_PER_PROTOCOL_LIMIT) == 1);
     await().until(() -> open.stream().filter(StreamsTest::isReset).count() == 1);
     open.forEach(Stream::reset);
   }
@@ -136,7 +136,7 @@ class StreamsTest {
     await().untilAsserted(() -> assertThat(streams(client)).isZero());
     openStalled();
 
-    await().until(() -> serverCounts.refusals(Refusal.STREAMS_PER_PROTOCOL_LIMIT) == 1);
+    await().until(() -> serverCounts.refusals(HostRefusal.STREAMS_PER_PROTOCOL_LIMIT) == 1);
   }
 
   @Test
@@ -146,7 +146,7 @@ class StreamsTest {
       stream.output().flush();
       assertThatThrownBy(() -> stream.input().read()).isInstanceOf(SocketException.class);
     }
-    assertThat(serverCounts.refusals(Refusal.HANDLER_FAILED)).isOne();
+    assertThat(serverCounts.refusals(HostRefusal.HANDLER_FAILED)).isOne();
   }
 
   @Test
@@ -172,7 +172,7 @@ class StreamsTest {
     server.disconnect(client.peerId());
     await().until(() -> ended.getCount() == 0);
     server.close();
-    assertThat(serverCounts.refusals(Refusal.HANDLER_FAILED)).isZero();
+    assertThat(serverCounts.refusals(HostRefusal.HANDLER_FAILED)).isZero();
   }
 
   @Test

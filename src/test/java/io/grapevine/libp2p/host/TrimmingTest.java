@@ -42,7 +42,7 @@ class TrimmingTest {
 
     clients.addAll(connect(server, 2));
     await().until(() -> server.connectedPeers().equals(Set.of(guarded, liked)));
-    assertThat(observer.refusals(Refusal.TRIMMED)).isEqualTo(3);
+    assertThat(observer.refusals(HostRefusal.TRIMMED)).isEqualTo(3);
     await().until(() -> clients.getLast().connections().isEmpty());
     assertThat(Hosts.echo(clients.getFirst(), server, new byte[] {5})).containsExactly(5);
   }
@@ -54,7 +54,7 @@ class TrimmingTest {
     Host witness = hosts.start();
     Hosts.connect(witness, server);
     await().during(Duration.ofMillis(600)).until(() -> server.connections().size() == 5);
-    assertThat(observer.refusals(Refusal.TRIMMED)).isZero();
+    assertThat(observer.refusals(HostRefusal.TRIMMED)).isZero();
   }
 
   @Test
@@ -70,7 +70,7 @@ class TrimmingTest {
       Host guarded = hosts.start();
       server.protect(guarded.peerId(), "test");
       Hosts.connect(guarded, server);
-      await().until(() -> observer.refusals(Refusal.TRIMMED) == 1);
+      await().until(() -> observer.refusals(HostRefusal.TRIMMED) == 1);
       stream.output().write(2);
       stream.output().flush();
       assertThat(stream.input().read()).isEqualTo(2);

@@ -29,10 +29,10 @@ class ResourcesTest {
               new ResourceLimits.Connections(5, 4, 3, 2, 3, 8, 3, 2, 1),
               new ResourceLimits.Streams(5, 4, 3, 2, 4),
               ResourceLimits.Memory.ofHeap(0)));
-  private final List<Reservation> held = new ArrayList<>();
+  private final List<Permit> held = new ArrayList<>();
 
   private interface Taking {
-    Reservation run() throws LimitReached;
+    Permit run() throws LimitReached;
   }
 
   @Test
@@ -79,7 +79,7 @@ class ResourcesTest {
   }
 
   @Test
-  void roomIsCheckedWithoutAReservation() throws Exception {
+  void roomIsCheckedWithoutAPermit() throws Exception {
     resources.requireConnection(false);
     assertThat(resources.snapshot()).isEqualTo(NOTHING);
     take(3, () -> resources.connection(peer(held.size()), Optional.empty()));
@@ -165,9 +165,9 @@ class ResourcesTest {
   }
 
   @Test
-  void reservationIsReleasedOnce() throws Exception {
-    Reservation first = resources.dial();
-    Reservation second = resources.dial();
+  void permitIsReleasedOnce() throws Exception {
+    Permit first = resources.dial();
+    Permit second = resources.dial();
     first.close();
     first.close();
     assertThat(resources.snapshot().dials()).isOne();
@@ -182,7 +182,7 @@ class ResourcesTest {
           () -> {
             int granted = 0;
             for (int i = 0; i < 5_000; i++) {
-              try (Reservation _ = resources.inboundStream(peer(i % 3))) {
+              try (Permit _ = resources.inboundStream(peer(i % 3))) {
                 most.accumulateAndGet(resources.snapshot().inboundStreams(), Math::max);
                 granted++;
               } catch (LimitReached e) {
@@ -218,7 +218,7 @@ class ResourcesTest {
   }
 
   private void closeAll() {
-    held.forEach(Reservation::close);
+    held.forEach(Permit::close);
     held.clear();
   }
 

@@ -6,7 +6,7 @@ import io.grapevine.libp2p.resources.Limit;
  * Why a host refused something. Limits are distinguished from failures, because a stream that is
  * reset in silence is hard to explain.
  */
-public enum Refusal {
+public enum HostRefusal {
   /** A connection beyond the limit of all connections, or of all of its direction. */
   CONNECTION_LIMIT(Kind.LIMIT),
   /** A connection beyond the limit of connections with one peer. */
@@ -57,7 +57,7 @@ public enum Refusal {
 
   private final Kind kind;
 
-  Refusal(Kind kind) {
+  HostRefusal(Kind kind) {
     this.kind = kind;
   }
 
@@ -66,7 +66,7 @@ public enum Refusal {
     return kind;
   }
 
-  static Refusal of(Limit limit) {
+  static HostRefusal of(Limit limit) {
     return switch (limit) {
       case CONNECTIONS, INBOUND_CONNECTIONS, OUTBOUND_CONNECTIONS -> CONNECTION_LIMIT;
       case CONNECTIONS_PER_PEER -> CONNECTIONS_PER_PEER_LIMIT;

@@ -8,18 +8,18 @@ import java.util.function.LongSupplier;
  * A clock that starts at the wall clock's time and never goes back. All waits and lifetimes use it.
  * The wall clock is only for numbers that must grow across restarts.
  */
-public final class MonotonicClock implements InstantSource {
+public final class UptimeClock implements InstantSource {
 
   private final Instant start;
   private final LongSupplier nanoTime;
   private final long startNanos;
 
   /** A clock that runs from now on. */
-  public MonotonicClock() {
+  public UptimeClock() {
     this(InstantSource.system(), System::nanoTime);
   }
 
-  MonotonicClock(InstantSource wallClock, LongSupplier nanoTime) {
+  UptimeClock(InstantSource wallClock, LongSupplier nanoTime) {
     this.start = wallClock.instant();
     this.nanoTime = nanoTime;
     this.startNanos = nanoTime.getAsLong();

@@ -3,11 +3,11 @@ package io.grapevine.libp2p.resources;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** A reserved connection, handshake, dial or stream. Closing it releases it once. */
-public final class Reservation implements AutoCloseable {
+public final class Permit implements AutoCloseable {
   private final AtomicBoolean closed = new AtomicBoolean();
   private final Runnable giveBack;
 
-  Reservation(Runnable giveBack) {
+  Permit(Runnable giveBack) {
     this.giveBack = giveBack;
   }
 

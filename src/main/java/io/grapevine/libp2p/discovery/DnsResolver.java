@@ -6,7 +6,7 @@ import java.util.List;
 
 /** Resolves DNS names. May block. */
 @FunctionalInterface
-interface NameResolver {
+interface DnsResolver {
   /** All addresses of a name. */
   List<InetAddress> resolve(String name) throws UnknownHostException;
 

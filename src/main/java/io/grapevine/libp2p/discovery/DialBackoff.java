@@ -10,14 +10,14 @@ import java.util.random.RandomGenerator;
  * @param initial upper end of the first pause
  * @param max upper end of every later pause
  */
-public record Backoff(Duration initial, Duration max) {
+public record DialBackoff(Duration initial, Duration max) {
 
   private static final int DOUBLINGS_MAX = 30;
 
   /**
    * @throws IllegalArgumentException if {@code initial} is not positive or exceeds {@code max}
    */
-  public Backoff {
+  public DialBackoff {
     if (initial.toMillis() <= 0 || initial.compareTo(max) > 0) {
       throw new IllegalArgumentException(
           "back-off needs 0 < initial <= max, but has " + initial + " and " + max);

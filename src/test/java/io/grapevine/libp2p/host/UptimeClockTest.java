@@ -8,13 +8,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-class MonotonicClockTest {
+class UptimeClockTest {
 
   private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
   private final AtomicReference<Instant> wall = new AtomicReference<>(START);
   private final AtomicLong nanos = new AtomicLong(-5);
-  private final MonotonicClock clock = new MonotonicClock(wall::get, nanos::get);
+  private final UptimeClock clock = new UptimeClock(wall::get, nanos::get);
 
   @Test
   void clockStartsAtTheWallClockAndFollowsTheNanoseconds() {

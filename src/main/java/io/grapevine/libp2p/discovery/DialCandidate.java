@@ -11,24 +11,24 @@ import java.util.Optional;
  *
  * @param addresses where it may be, without peer id
  */
-record Candidate(Target target, List<Multiaddr> addresses, Source source) {
+record DialCandidate(Target target, List<Multiaddr> addresses, Source source) {
 
-  Candidate {
+  DialCandidate {
     addresses = List.copyOf(addresses);
   }
 
-  static Candidate ofPeer(PeerId peer, List<Multiaddr> addresses, Source source) {
-    return new Candidate(new Target.ToPeer(peer), addresses, source);
+  static DialCandidate ofPeer(PeerId peer, List<Multiaddr> addresses, Source source) {
+    return new DialCandidate(new Target.ToPeer(peer), addresses, source);
   }
 
   /** The candidate at an address, with or without a peer id at its end. */
-  static Candidate ofAddress(Multiaddr address, Source source) throws MalformedException {
+  static DialCandidate ofAddress(Multiaddr address, Source source) throws MalformedException {
     Optional<byte[]> peer = address.peerIdBytes();
     Multiaddr place = address.withoutPeer();
     Target target =
         peer.isPresent()
             ? new Target.ToPeer(PeerId.decode(peer.get()))
             : new Target.ToAddress(place);
-    return new Candidate(target, List.of(place), source);
+    return new DialCandidate(target, List.of(place), source);
   }
 }

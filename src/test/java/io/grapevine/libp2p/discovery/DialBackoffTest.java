@@ -7,8 +7,9 @@ import java.time.Duration;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-class BackoffTest {
-  private final Backoff backoff = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(20));
+class DialBackoffTest {
+  private final DialBackoff backoff =
+      new DialBackoff(Duration.ofSeconds(1), Duration.ofSeconds(20));
 
   @Test
   void backoffDoublesUpToItsMaximum() {
@@ -33,9 +34,9 @@ class BackoffTest {
 
   @Test
   void backoffRefusesAnInitialPauseBeyondTheMaximum() {
-    assertThatThrownBy(() -> new Backoff(Duration.ofSeconds(2), Duration.ofSeconds(1)))
+    assertThatThrownBy(() -> new DialBackoff(Duration.ofSeconds(2), Duration.ofSeconds(1)))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> new Backoff(Duration.ZERO, Duration.ofSeconds(1)))
+    assertThatThrownBy(() -> new DialBackoff(Duration.ZERO, Duration.ofSeconds(1)))
         .isInstanceOf(IllegalArgumentException.class);
   }
 }
