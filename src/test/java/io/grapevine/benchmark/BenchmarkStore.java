@@ -10,7 +10,7 @@ import java.util.List;
 /**
  * Where the jobs of a benchmark are kept: {@code --grapevine.storage.url=} with {@code memory},
  * {@code sqlite} for a new file below {@code target}, {@code postgresql} for a new database on the
- * embedded server, or any address.
+ * own server, or any address.
  */
 final class BenchmarkStore {
   private static final String OPTION = "--grapevine.storage.url=";

@@ -25,8 +25,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  * What durability costs by itself: single writes by so many writers at once, each waiting for its
  * own to be durable, and whole jobs as a requester journals them (a submission that is waited for,
  * four entries behind it, an award that is waited for, two entries, a conclusion with its result
- * that is waited for; 1 KiB payload and result). In an SQLite file and in the embedded PostgreSQL.
- * Run with {@code ./mvnw -q -Pbenchmark -Dbenchmark.class=io.grapevine.benchmark.StoreBenchmark}.
+ * that is waited for; 1 KiB payload and result). In an SQLite file and in PostgreSQL. Run with
+ * {@code ./mvnw -q -Pbenchmark -Dbenchmark.class=io.grapevine.benchmark.StoreBenchmark}.
  */
 public final class StoreBenchmark {
   private static final Duration WARM_UP = Duration.ofSeconds(2);

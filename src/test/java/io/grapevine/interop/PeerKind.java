@@ -1,25 +1,23 @@
 package io.grapevine.interop;
 
-import static java.util.Objects.requireNonNullElse;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 
-import java.io.File;
-import java.nio.file.Files;
+import io.grapevine.testing.Programs;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Whose libp2p a foreign peer runs on, and what it takes to start one. */
 enum PeerKind {
   JS("js-libp2p/", Path.of("src", "test", "interop", "js")) {
     @Override
     Optional<String> missing() {
-      if (onPath("node").isEmpty()) {
-        return Optional.of("no Node on the path");
-      }
-      return Files.isDirectory(folder().resolve("node_modules"))
-          ? Optional.empty()
-          : Optional.of("packages of the js peer are not installed: npm ci in " + folder());
+      return build("npm", "install", "--no-save", "--no-audit", "--no-fund");
     }
 
     @Override
@@ -29,7 +27,7 @@ enum PeerKind {
 
     @Override
     List<String> command() {
-      String node = onPath("node").orElseThrow().toString();
+      String node = Programs.onPath("node").orElseThrow().toString();
       return List.of(node, "--import", "./polyfill.mjs", "peer.mjs");
     }
   },
@@ -37,11 +35,7 @@ enum PeerKind {
   GO("go-libp2p/", Path.of("src", "test", "interop", "go")) {
     @Override
     Optional<String> missing() {
-      return Files.isExecutable(GO_PROGRAM)
-          ? Optional.empty()
-          : Optional.of(
-              "the go peer is not built: go build -o %s in %s"
-                  .formatted(GO_PROGRAM.toAbsolutePath(), folder()));
+      return build("go", "build", "-o", GO_PROGRAM.toAbsolutePath().toString(), ".");
     }
 
     @Override
@@ -75,6 +69,8 @@ enum PeerKind {
 
   private static final Path GO_PROGRAM = Path.of("target", "interop", "go-peer");
 
+  private static final Map<PeerKind, Optional<String>> BUILT = new ConcurrentHashMap<>();
+
   private final String agentPrefix;
   private final Path folder;
 
@@ -83,7 +79,7 @@ enum PeerKind {
     this.folder = folder;
   }
 
-  /** What this machine lacks to run such a peer, if anything. */
+  /** Builds the program, and returns why this machine cannot run it, if it cannot. */
   abstract Optional<String> missing();
 
   /** The program without its options. */
@@ -101,11 +97,22 @@ enum PeerKind {
     return folder;
   }
 
-  private static Optional<Path> onPath(String program) {
-    String path = requireNonNullElse(System.getenv("PATH"), "");
-    return Arrays.stream(path.split(File.pathSeparator, -1))
-        .map(folder -> Path.of(folder, program))
-        .filter(Files::isExecutable)
-        .findFirst();
+  /** Runs a build once in this JVM. The tool finds out by itself whether anything has changed. */
+  Optional<String> build(String... command) {
+    if (Programs.onPath(command[0]).isEmpty()) {
+      return Optional.of(command[0] + " is not on the path");
+    }
+    return BUILT.computeIfAbsent(
+        this,
+        _ -> {
+          // Other JVMs run tests at the same time.
+          try (var lock = FileChannel.open(Path.of("target", name() + ".lock"), CREATE, WRITE)) {
+            lock.lock();
+            Programs.run(folder, List.of(command));
+            return Optional.empty();
+          } catch (IOException | IllegalStateException failed) {
+            return Optional.of("the peer cannot be built: " + failed.getMessage());
+          }
+        });
   }
 }

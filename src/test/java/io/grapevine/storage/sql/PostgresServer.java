@@ -1,96 +1,65 @@
 package io.grapevine.storage.sql;
 
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.grapevine.testing.Programs;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.testcontainers.DockerClientFactory;
+import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.wait.strategy.Wait;
 
 /**
- * A PostgreSQL server with data of its own that can be stopped in several ways and started again at
- * the same port. PostgreSQL does not run as root, so root starts it as the user {@code nobody}.
+ * A PostgreSQL server with its own data, which a test can crash, freeze and start again at the same
+ * port. It is the installed one. Without one, or with {@code -Dpostgres.image=NAME}, it runs in a
+ * container.
  */
 public final class PostgresServer implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
-  private static final String NOBODY = "nobody";
-  private static final List<String> AS_NOBODY =
-      List.of("setpriv", "--reuid=" + NOBODY, "--regid=65534", "--clear-groups");
+  private static final String IMAGE_PROPERTY = "postgres.image";
+  private static final int CONTAINER_PORT = 5432;
+  private static final Optional<Path> INSTALLED =
+      System.getProperty(IMAGE_PROPERTY) == null ? findPrograms() : Optional.empty();
 
-  private final Path home;
-  private final Path data;
+  private final @Nullable GenericContainer<?> container;
   private final int port;
-  private Process process;
+  private final String data;
 
-  private PostgresServer(Path home, Path data, int port) throws IOException {
-    this.home = home;
-    this.data = data;
-    this.port = port;
-    this.process = launch();
+  private PostgresServer() {
+    container = INSTALLED.isPresent() ? null : startContainer();
+    port = container == null ? freePort() : container.getMappedPort(CONTAINER_PORT);
+    data = shell("mktemp -d").strip();
   }
 
   /** Starts a server with an empty database; skips the test where there can be none. */
   public static PostgresServer start() {
-    assumeAllowed();
-    try {
-      Path home = PostgresBinaries.directory();
-      Path data = Files.createTempDirectory("grapevine-postgres-data-");
-      if (isRoot()) {
-        Files.setOwner(
-            data,
-            data.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName(NOBODY));
-      }
-      run(
-          List.of(home.resolve("bin/initdb").toString(), "-D", data.toString()),
-          List.of("-U", "postgres", "-A", "trust", "-E", "UTF-8", "--no-locale", "--no-sync"));
-      Path rules = data.resolve("pg_hba.conf");
-      String usual = Files.readString(rules);
-      Files.writeString(
-          rules,
-          "host all stranger all scram-sha-256\n" + usual,
-          StandardOpenOption.TRUNCATE_EXISTING);
-      PostgresServer server = new PostgresServer(home, data, freePort());
-      server.awaitUp();
-      return server;
-    } catch (IOException failed) {
-      throw new UncheckedIOException("the PostgreSQL for tests does not start", failed);
-    }
+    assumeAvailable();
+    PostgresServer server = new PostgresServer();
+    server.inData(
+        """
+        initdb -D . -U postgres -A trust -E UTF-8 --no-locale --no-sync
+        echo 'host all stranger all scram-sha-256' >pg_hba.conf
+        echo 'host all all all trust' >>pg_hba.conf
+        """);
+    server.startAgain();
+    return server;
   }
 
-  static void assumeAllowed() {
+  static void assumeAvailable() {
     assumeTrue(
-        !isRoot() || mayBecomeNobody(),
-        "PostgreSQL does not run as root, and setpriv cannot make root another user here");
-  }
-
-  private static boolean isRoot() {
-    return "root".equals(System.getProperty("user.name"));
-  }
-
-  private static boolean mayBecomeNobody() {
-    try {
-      List<String> command = new ArrayList<>(AS_NOBODY);
-      command.add("true");
-      return new ProcessBuilder(command).start().waitFor() == 0;
-    } catch (IOException noSuchProgram) {
-      return false;
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
+        INSTALLED.isPresent() || DockerClientFactory.instance().isDockerAvailable(),
+        "PostgreSQL is not installed, and no Docker engine answers");
   }
 
   /** Where it listens on loopback. */
@@ -103,135 +72,113 @@ public final class PostgresServer implements AutoCloseable {
     return "jdbc:postgresql://127.0.0.1:%d/%s?user=postgres".formatted(port, database);
   }
 
-  /** The address of a database for somebody whose password does not fit. */
+  /** The address of a database with a wrong password. */
   String strangersUrl(String database) {
     return "jdbc:postgresql://127.0.0.1:%d/%s?user=stranger&password=wrong"
         .formatted(port, database);
   }
 
-  /** Starts it again, with what it has committed. */
+  /** Starts it with what it has committed, and waits until it accepts connections. */
   public void startAgain() {
-    try {
-      process = launch();
-      awaitUp();
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
-    }
+    String address = container == null ? "-h 127.0.0.1 -p " + port : "-h 0.0.0.0";
+    inData(
+        "pg_ctl -D . -l log -o '-c unix_socket_directories= " + address + "' start || ! cat log");
   }
 
   /** Ends all of it at once, so that it has to recover when it starts again. */
   public void crash() {
-    stop("immediate");
+    inData("[ ! -e postmaster.pid ] || pg_ctl -D . -m immediate stop");
   }
 
   /** Stops all its processes without ending them: connections stay open, nothing answers. */
   public void freeze() {
-    signal("-STOP");
+    signal("STOP");
   }
 
-  /** Lets them go on. */
+  /** Resumes the frozen processes. */
   public void thaw() {
-    signal("-CONT");
-  }
-
-  private void signal(String signal) {
-    List<String> command = new ArrayList<>(List.of("kill", signal, "" + process.pid()));
-    process.descendants().forEach(child -> command.add("" + child.pid()));
-    try {
-      // A child that has ended meanwhile is no failure.
-      new ProcessBuilder(command).start().waitFor(10, TimeUnit.SECONDS);
-    } catch (IOException noSuchProgram) {
-      throw new UncheckedIOException(noSuchProgram);
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private Process launch() throws IOException {
-    List<String> command = new ArrayList<>(isRoot() ? AS_NOBODY : List.of());
-    command.addAll(List.of(home.resolve("bin/postgres").toString(), "-D", data.toString()));
-    // As a server is set up that must not lose anything, so that figures are honest.
-    command.addAll(List.of("-c", "fsync=on", "-c", "synchronous_commit=on"));
-    command.addAll(List.of("-c", "max_connections=100", "-c", "unix_socket_directories="));
-    command.addAll(List.of("-h", "127.0.0.1", "-p", "" + port));
-    return new ProcessBuilder(command)
-        .directory(data.toFile())
-        .redirectErrorStream(true)
-        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-        .start();
-  }
-
-  private void awaitUp() {
-    await("PostgreSQL")
-        .atMost(PATIENCE)
-        .pollInterval(Duration.ofMillis(50))
-        .until(
-            () -> {
-              try (Connection connection = DriverManager.getConnection(url("postgres"))) {
-                return connection.isValid(1);
-              } catch (SQLException notYet) {
-                return false;
-              }
-            });
-  }
-
-  private void stop(String mode) {
-    if (process.isAlive()) {
-      run(
-          List.of(home.resolve("bin/pg_ctl").toString(), "-D", data.toString()),
-          List.of("-m", mode, "-w", "stop"));
-    }
-  }
-
-  private static void run(List<String> program, List<String> options) {
-    List<String> command = new ArrayList<>(isRoot() ? AS_NOBODY : List.of());
-    command.addAll(program);
-    command.addAll(options);
-    try {
-      Path output = Files.createTempFile("postgres", ".out");
-      Process process =
-          new ProcessBuilder(command)
-              .directory(Path.of(System.getProperty("java.io.tmpdir")).toFile())
-              .redirectErrorStream(true)
-              .redirectOutput(output.toFile())
-              .start();
-      boolean ended = process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-      String said = Files.readString(output);
-      Files.delete(output);
-      if (!ended || process.exitValue() != 0) {
-        throw new IllegalStateException(command + " failed: " + said);
-      }
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted", stopped);
-    }
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
-  }
-
-  static void delete(Path directory) throws IOException {
-    try (Stream<Path> all = Files.walk(directory)) {
-      for (Path one : all.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(one);
-      }
-    }
+    signal("CONT");
   }
 
   /** Stops it, and deletes its data. */
   @Override
   public void close() {
-    try {
+    if (container == null) {
       thaw();
-      stop("immediate");
-      delete(data);
-    } catch (IOException left) {
-      throw new UncheckedIOException(left);
+      crash();
+      shell("rm -rf '" + data + "'");
+    } else {
+      container.stop();
+    }
+  }
+
+  private void signal(String signal) {
+    inData(
+        """
+        [ -e postmaster.pid ] || exit 0
+        read server <postmaster.pid
+        kill -%1$s $server
+        pkill -%1$s -P $server
+        """
+            .formatted(signal));
+  }
+
+  private void inData(String script) {
+    shell("cd '" + data + "'\n" + script);
+  }
+
+  /** Runs a script where the server runs, and never as root, which PostgreSQL refuses. */
+  private String shell(String script) {
+    if (container != null) {
+      try {
+        var result = container.execInContainer("sh", "-ec", script);
+        if (result.getExitCode() != 0) {
+          throw new IllegalStateException(script + " failed: " + result);
+        }
+        return result.getStdout();
+      } catch (IOException | InterruptedException failed) {
+        throw new IllegalStateException(script + " failed", failed);
+      }
+    }
+    List<String> command = new ArrayList<>();
+    if ("root".equals(System.getProperty("user.name"))) {
+      command.addAll(
+          List.of("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--reset-env"));
+    }
+    command.addAll(List.of("sh", "-ec", "PATH='" + INSTALLED.orElseThrow() + "':$PATH\n" + script));
+    return Programs.run(Path.of("/"), command);
+  }
+
+  /** Debian keeps the server's programs off the path. */
+  private static Optional<Path> findPrograms() {
+    return Stream.ofNullable(new File("/usr/lib/postgresql").listFiles())
+        .flatMap(Arrays::stream)
+        .map(version -> version.toPath().resolve("bin/initdb"))
+        .filter(Files::isExecutable)
+        .max(Comparator.naturalOrder())
+        .or(() -> Programs.onPath("initdb"))
+        .map(Path::getParent);
+  }
+
+  /** The container outlives its server, so that the port stays the same after a crash. */
+  private static GenericContainer<?> startContainer() {
+    var container =
+        new GenericContainer<>(System.getProperty(IMAGE_PROPERTY, "postgres:17-alpine"));
+    container
+        .withCreateContainerCmdModifier(
+            create -> create.withUser("postgres").withEntrypoint("sleep"))
+        .withCommand("1d")
+        .withExposedPorts(CONTAINER_PORT)
+        .waitingFor(Wait.forSuccessfulCommand("true"))
+        .start();
+    return container;
+  }
+
+  private static int freePort() {
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      return socket.getLocalPort();
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
     }
   }
 }

@@ -27,7 +27,7 @@ public final class TestPostgres {
 
   /** The server; skips the test where there can be none. */
   static PostgresServer server() {
-    PostgresServer.assumeAllowed();
+    PostgresServer.assumeAvailable();
     return Holder.SERVER;
   }
 

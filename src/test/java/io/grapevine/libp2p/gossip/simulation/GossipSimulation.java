@@ -5,8 +5,8 @@ import java.util.Locale;
 
 /**
  * Runs scenarios and prints their results. Run with {@code ./mvnw -q -Pbenchmark
- * -Dbenchmark.heap=3g -Dbenchmark.class=io.grapevine.libp2p.gossip.simulation.GossipSimulation};
- * {@link Options} are given as {@code -Dbenchmark.options="peers=5000 scenarios=calm seed=1"}.
+ * -Dbenchmark.class=io.grapevine.libp2p.gossip.simulation.GossipSimulation}; {@link Options} are
+ * given as {@code -Dbenchmark.options="peers=5000 scenarios=calm seed=1"}.
  */
 public final class GossipSimulation {
 

@@ -1,0 +1,101 @@
+package io.grapevine.architecture;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grapevine.testing.Programs;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Reviews the sources with google-java-format, the compiler's warnings, Error Prone and NullAway.
+ * As a test it runs beside the other tests, and no start of the service waits for it.
+ */
+@Tag("slow")
+class SourceReviewTest {
+  private static final String CLASS_PATH = System.getProperty("java.class.path");
+
+  /** Both tools reach into these packages of the compiler. */
+  private static final List<String> COMPILER_PACKAGES =
+      List.of(
+          "api", "code", "comp", "file", "main", "model", "parser", "processing", "tree", "util");
+
+  private static final List<String> REVIEW =
+      List.of(
+          "com.sun.tools.javac.Main",
+          "-proc:none",
+          "-processorpath",
+          CLASS_PATH,
+          "-Werror",
+          "-Xlint:all,-serial,-classfile,-path",
+          "-XDcompilePolicy=simple",
+          "-XDaddTypeAnnotationsToSymbol=true",
+          "--should-stop=ifError=FLOW",
+          "--should-stop=ifNoError=FLOW",
+          "-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true"
+              + " -XepOpt:NullAway:JSpecifyMode=true"
+              + " -XepOpt:NullAway:HandleTestAssertionLibraries=true");
+
+  private static final String FORMATTER = "com.google.googlejavaformat.java.Main";
+  private static final List<String> FORMAT_CHECK =
+      List.of(FORMATTER, "--dry-run", "--set-exit-if-changed");
+
+  private final Path scratch;
+
+  SourceReviewTest(@TempDir Path scratch) {
+    this.scratch = scratch;
+  }
+
+  @Test
+  void sourcesAreFormatted() {
+    List<String> tool =
+        Boolean.getBoolean("format") ? List.of(FORMATTER, "--replace") : FORMAT_CHECK;
+    assertThatCode(() -> run(tool, Path.of("src")))
+        .as("To format the sources, run: ./mvnw test -Dtest='#sourcesAreFormatted' -Dformat")
+        .doesNotThrowAnyException();
+  }
+
+  @Test
+  void sourcesHaveNoWarning() throws IOException {
+    run(REVIEW, Path.of("src/main/java"), Path.of("src/test/java"));
+  }
+
+  @Test
+  void reviewFindsAFaultySource() throws IOException {
+    Files.writeString(
+        scratch.resolve("Faulty.java"),
+        "@org.jspecify.annotations.NullMarked class Faulty { String name() { return null; } }");
+
+    assertThatThrownBy(() -> run(REVIEW, scratch)).hasMessageContaining("[NullAway]");
+    assertThatThrownBy(() -> run(FORMAT_CHECK, scratch)).hasMessageContaining("Faulty.java");
+  }
+
+  private void run(List<String> tool, Path... folders) throws IOException {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xms1g"));
+    for (String name : COMPILER_PACKAGES) {
+      command.add("--add-opens=jdk.compiler/com.sun.tools.javac." + name + "=ALL-UNNAMED");
+    }
+    command.addAll(List.of("-cp", CLASS_PATH));
+    command.addAll(tool);
+    List<String> sources = new ArrayList<>();
+    for (Path folder : folders) {
+      try (Stream<Path> files = Files.walk(folder)) {
+        files
+            .map(Path::toString)
+            .filter(file -> file.endsWith(".java") && !file.contains("node_modules"))
+            .forEach(sources::add);
+      }
+    }
+    command.add("@" + Files.write(scratch.resolve("sources"), sources));
+    Programs.run(Path.of("."), command);
+  }
+}

@@ -1,0 +1,60 @@
+package io.grapevine.testing;
+
+import static java.util.Objects.requireNonNullElse;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/** Finds and runs programs of this machine. */
+public final class Programs {
+  private static final int MINUTES_MAX = 15;
+
+  private Programs() {}
+
+  /** The first program of this name on the path. */
+  public static Optional<Path> onPath(String name) {
+    return Arrays.stream(
+            requireNonNullElse(System.getenv("PATH"), "").split(File.pathSeparator, -1))
+        .map(folder -> Path.of(folder, name))
+        .filter(Files::isExecutable)
+        .findFirst();
+  }
+
+  /**
+   * Runs a command to its end, and returns its output and its errors.
+   *
+   * @throws IllegalStateException with the output, if the command fails or takes over 15 minutes
+   */
+  public static String run(Path folder, List<String> command) {
+    try {
+      Path log = Files.createTempFile("grapevine-", ".log");
+      Process process =
+          new ProcessBuilder(command)
+              .directory(folder.toFile())
+              .redirectErrorStream(true)
+              .redirectOutput(log.toFile())
+              .start();
+      try {
+        if (!process.waitFor(MINUTES_MAX, TimeUnit.MINUTES) || process.exitValue() != 0) {
+          throw new IllegalStateException(command.getFirst() + " failed: " + Files.readString(log));
+        }
+        return Files.readString(log);
+      } finally {
+        process.destroyForcibly();
+        Files.delete(log);
+      }
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted", stopped);
+    }
+  }
+}
