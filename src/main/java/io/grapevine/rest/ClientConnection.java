@@ -23,7 +23,7 @@ public final class ClientConnection {
     this.request = request;
   }
 
-  static ClientConnection of(HttpServletRequest request) {
+  public static ClientConnection of(HttpServletRequest request) {
     return requireNonNull((ClientConnection) request.getAttribute(ATTRIBUTE));
   }
 
@@ -31,7 +31,7 @@ public final class ClientConnection {
    * Whether the client has closed the connection, or only its own side of it. Does not wait. It
    * cannot tell if the client has sent another request already.
    */
-  boolean isClosed() {
+  public boolean isClosed() {
     // At the end of its input Tomcat claims a byte that it does not have, so that a read fails.
     return available(true) > 0 && available(false) == 0;
   }
@@ -42,7 +42,7 @@ public final class ClientConnection {
   }
 
   /** Closes the connection at once, so that the client does not take the response for complete. */
-  void abort() {
+  public void abort() {
     request.action(ActionCode.CLOSE_NOW, null);
   }
 

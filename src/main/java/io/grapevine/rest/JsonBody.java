@@ -29,7 +29,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 public final class JsonBody {
   /** Reads single values. A member that is there twice is an error. */
-  static final JsonMapper VALUES =
+  public static final JsonMapper VALUES =
       JsonMapper.builder(
               JsonFactory.builder()
                   .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
@@ -62,7 +62,7 @@ public final class JsonBody {
    *
    * @throws ProblemException if it is not UTF-8
    */
-  static String text(byte[] body) {
+  public static String text(byte[] body) {
     try {
       String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(body)).toString();
       return text.startsWith("\uFEFF") ? text.substring(1) : text;
@@ -76,7 +76,7 @@ public final class JsonBody {
    *
    * @throws ProblemException if it is anything else
    */
-  static Map<String, String> members(byte[] body) {
+  public static Map<String, String> members(byte[] body) {
     String text = text(body);
     Map<String, String> members = new LinkedHashMap<>();
     try (JsonParser parser = CONTAINERS.createParser(ObjectReadContext.empty(), text)) {
@@ -106,7 +106,7 @@ public final class JsonBody {
    * @param list well-formed JSON
    * @param most elements that are read; the others are left out
    */
-  static List<String> elements(String list, int most) {
+  public static List<String> elements(String list, int most) {
     List<String> elements = new ArrayList<>();
     try (JsonParser parser = CONTAINERS.createParser(ObjectReadContext.empty(), list)) {
       parser.nextToken();
@@ -125,7 +125,7 @@ public final class JsonBody {
   }
 
   /** Why a text is not one JSON value that a worker may get; null if it is. */
-  static @Nullable String objection(String value) {
+  public static @Nullable String objection(String value) {
     try (JsonParser parser = VALUES.createParser(value)) {
       JsonToken first = parser.nextToken();
       parser.skipChildren();
@@ -140,7 +140,7 @@ public final class JsonBody {
     return malformed(describe(notJson), notJson.getLocation());
   }
 
-  static ProblemException malformed(String what, @Nullable TokenStreamLocation where) {
+  public static ProblemException malformed(String what, @Nullable TokenStreamLocation where) {
     String place =
         where == null
             ? ""

@@ -3,18 +3,18 @@ package io.grapevine.rest;
 import io.grapevine.job.WellFormedText;
 
 /** The rules for labels of jobs and in filters. */
-final class Labels {
-  static final int COUNT_MAX = 32;
-  static final int NAME_LENGTH_MAX = 63;
-  static final int VALUE_LENGTH_MAX = 255;
-  static final String RULE =
+public final class Labels {
+  public static final int COUNT_MAX = 32;
+  public static final int NAME_LENGTH_MAX = 63;
+  public static final int VALUE_LENGTH_MAX = 255;
+  public static final String RULE =
       ("must have a name of 1 to %d characters without = and a string of at most %d as its value,"
               + " both without NUL characters and unpaired surrogates")
           .formatted(NAME_LENGTH_MAX, VALUE_LENGTH_MAX);
 
   private Labels() {}
 
-  static boolean isValid(String name, String value) {
+  public static boolean isValid(String name, String value) {
     return !name.isBlank()
         && name.length() <= NAME_LENGTH_MAX
         && name.indexOf('=') < 0

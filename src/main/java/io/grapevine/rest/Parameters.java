@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads parameters and headers. A problem names the one that is wrong. */
-final class Parameters {
+public final class Parameters {
   private static final int LIMIT_DEFAULT = 50;
   private static final int LIMIT_MAX = 1_000;
   private static final int KEY_LENGTH_MAX = 255;
@@ -34,15 +34,15 @@ final class Parameters {
   private Parameters() {}
 
   /** A text that is not an id names no job, so the response is the same as for an unknown one. */
-  static JobId jobId(String text) {
+  public static JobId jobId(String text) {
     return JobId.parse(text).orElseThrow(() -> jobNotFound(text));
   }
 
-  static ProblemException jobNotFound(String id) {
+  public static ProblemException jobNotFound(String id) {
     return notFound(ProblemType.JOB_NOT_FOUND, "job", id);
   }
 
-  static ProblemException batchNotFound(String id) {
+  public static ProblemException batchNotFound(String id) {
     return notFound(ProblemType.BATCH_NOT_FOUND, "batch", id);
   }
 
@@ -57,7 +57,7 @@ final class Parameters {
                 .formatted(what));
   }
 
-  static @Nullable JobStatus status(@Nullable String text, Predicate<JobStatus> possible) {
+  public static @Nullable JobStatus status(@Nullable String text, Predicate<JobStatus> possible) {
     if (text == null) {
       return null;
     }
@@ -68,7 +68,7 @@ final class Parameters {
         .orElseThrow(() -> wrong("status", "must be one of " + all));
   }
 
-  static @Nullable WorkType workType(@Nullable String text) {
+  public static @Nullable WorkType workType(@Nullable String text) {
     if (text != null && !WorkType.isValid(text)) {
       throw wrong("type", "must be the name of a work type, such as echo");
     }
@@ -76,14 +76,14 @@ final class Parameters {
   }
 
   /** The id of a job or batch in a query. */
-  static @Nullable JobId jobId(String name, @Nullable String text) {
+  public static @Nullable JobId jobId(String name, @Nullable String text) {
     return text == null
         ? null
         : JobId.parse(text).orElseThrow(() -> wrong(name, "must be a UUID from an earlier answer"));
   }
 
   /** A peer by its id, or by a name that only one known peer has. */
-  static @Nullable PeerId peer(String name, @Nullable String text, PeerNames names) {
+  public static @Nullable PeerId peer(String name, @Nullable String text, PeerNames names) {
     List<PeerId> bearers = text == null ? List.of() : names.bearers(text);
     if (bearers.size() > 1) {
       throw wrong(name, "must be a peer id, since several peers have this name: " + bearers);
@@ -95,7 +95,7 @@ final class Parameters {
     }
   }
 
-  static @Nullable Instant instant(String name, @Nullable String text) {
+  public static @Nullable Instant instant(String name, @Nullable String text) {
     try {
       // A plus sign in a query means a space, unless the client encodes it.
       return text == null ? null : OffsetDateTime.parse(text.replace(' ', '+')).toInstant();
@@ -107,14 +107,14 @@ final class Parameters {
   /**
    * The values of a parameter that may be repeated; clients send an empty list as one empty value.
    */
-  static List<String> list(String @Nullable [] values) {
+  public static List<String> list(String @Nullable [] values) {
     return values == null || (values.length == 1 && values[0].isEmpty())
         ? List.of()
         : List.of(values);
   }
 
   /** Reads the request itself, since Spring splits a single value at its commas. */
-  static Map<String, String> labels(HttpServletRequest request) {
+  public static Map<String, String> labels(HttpServletRequest request) {
     Map<String, String> labels = new LinkedHashMap<>();
     for (String text : list(request.getParameterValues("label"))) {
       int split = text.indexOf('=');
@@ -129,7 +129,7 @@ final class Parameters {
     return labels;
   }
 
-  static int limit(@Nullable String text) {
+  public static int limit(@Nullable String text) {
     return (int) number("limit", text, LIMIT_DEFAULT, LIMIT_MAX);
   }
 
@@ -138,7 +138,7 @@ final class Parameters {
    *
    * @param otherwise the value if the client sends none
    */
-  static long number(String name, @Nullable String text, long otherwise, long most) {
+  public static long number(String name, @Nullable String text, long otherwise, long most) {
     long number = text == null ? otherwise : digits(text);
     if (number < 1 || number > most) {
       throw wrong(name, "must be a whole number from 1 to " + most);
@@ -151,7 +151,7 @@ final class Parameters {
   }
 
   /** Number of the last event that the client has; 0 if it has none. */
-  static int lastEventId(@Nullable String text) {
+  public static int lastEventId(@Nullable String text) {
     long id = text == null || text.isEmpty() ? 0 : digits(text);
     if (id < 0 || id > Integer.MAX_VALUE) {
       throw ProblemException.invalidRequest(
@@ -160,7 +160,7 @@ final class Parameters {
     return (int) id;
   }
 
-  static @Nullable String idempotencyKey(@Nullable String text) {
+  public static @Nullable String idempotencyKey(@Nullable String text) {
     return text == null ? null : printable("Idempotency-Key", text, KEY_LENGTH_MAX);
   }
 
@@ -170,7 +170,7 @@ final class Parameters {
    *
    * @param header empty if no header counts
    */
-  static String client(HttpServletRequest request, String header) {
+  public static String client(HttpServletRequest request, String header) {
     String proven = request.getRemoteUser();
     if (proven != null && !proven.equals(Access.EVERYONE)) {
       return proven.length() <= CLIENT_LENGTH_MAX
@@ -191,7 +191,7 @@ final class Parameters {
     return text;
   }
 
-  static ProblemException wrong(String parameter, String expected) {
+  public static ProblemException wrong(String parameter, String expected) {
     return ProblemException.invalidRequest(ValidationError.inParameter(parameter, expected));
   }
 }

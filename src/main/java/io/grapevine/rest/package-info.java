@@ -1,12 +1,10 @@
 /**
- * The HTTP API. Controllers call the {@link io.grapevine.coordination.CoordinationService} and
- * answer with records of {@link io.grapevine.rest.model} or problems of {@link
- * io.grapevine.rest.problem}.
+ * The HTTP API. Each front door has a package: {@code jobs} for work, {@code network} for the peers
+ * and their outcomes, and {@code inference} for language models.
  *
- * <p>{@code SubmissionReader} reads and checks jobs and batches, {@code EventStreams} sends live
- * events, and {@code RequesterForwarding} forwards calls to the peer that has the job. {@link
- * io.grapevine.rest.server} has the web server and its filters, {@link io.grapevine.rest.access}
- * checks keys, and {@link io.grapevine.rest.Contract} is the OpenAPI contract.
+ * <p>The doors share {@code server} (the web server and its filters), {@code access} (keys and
+ * rights), {@code problem} (errors), {@code model} (the JSON of responses), and this package, which
+ * has the {@link io.grapevine.rest.Contract} and reads parameters and bodies.
  */
 @NullMarked
 package io.grapevine.rest;

@@ -15,13 +15,13 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /** Has one batch, whose progress and results the test sets. Each item is a block. */
-final class FakeBatchService implements BatchService {
+public final class FakeBatchService implements BatchService {
   private volatile BatchProgress progress = new BatchProgress(0, 0, 0, 0, 0, 0);
   private volatile List<String> blocks = List.of();
   private volatile boolean known;
   private volatile @Nullable Content payload;
 
-  void say(BatchProgress batch, String... lines) {
+  public void say(BatchProgress batch, String... lines) {
     progress = batch;
     blocks = List.of(lines);
     known = true;
@@ -32,7 +32,7 @@ final class FakeBatchService implements BatchService {
     return Optional.of(progress);
   }
 
-  void hold(Content items) {
+  public void hold(Content items) {
     payload = items;
   }
 

@@ -14,11 +14,11 @@ import java.util.Random;
 import java.util.Set;
 
 /** A network whose members are removed by a note. */
-final class FakeMembers implements NetworkMembers {
+public final class FakeMembers implements NetworkMembers {
   private final Set<PeerId> removed = new LinkedHashSet<>();
   private boolean fixed;
 
-  void reset(boolean isFixed) {
+  public void reset(boolean isFixed) {
     removed.clear();
     fixed = isFixed;
   }

@@ -47,49 +47,50 @@ import tools.jackson.databind.json.JsonMapper;
       "grapevine.rest.event-streams-max=2",
       "grapevine.rest.event-stream-heartbeat=50ms"
     })
-abstract class RestTest {
-  static final int BODY_MAX = 200_000;
-  static final int BODIES_MAX = 2_000_000;
-  static final JsonMapper JSON = JsonMapper.builder().build();
-  static final HttpClient CLIENT = HttpClient.newHttpClient();
+public abstract class RestTest {
+  protected static final int BODY_MAX = 200_000;
+  protected static final int BODIES_MAX = 2_000_000;
+  protected static final JsonMapper JSON = JsonMapper.builder().build();
+  protected static final HttpClient CLIENT = HttpClient.newHttpClient();
 
-  @Autowired FakeCoordinationService service;
-  @LocalServerPort int port;
+  @Autowired protected FakeCoordinationService service;
+  @LocalServerPort protected int port;
 
   @BeforeEach
   void resetService() {
     service.reset();
   }
 
-  HttpRequest.Builder to(String path) {
+  protected HttpRequest.Builder to(String path) {
     return HttpRequest.newBuilder(URI.create("http://localhost:" + port + path))
         .timeout(Duration.ofSeconds(20));
   }
 
-  HttpResponse<String> send(HttpRequest.Builder request) throws IOException, InterruptedException {
+  protected HttpResponse<String> send(HttpRequest.Builder request)
+      throws IOException, InterruptedException {
     return CLIENT.send(request.build(), BodyHandlers.ofString());
   }
 
-  HttpResponse<String> get(String path, String... headers)
+  protected HttpResponse<String> get(String path, String... headers)
       throws IOException, InterruptedException {
     HttpRequest.Builder request = to(path);
     return send(headers.length == 0 ? request : request.headers(headers));
   }
 
-  HttpResponse<String> post(String path, String json, String... headers)
+  protected HttpResponse<String> post(String path, String json, String... headers)
       throws IOException, InterruptedException {
     HttpRequest.Builder request =
         to(path).header("Content-Type", "application/json").POST(BodyPublishers.ofString(json));
     return send(headers.length == 0 ? request : request.headers(headers));
   }
 
-  HttpResponse<String> submit(String json, String... headers)
+  protected HttpResponse<String> submit(String json, String... headers)
       throws IOException, InterruptedException {
     return post("/api/v1/jobs", json, headers);
   }
 
   /** Sends bytes as they are; closes our side so that the answer ends. */
-  String raw(String request) throws IOException {
+  protected String raw(String request) throws IOException {
     try (Socket socket = new Socket("localhost", port)) {
       socket.setSoTimeout(10_000);
       socket.getOutputStream().write(request.getBytes(UTF_8));
@@ -99,22 +100,23 @@ abstract class RestTest {
     }
   }
 
-  static JsonNode json(HttpResponse<String> response) {
+  protected static JsonNode json(HttpResponse<String> response) {
     assertThat(header(response, "Content-Type")).isEqualTo("application/json");
     return JSON.readTree(response.body());
   }
 
   /** JSON of arrays in each other. */
-  static String nested(int depth) {
+  protected static String nested(int depth) {
     return "[".repeat(depth) + "]".repeat(depth);
   }
 
-  static String header(HttpResponse<?> response, String name) {
+  protected static String header(HttpResponse<?> response, String name) {
     return response.headers().firstValue(name).orElse("");
   }
 
   /** Checks everything that all problems have in common and gives the body for the rest. */
-  static JsonNode problem(HttpResponse<String> response, int status, String slug, String title) {
+  protected static JsonNode problem(
+      HttpResponse<String> response, int status, String slug, String title) {
     assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
     assertThat(header(response, "Content-Type")).isEqualTo("application/problem+json");
     JsonNode body = JSON.readTree(response.body());

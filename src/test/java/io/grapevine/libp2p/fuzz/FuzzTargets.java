@@ -9,7 +9,7 @@ import io.grapevine.libp2p.noise.NoisePayloadFuzz;
 import io.grapevine.libp2p.noise.NoiseTransportFuzz;
 import io.grapevine.network.ledgersync.LedgerFuzz;
 import io.grapevine.network.wire.CodecFuzz;
-import io.grapevine.rest.BodyFuzz;
+import io.grapevine.rest.jobs.BodyFuzz;
 import io.grapevine.storage.jobs.EventFuzz;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,0 +1,136 @@
+package io.grapevine.rest.jobs;
+
+import io.grapevine.coordination.BatchService;
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobPage;
+import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.job.BatchProgress;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.job.WaitReason;
+import io.grapevine.job.WorkType;
+import io.grapevine.rest.Parameters;
+import io.grapevine.rest.model.BatchView;
+import io.grapevine.rest.model.Page;
+import io.grapevine.rest.model.Views;
+import io.grapevine.rest.model.WaitText;
+import io.grapevine.rest.problem.ProblemException;
+import jakarta.servlet.http.HttpServletRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RequestHeader;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.ResponseStatus;
+import org.springframework.web.bind.annotation.RestController;
+
+/** Batches: submit, look up, list, cancel. Crawls are batches that grow, and share these calls. */
+@RestController
+@RequestMapping(produces = MediaType.APPLICATION_JSON_VALUE)
+public final class BatchController {
+  static final String PATH = "/api/v1/batches";
+
+  private final CoordinationService service;
+  private final BatchService batches;
+  private final Submissions submissions;
+  private final SubmissionReader reader;
+
+  BatchController(
+      CoordinationService service,
+      BatchService batches,
+      SubmissionReader reader,
+      Submissions submissions) {
+    this.service = service;
+    this.batches = batches;
+    this.submissions = submissions;
+    this.reader = reader;
+  }
+
+  @PostMapping(
+      path = PATH,
+      consumes = {ShareFormat.ITEMS_MEDIA_TYPE, MediaType.APPLICATION_JSON_VALUE})
+  ResponseEntity<BatchView> submit(
+      HttpServletRequest request,
+      @RequestBody(required = false) byte @Nullable [] body,
+      @RequestHeader("Idempotency-Key") @Nullable String idempotencyKey,
+      @RequestHeader("Prefer") @Nullable String prefer) {
+    JobRequest batch =
+        reader.batch(
+            request,
+            body == null ? new byte[0] : body,
+            submissions.client(request),
+            Parameters.idempotencyKey(idempotencyKey));
+    return submissions.submit(
+        batch, request.getContextPath() + PATH, prefer, this::view, this::bare);
+  }
+
+  @GetMapping({PATH + "/{id}", CrawlController.PATH + "/{id}"})
+  BatchView find(@PathVariable String id) {
+    return view(batch(id));
+  }
+
+  @GetMapping(PATH)
+  Page.Batches list(
+      @RequestParam @Nullable String type,
+      @RequestParam @Nullable String limit,
+      @RequestParam @Nullable String cursor) {
+    JobPage page =
+        page(
+            Parameters.workType(type), Parameters.jobId("cursor", cursor), Parameters.limit(limit));
+    return new Page.Batches(page.jobs().stream().map(this::view).toList(), Views.text(page.next()));
+  }
+
+  @PostMapping({PATH + "/{id}/cancel", CrawlController.PATH + "/{id}/cancel"})
+  @ResponseStatus(HttpStatus.ACCEPTED)
+  BatchView cancel(@PathVariable String id) {
+    return view(submissions.cancel(batch(id).id()).orElseThrow(() -> Parameters.batchNotFound(id)));
+  }
+
+  /** The newest batches, or those before the given one. */
+  public JobPage page(@Nullable WorkType type, @Nullable JobId before, int limit) {
+    JobQuery.Scope scope = new JobQuery.Scope.Batches();
+    return service.list(new JobQuery(null, type, Map.of(), null, null, null, before, limit, scope));
+  }
+
+  /**
+   * Finds a batch.
+   *
+   * @throws ProblemException if there is none with this id
+   */
+  public Job batch(String id) {
+    return JobId.parse(id)
+        .flatMap(service::find)
+        .filter(job -> job.spec().isBatch())
+        .orElseThrow(() -> Parameters.batchNotFound(id));
+  }
+
+  public BatchView view(Job batch) {
+    Optional<WaitReason> reason =
+        batch.status().isFinal() ? Optional.empty() : service.waitReason(batch.id());
+    String waitsFor = reason.map(one -> WaitText.of(batch.spec(), one, service)).orElse(null);
+    List<Refusal> refusals = reason.map(WaitReason::refusals).orElse(List.of());
+    return batches
+        .progress(batch.id())
+        .map(progress -> BatchView.of(batch, progress, waitsFor, refusals, service.names()))
+        .orElseGet(() -> bare(batch));
+  }
+
+  /** A batch that was accepted, before it has any progress. */
+  public BatchView bare(Job batch) {
+    int items = ShareFormat.items(batch.spec().payload()).size();
+    return BatchView.of(
+        batch, new BatchProgress(items, 0, 0, 0, 0, 0), null, List.of(), service.names());
+  }
+}

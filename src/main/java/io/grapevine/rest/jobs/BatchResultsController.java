@@ -1,0 +1,105 @@
+package io.grapevine.rest.jobs;
+
+import io.grapevine.coordination.BatchResults;
+import io.grapevine.coordination.BatchService;
+import io.grapevine.job.BatchItem;
+import io.grapevine.job.JobId;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.rest.Parameters;
+import io.grapevine.rest.RestProperties;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpMethod;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+
+/**
+ * Streams the results of the items of a batch. One share is in memory at a time; the next one is
+ * read from the journal when the client has the last.
+ */
+@RestController
+public final class BatchResultsController {
+
+  /** Longest wait for memory that other clients use. */
+  private static final Duration WAIT_MAX = Duration.ofSeconds(20);
+
+  private final BatchService batches;
+  private final Semaphore streams;
+  private final Duration pause;
+  private final ResultMemoryLimiter limiter;
+
+  BatchResultsController(BatchService batches, RestProperties properties) {
+    this.batches = batches;
+    this.streams = new Semaphore(properties.eventStreamsMax());
+    this.pause = properties.eventStreamHeartbeat();
+    this.limiter = new ResultMemoryLimiter(properties.bodiesMax().toBytes(), WAIT_MAX);
+  }
+
+  @GetMapping(
+      path = {BatchController.PATH + "/{id}/results", CrawlController.PATH + "/{id}/results"},
+      produces = ShareFormat.ITEMS_MEDIA_TYPE)
+  void results(
+      @PathVariable String id,
+      @RequestParam(defaultValue = "false") boolean follow,
+      @RequestParam(defaultValue = "false") boolean failed,
+      @RequestParam @Nullable String after,
+      HttpServletRequest request,
+      HttpServletResponse response)
+      throws IOException, InterruptedException {
+    int last = after == null ? 0 : (int) Parameters.number("after", after, 1, BatchItem.NUMBER_MAX);
+    send(
+        JobId.parse(id)
+            .flatMap(batch -> batches.results(batch, last))
+            .map(all -> failed ? new FailedItems(all) : all)
+            .orElseThrow(() -> Parameters.batchNotFound(id)),
+        // Nothing is written to such a client, so its stream would not notice that it has left.
+        follow && !request.getMethod().equals(HttpMethod.HEAD.name()),
+        response);
+  }
+
+  public void send(BatchResults results, boolean follow, HttpServletResponse response)
+      throws IOException, InterruptedException {
+    if (!streams.tryAcquire()) {
+      throw ProblemException.temporary(
+          ProblemType.TOO_MANY_STREAMS, "Too many clients read batch results. Retry later.");
+    }
+    try {
+      response.setContentType(ShareFormat.ITEMS_MEDIA_TYPE);
+      response.setHeader("X-Content-Type-Options", "nosniff");
+      if (follow) {
+        EventStreams.sendAtOnce(response);
+        response.flushBuffer();
+      }
+      write(results, follow, response.getOutputStream());
+    } finally {
+      streams.release();
+    }
+  }
+
+  private void write(BatchResults results, boolean follow, OutputStream out)
+      throws IOException, InterruptedException {
+    results.await(follow ? pause : Duration.ZERO);
+    Optional<Integer> written = limiter.writeNext(results, out);
+    while (written.isPresent() && (follow || written.get() > 0 || !results.isCaughtUp())) {
+      if (results.isCaughtUp()) {
+        if (written.get() == 0) {
+          out.write('\n');
+        }
+        out.flush();
+      }
+      results.await(follow ? pause : Duration.ZERO);
+      written = limiter.writeNext(results, out);
+    }
+    out.flush();
+  }
+}

@@ -1,0 +1,262 @@
+package io.grapevine.rest.jobs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.CoordinationService.Watch;
+import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.PeerHttp;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.rest.RestProperties;
+import io.grapevine.rest.access.Access;
+import io.grapevine.rest.model.EventView;
+import io.grapevine.rest.model.JobView;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.http.HttpMethod;
+import org.springframework.http.MediaType;
+import org.springframework.stereotype.Component;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Sends server-sent events (WHATWG HTML section 9.2), each stream on the thread of its request.
+ *
+ * <p>A stream has no queue. A watch only wakes it, and it continues from the last event that the
+ * client has, so a slow client costs no memory. If a wake-up comes before its entry can be read,
+ * the next heartbeat sends the entry.
+ */
+@Component
+final class EventStreams {
+
+  /** Pause that collects the changes of a busy peer, so that each job is sent once for several. */
+  private static final Duration COALESCING = Duration.ofMillis(100);
+
+  private final CoordinationService service;
+  private final JobChanges changes;
+  private final JsonMapper json;
+  private final Duration heartbeat;
+  private final Semaphore permits;
+  private final int streamsPerClient;
+
+  /** Streams of each client that has any. */
+  private final Map<String, Integer> clients = new ConcurrentHashMap<>();
+
+  private final Set<Stream> open = ConcurrentHashMap.newKeySet();
+
+  EventStreams(
+      CoordinationService service, JobChanges changes, JsonMapper json, RestProperties properties) {
+    this.service = service;
+    this.changes = changes;
+    this.json = json;
+    this.heartbeat = properties.eventStreamHeartbeat();
+    this.permits = new Semaphore(properties.eventStreamsMax());
+    this.streamsPerClient = Math.max(2, properties.eventStreamsMax() / 4);
+  }
+
+  /**
+   * Sends the history after the given entry, until the job is over or the client disconnects.
+   *
+   * @param sent number of the last entry that the client has
+   * @throws ProblemException if too many streams are open
+   */
+  void sendHistory(JobId job, int sent, HttpServletRequest request, HttpServletResponse response) {
+    admit(
+        request,
+        new History(job, sent),
+        stream -> service.watch(job, _ -> stream.wakeUp()),
+        response);
+  }
+
+  /**
+   * Sends each job that changes, until the client disconnects.
+   *
+   * @param wanted only jobs that meet these conditions
+   * @param sent the last change that the client has; -1 if it must read the list first
+   * @throws ProblemException if too many streams are open
+   */
+  void sendChanges(
+      JobQuery wanted, long sent, HttpServletRequest request, HttpServletResponse response) {
+    admit(request, new Changes(wanted, sent), stream -> changes.listen(stream::wakeUp), response);
+  }
+
+  private void admit(
+      HttpServletRequest request,
+      Stream stream,
+      Function<Stream, Watch> watching,
+      HttpServletResponse response) {
+    if (request.getMethod().equals(HttpMethod.HEAD.name())) {
+      // Nothing is written to such a client, so its stream would not notice that it has left.
+      setHeaders(response);
+      return;
+    }
+    if (!permits.tryAcquire()) {
+      throw tooMany("This peer");
+    }
+    // Several machines may use one key, and several clients may share an address.
+    String client =
+        Access.isForwarded(request)
+            ? String.valueOf(request.getHeader(PeerHttp.CALLER))
+            : request.getRemoteUser() + "@" + request.getRemoteAddr();
+    try {
+      if (clients.merge(client, 1, Integer::sum) > streamsPerClient) {
+        throw tooMany("This client");
+      }
+      run(stream, watching, response);
+    } finally {
+      clients.computeIfPresent(client, (_, count) -> count == 1 ? null : count - 1);
+      permits.release();
+    }
+  }
+
+  private static ProblemException tooMany(String holder) {
+    return ProblemException.temporary(
+        ProblemType.TOO_MANY_STREAMS,
+        holder + " has too many open event streams. Close one, or ask for JSON.");
+  }
+
+  private void run(Stream stream, Function<Stream, Watch> watching, HttpServletResponse response) {
+    open.add(stream);
+    try (Watch _ = watching.apply(stream)) {
+      stream.run(response);
+    } catch (IOException clientGone) {
+      // There is no client to answer.
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+    } finally {
+      open.remove(stream);
+    }
+  }
+
+  private static void setHeaders(HttpServletResponse response) {
+    response.setContentType(MediaType.TEXT_EVENT_STREAM_VALUE);
+    response.setCharacterEncoding(UTF_8);
+    sendAtOnce(response);
+  }
+
+  /** Tells proxies to forward each write at once and to store nothing. */
+  static void sendAtOnce(HttpServletResponse response) {
+    response.setHeader("Cache-Control", "no-store, no-transform");
+    response.setHeader("X-Accel-Buffering", "no");
+  }
+
+  int openCount() {
+    return open.size();
+  }
+
+  /** Ends all streams, so that the web server can stop. */
+  @EventListener(ContextClosedEvent.class)
+  void close() {
+    open.forEach(Stream::close);
+  }
+
+  private void write(OutputStream out, String id, String name, Object data) throws IOException {
+    String text =
+        "id: %s\nevent: %s\ndata: %s\n\n".formatted(id, name, json.writeValueAsString(data));
+    out.write(text.getBytes(UTF_8));
+  }
+
+  /** The history of one job. */
+  private final class History extends Stream {
+    private final JobId job;
+    private int sent;
+
+    History(JobId job, int sent) {
+      this.job = job;
+      this.sent = sent;
+    }
+
+    @Override
+    boolean sendNews(OutputStream out) throws IOException {
+      List<JobEvent> history = service.history(job);
+      while (sent < history.size()) {
+        JobEvent event = history.get(sent);
+        sent++;
+        EventView view = EventView.of(sent, event, service.names());
+        write(out, Integer.toString(sent), view.kind().name(), view);
+      }
+      return history.isEmpty() || history.getLast() instanceof JobEvent.Concluded;
+    }
+  }
+
+  /** The jobs of this peer, as they change. */
+  private final class Changes extends Stream {
+    private final JobQuery wanted;
+    private long sent;
+
+    Changes(JobQuery wanted, long sent) {
+      this.wanted = wanted;
+      this.sent = sent;
+    }
+
+    @Override
+    boolean sendNews(OutputStream out) throws IOException, InterruptedException {
+      Map<JobId, Long> changed = sent < 0 ? null : changes.after(sent);
+      if (changed == null) {
+        sent = changes.count();
+        write(out, changes.eventId(sent), "reload", Map.of());
+        return false;
+      }
+      for (Map.Entry<JobId, Long> change : changed.entrySet()) {
+        sent = change.getValue();
+        Optional<Job> job = service.find(change.getKey()).filter(wanted::matches);
+        if (job.isPresent()) {
+          write(out, changes.eventId(sent), "job", JobView.summary(job.get(), service.names()));
+        }
+      }
+      if (!changed.isEmpty()) {
+        out.flush();
+        Thread.sleep(COALESCING);
+      }
+      return false;
+    }
+  }
+
+  /** One stream. */
+  private abstract class Stream {
+    private final Semaphore wakeUps = new Semaphore(0);
+    private volatile boolean closed;
+
+    /** Sends what the client does not have yet; true if that was the end. */
+    abstract boolean sendNews(OutputStream out) throws IOException, InterruptedException;
+
+    void wakeUp() {
+      if (wakeUps.availablePermits() == 0) {
+        wakeUps.release();
+      }
+    }
+
+    void close() {
+      closed = true;
+      wakeUp();
+    }
+
+    void run(HttpServletResponse response) throws IOException, InterruptedException {
+      setHeaders(response);
+      OutputStream out = response.getOutputStream();
+      while (!closed && !sendNews(out)) {
+        out.flush();
+        if (!wakeUps.tryAcquire(heartbeat.toNanos(), TimeUnit.NANOSECONDS)) {
+          out.write(":\n\n".getBytes(UTF_8));
+        }
+      }
+      out.flush();
+    }
+  }
+}

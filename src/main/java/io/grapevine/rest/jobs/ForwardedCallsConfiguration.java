@@ -1,0 +1,87 @@
+package io.grapevine.rest.jobs;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.PeerHttp;
+import io.grapevine.rest.RestProperties;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.apache.catalina.connector.Connector;
+import org.apache.coyote.http11.Http11NioProtocol;
+import org.apache.tomcat.util.threads.VirtualThreadExecutor;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
+import org.springframework.boot.web.server.WebServerFactoryCustomizer;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.stereotype.Component;
+import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
+import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
+
+/** Forwards HTTP calls to other peers, and accepts those that other peers forward. */
+@Configuration(proxyBeanMethods = false)
+class ForwardedCallsConfiguration {
+
+  @Bean
+  WebMvcConfigurer requesterForwarding(
+      CoordinationService service,
+      PeerHttp peers,
+      ForwardedCallsConnector connector,
+      RestProperties properties,
+      @Value("${server.servlet.context-path:}") String contextPath) {
+    peers.serve(connector.socket, contextPath.replaceAll("/+$", ""));
+    return new WebMvcConfigurer() {
+      @Override
+      public void addInterceptors(InterceptorRegistry registry) {
+        registry
+            .addInterceptor(new RequesterForwarding(service, peers, properties))
+            .addPathPatterns(
+                JobController.PATH + "/{id}/**",
+                BatchController.PATH + "/{id}/**",
+                CrawlController.PATH + "/{id}/**",
+                "/v1/batches/**",
+                "/v1/files/**");
+      }
+    };
+  }
+
+  /**
+   * Has the web server listen on a Unix domain socket for calls that other peers forward. Only this
+   * user can enter its directory, so no header and no other program can pose as a peer.
+   */
+  @Component
+  static final class ForwardedCallsConnector
+      implements WebServerFactoryCustomizer<TomcatServletWebServerFactory> {
+    private final Path socket;
+
+    ForwardedCallsConnector() {
+      try {
+        Path directory = Files.createTempDirectory("grapevine-");
+        directory.toFile().deleteOnExit(); // The web server deletes the socket.
+        socket = directory.resolve("http");
+      } catch (IOException full) {
+        throw new UncheckedIOException(
+            "The directory for temporary files cannot be written. Set java.io.tmpdir.", full);
+      }
+    }
+
+    @Override
+    public void customize(TomcatServletWebServerFactory factory) {
+      Connector connector =
+          new Connector(
+              new Http11NioProtocol() {
+                // Keeps the socket until the end, since Tomcat would delete its file twice.
+                @Override
+                public void closeServerSocketGraceful() {}
+              });
+      connector.setPort(0);
+      connector.setProperty("unixDomainSocketPath", socket.toString());
+      connector.setProperty("unixDomainSocketPathPermissions", "rw-------");
+      // A stream between peers carries one call.
+      connector.setProperty("maxKeepAliveRequests", "1");
+      connector.getProtocolHandler().setExecutor(new VirtualThreadExecutor("grapevine-forwarded-"));
+      factory.addAdditionalConnectors(connector);
+    }
+  }
+}

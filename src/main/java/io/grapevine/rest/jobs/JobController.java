@@ -1,0 +1,151 @@
+package io.grapevine.rest.jobs;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobPage;
+import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobStatus;
+import io.grapevine.ledger.LedgerEntry;
+import io.grapevine.rest.Parameters;
+import io.grapevine.rest.model.JobView;
+import io.grapevine.rest.model.Page;
+import io.grapevine.rest.model.ResultView;
+import io.grapevine.rest.model.Views;
+import io.grapevine.rest.model.WaitText;
+import jakarta.servlet.http.HttpServletRequest;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RequestHeader;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.ResponseStatus;
+import org.springframework.web.bind.annotation.RestController;
+
+/** Jobs: submit, list, look up, cancel. */
+@RestController
+@RequestMapping(path = JobController.PATH, produces = MediaType.APPLICATION_JSON_VALUE)
+final class JobController {
+  static final String PATH = "/api/v1/jobs";
+
+  private final CoordinationService service;
+  private final SubmissionReader reader;
+  private final Submissions submissions;
+
+  /**
+   * Limits how many pages are read at once. A long page needs much processor time, and a virtual
+   * thread does not yield meanwhile, so health checks would have to wait for all of them.
+   */
+  private final Semaphore pages =
+      new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2), true);
+
+  JobController(CoordinationService service, SubmissionReader reader, Submissions submissions) {
+    this.service = service;
+    this.reader = reader;
+    this.submissions = submissions;
+  }
+
+  @PostMapping(consumes = MediaType.APPLICATION_JSON_VALUE)
+  ResponseEntity<JobView> submit(
+      @RequestBody byte[] body,
+      HttpServletRequest request,
+      // Not required by its type either, but Spring would read the annotations at each request.
+      @RequestHeader(name = "Idempotency-Key", required = false) @Nullable String idempotencyKey,
+      @RequestHeader(name = "Prefer", required = false) @Nullable String prefer) {
+    JobRequest job =
+        reader.job(body, submissions.client(request), Parameters.idempotencyKey(idempotencyKey));
+    return submissions.submit(
+        job,
+        request.getContextPath() + PATH,
+        prefer,
+        this::view,
+        accepted -> JobView.of(accepted, null, service.names()));
+  }
+
+  @GetMapping
+  Page.Jobs list(
+      JobFilter filter,
+      @RequestParam @Nullable String batch,
+      @RequestParam @Nullable String submittedAfter,
+      @RequestParam @Nullable String submittedBefore,
+      @RequestParam @Nullable String search,
+      @RequestParam @Nullable String limit,
+      @RequestParam @Nullable String cursor,
+      HttpServletRequest request) {
+    JobId shares = Parameters.jobId("batch", batch);
+    JobQuery query =
+        filter.toQuery(
+            request,
+            service.names(),
+            Parameters.instant("submittedAfter", submittedAfter),
+            Parameters.instant("submittedBefore", submittedBefore),
+            Parameters.jobId("cursor", cursor),
+            Parameters.limit(limit),
+            shares == null ? new JobQuery.Scope.Jobs() : new JobQuery.Scope.SharesOf(shares));
+    Predicate<Job> isFound =
+        search == null ? _ -> true : new JobSearch(service, submissions.client(request), search);
+    pages.acquireUninterruptibly();
+    try {
+      JobPage page = service.list(query);
+      return new Page.Jobs(
+          page.jobs().stream()
+              .filter(isFound)
+              .map(job -> JobView.summary(job, service.names()))
+              .toList(),
+          Views.text(page.next()));
+    } finally {
+      pages.release();
+    }
+  }
+
+  @GetMapping("/{id}")
+  JobView find(@PathVariable String id) {
+    JobId job = Parameters.jobId(id);
+    return service
+        .find(job)
+        .map(this::view)
+        .or(() -> broadcastOutcome(service, job).map(entry -> JobView.of(entry, service.names())))
+        .orElseThrow(() -> Parameters.jobNotFound(id));
+  }
+
+  @PostMapping("/{id}/cancel")
+  @ResponseStatus(HttpStatus.ACCEPTED)
+  JobView cancel(@PathVariable String id) {
+    return view(
+        submissions.cancel(Parameters.jobId(id)).orElseThrow(() -> Parameters.jobNotFound(id)));
+  }
+
+  /** The job with its result, which is read only if there is one. */
+  private JobView view(Job job) {
+    ResultView result =
+        job.status() == JobStatus.SUCCEEDED
+            ? service.result(job.id(), 0, ResultView.JSON_SIZE_MAX).map(ResultView::of).orElse(null)
+            : null;
+    JobView view = JobView.of(job, result, service.names());
+    boolean isWaiting = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;
+    return isWaiting
+        ? service
+            .waitReason(job.id())
+            .map(reason -> view.waitingFor(WaitText.of(job.spec(), reason, service)))
+            .orElse(view)
+        : view;
+  }
+
+  /** The outcome that the requester of the job has broadcast. */
+  static Optional<LedgerEntry> broadcastOutcome(CoordinationService service, JobId id) {
+    return service.names().peers().stream()
+        .filter(id::mayBelongTo)
+        .flatMap(requester -> service.ledger().find(requester, id).stream())
+        .findFirst();
+  }
+}

@@ -1,0 +1,94 @@
+package io.grapevine.rest.jobs;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobQuery;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.rest.Parameters;
+import io.grapevine.rest.model.EventView;
+import io.grapevine.rest.model.Page;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.MediaType;
+import org.springframework.http.ResponseEntity;
+import org.springframework.util.MimeTypeUtils;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.RequestHeader;
+import org.springframework.web.bind.annotation.RestController;
+
+/** The history of one job, and the changes of all jobs. */
+@RestController
+final class JobEventsController {
+
+  private final CoordinationService service;
+  private final JobChanges changes;
+  private final EventStreams streams;
+
+  JobEventsController(CoordinationService service, JobChanges changes, EventStreams streams) {
+    this.service = service;
+    this.changes = changes;
+    this.streams = streams;
+  }
+
+  /** One method for both forms, since a client that accepts anything would match two. */
+  @GetMapping(
+      path = JobController.PATH + "/{id}/events",
+      produces = {MediaType.APPLICATION_JSON_VALUE, MediaType.TEXT_EVENT_STREAM_VALUE})
+  @Nullable ResponseEntity<Page.Events> events(
+      @PathVariable String id,
+      @RequestHeader("Last-Event-ID") @Nullable String lastEventId,
+      HttpServletRequest request,
+      HttpServletResponse response) {
+    JobId job = Parameters.jobId(id);
+    List<JobEvent> history = service.history(job);
+    if (history.isEmpty()) {
+      throw Parameters.jobNotFound(id);
+    }
+    if (!wantsStream(request)) {
+      List<EventView> views = new ArrayList<>(history.size());
+      for (JobEvent event : history) {
+        views.add(EventView.of(views.size() + 1, event, service.names()));
+      }
+      return ResponseEntity.ok()
+          .contentType(MediaType.APPLICATION_JSON)
+          .body(new Page.Events(views, null));
+    }
+    int sent = Parameters.lastEventId(lastEventId);
+    if (sent >= history.size() && history.getLast() instanceof JobEvent.Concluded) {
+      return ResponseEntity.noContent().build();
+    }
+    streams.sendHistory(job, sent, request, response);
+    return null;
+  }
+
+  private static boolean wantsStream(HttpServletRequest request) {
+    List<MediaType> accepted =
+        new ArrayList<>(MediaType.parseMediaTypes(request.getHeader(HttpHeaders.ACCEPT)));
+    MimeTypeUtils.sortBySpecificity(accepted);
+    return accepted.stream()
+        .filter(type -> type.getQualityValue() > 0)
+        .filter(
+            type ->
+                type.includes(MediaType.APPLICATION_JSON)
+                    || type.includes(MediaType.TEXT_EVENT_STREAM))
+        .findFirst()
+        .filter(type -> !type.includes(MediaType.APPLICATION_JSON))
+        .isPresent();
+  }
+
+  @GetMapping(path = JobController.PATH + "/events", produces = MediaType.TEXT_EVENT_STREAM_VALUE)
+  void follow(
+      JobFilter filter,
+      @RequestHeader("Last-Event-ID") @Nullable String lastEventId,
+      HttpServletRequest request,
+      HttpServletResponse response) {
+    JobQuery wanted =
+        filter.toQuery(request, service.names(), null, null, null, 1, new JobQuery.Scope.Jobs());
+    streams.sendChanges(wanted, changes.changeOf(lastEventId), request, response);
+  }
+}

@@ -1,0 +1,141 @@
+package io.grapevine.rest.jobs;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.job.ContentRange;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.rest.Parameters;
+import io.grapevine.rest.RestProperties;
+import io.grapevine.rest.access.Access;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import jakarta.servlet.http.HttpServletRequest;
+import java.util.Base64;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import org.springframework.core.io.Resource;
+import org.springframework.http.ContentDisposition;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpRange;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.InvalidMediaTypeException;
+import org.springframework.http.MediaType;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.RestController;
+
+/**
+ * Serves the payload of a job, and its result with the media type that the worker gave it. The
+ * worker may be hostile, so a browser must not guess the type or run anything, and saves other
+ * types as a file.
+ */
+@RestController
+final class JobResultController {
+  /** Content of other peers runs no script and is isolated from this peer's pages. */
+  static final String STRANGERS_POLICY = "sandbox; default-src 'none'";
+
+  private static final Set<String> SHOWN_INLINE =
+      Set.of(
+          "application/json", "text/plain", "image/png", "image/jpeg", "image/gif", "image/webp");
+
+  private final CoordinationService service;
+  private final Submissions submissions;
+  private final Semaphore readers;
+
+  JobResultController(
+      CoordinationService service, Submissions submissions, RestProperties properties) {
+    this.service = service;
+    this.submissions = submissions;
+    this.readers = new Semaphore(properties.eventStreamsMax(), true);
+  }
+
+  @GetMapping(JobController.PATH + "/{id}/result")
+  ResponseEntity<Resource> result(@PathVariable String id, HttpServletRequest request) {
+    JobId jobId = Parameters.jobId(id);
+    Job job = service.find(jobId).orElseThrow(() -> Parameters.jobNotFound(id));
+    ContentRange content = service.result(jobId, 0, 0).orElseThrow(() -> noResult(job));
+    return send(jobId, content, service::result, request);
+  }
+
+  @GetMapping(JobController.PATH + "/{id}/payload")
+  ResponseEntity<Resource> payload(@PathVariable String id, HttpServletRequest request) {
+    JobId jobId = Parameters.jobId(id);
+    JobSpec job = service.find(jobId).orElseThrow(() -> Parameters.jobNotFound(id)).spec();
+    if (job.delivery() == Delivery.LIVE) {
+      throw ProblemException.of(
+          ProblemType.PAYLOAD_PRIVATE, "The input of a live job is not shown.");
+    }
+    // A member that forwards a call could name any client.
+    if (Access.isForwarded(request) || !submissions.client(request).equals(job.client())) {
+      throw ProblemException.of(
+          ProblemType.PAYLOAD_PRIVATE,
+          "Only the client that submitted the job sees its input, and only at %s."
+              .formatted(service.names().label(service.names().self())));
+    }
+    ContentRange content =
+        service.payload(jobId, 0, 0).orElseThrow(() -> Parameters.jobNotFound(id));
+    return send(jobId, content, service::payload, request);
+  }
+
+  private ResponseEntity<Resource> send(
+      JobId id, ContentRange content, ContentResource.Source source, HttpServletRequest request) {
+    Resource bytes = new ContentResource(source, id, content.size(), readers);
+    String range = request.getHeader(HttpHeaders.RANGE);
+    if (range != null && !canSend(range, bytes)) {
+      return ResponseEntity.status(HttpStatus.REQUESTED_RANGE_NOT_SATISFIABLE)
+          .header(HttpHeaders.CONTENT_RANGE, "bytes */" + content.size())
+          .build();
+    }
+    MediaType type = mediaType(content.mediaType());
+    ResponseEntity.BodyBuilder answer =
+        ResponseEntity.ok()
+            .contentType(type)
+            .eTag(content.digest().hex())
+            .header(
+                "Repr-Digest",
+                "sha-256=:" + Base64.getEncoder().encodeToString(content.digest().toBytes()) + ":")
+            .header("X-Content-Type-Options", "nosniff")
+            .header("Content-Security-Policy", STRANGERS_POLICY);
+    if (!isShownInline(type)) {
+      answer.header(
+          HttpHeaders.CONTENT_DISPOSITION,
+          ContentDisposition.attachment().filename("result-" + id).build().toString());
+    }
+    return answer.body(bytes);
+  }
+
+  /** Spring would send the whole result with the status of an error. */
+  private static boolean canSend(String range, Resource bytes) {
+    try {
+      return !HttpRange.toResourceRegions(HttpRange.parseRanges(range), bytes).isEmpty();
+    } catch (IllegalArgumentException invalid) {
+      return false;
+    }
+  }
+
+  private static boolean isShownInline(MediaType type) {
+    String essence = type.getType() + "/" + type.getSubtype();
+    return SHOWN_INLINE.contains(essence) || "json".equals(type.getSubtypeSuffix());
+  }
+
+  static MediaType mediaType(String text) {
+    try {
+      MediaType type = MediaType.parseMediaType(text);
+      return type.isConcrete() ? type : MediaType.APPLICATION_OCTET_STREAM;
+    } catch (InvalidMediaTypeException odd) {
+      return MediaType.APPLICATION_OCTET_STREAM;
+    }
+  }
+
+  private static ProblemException noResult(Job job) {
+    return ProblemException.of(
+        ProblemType.NO_RESULT,
+        job.status().isFinal()
+            ? "The job ended as %s and has no result. Its failure says why.".formatted(job.status())
+            : "The job is %s. Retry when it is over, or follow its events."
+                .formatted(job.status()));
+  }
+}

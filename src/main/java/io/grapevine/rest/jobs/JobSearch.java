@@ -1,0 +1,76 @@
+package io.grapevine.rest.jobs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.Outcome;
+import io.grapevine.libp2p.peer.PeerId;
+import java.util.List;
+import java.util.Locale;
+import java.util.StringJoiner;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Finds jobs that have all words of a text. A match tells the client only what it may read. */
+final class JobSearch implements Predicate<Job> {
+  /** Bytes at the beginning of a payload; the page takes the name of a job from these. */
+  private static final int PAYLOAD_SEARCHED = 2_048;
+
+  /** Many clients write JSON with escapes for all letters outside of ASCII. */
+  private static final Pattern ESCAPE = Pattern.compile("\\\\(?:u(\\p{XDigit}{4})|([\"/\\\\]))");
+
+  private final CoordinationService service;
+  private final String client;
+  private final List<String> words;
+
+  JobSearch(CoordinationService service, String client, String text) {
+    this.service = service;
+    this.client = client;
+    this.words = List.of(text.toLowerCase(Locale.ROOT).split("\\s+", -1));
+  }
+
+  @Override
+  public boolean test(Job job) {
+    return words.stream().allMatch(textOf(job).toLowerCase(Locale.ROOT)::contains);
+  }
+
+  private String textOf(Job job) {
+    JobSpec spec = job.spec();
+    StringJoiner text =
+        new StringJoiner(" ")
+            .add(job.id().toString())
+            .add(spec.type().name())
+            .add(job.status().name());
+    spec.labels().forEach((name, value) -> text.add(name + "=" + value));
+    spec.preferences().requirements().hard().forEach(one -> text.add(one.value()));
+    PeerId worker = job.worker();
+    if (worker != null) {
+      text.add(service.names().label(worker));
+    }
+    Outcome outcome = job.outcome();
+    if (outcome != null && outcome.failure() != null) {
+      text.add(outcome.failure().detail());
+    }
+    if (client.equals(spec.client()) && spec.delivery() != Delivery.LIVE) {
+      service
+          .payload(job.id(), 0, PAYLOAD_SEARCHED)
+          .ifPresent(part -> text.add(unescaped(new String(part.bytes().array(), UTF_8))));
+    }
+    return text.toString();
+  }
+
+  private static String unescaped(String json) {
+    return ESCAPE
+        .matcher(json)
+        .replaceAll(
+            found ->
+                Matcher.quoteReplacement(
+                    found.group(1) == null
+                        ? found.group(2)
+                        : Character.toString(Integer.parseInt(found.group(1), 16))));
+  }
+}

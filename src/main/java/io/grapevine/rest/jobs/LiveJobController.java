@@ -1,0 +1,32 @@
+package io.grapevine.rest.jobs;
+
+import io.grapevine.job.JobId;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import org.springframework.http.MediaType;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RestController;
+
+/** Runs jobs whose clients read the output while the worker makes it. */
+@RestController
+final class LiveJobController {
+  private final SubmissionReader reader;
+  private final Submissions submissions;
+  private final LiveResponses responses;
+
+  LiveJobController(SubmissionReader reader, Submissions submissions, LiveResponses responses) {
+    this.reader = reader;
+    this.submissions = submissions;
+    this.responses = responses;
+  }
+
+  @PostMapping(path = JobController.PATH + "/live", consumes = MediaType.APPLICATION_JSON_VALUE)
+  void run(@RequestBody byte[] body, HttpServletRequest request, HttpServletResponse response)
+      throws IOException {
+    JobId job = submissions.accept(reader.liveJob(body, submissions.client(request))).id();
+    response.setHeader("Location", request.getContextPath() + JobController.PATH + "/" + job);
+    responses.send(job, _ -> {}, request, response);
+  }
+}

@@ -1,0 +1,252 @@
+package io.grapevine.rest.jobs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.PayloadError;
+import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
+import io.grapevine.rest.JsonBody;
+import io.grapevine.rest.Parameters;
+import io.grapevine.rest.model.JobView;
+import io.grapevine.rest.model.SubmissionSchema;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ValidationError;
+import io.grapevine.work.runner.JsonSchema;
+import jakarta.servlet.http.HttpServletRequest;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.MediaType;
+import org.springframework.stereotype.Component;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonPointer;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Reads the jobs and batches that clients submit. The schema of the contract checks the options,
+ * and {@link JobOptions} what a schema cannot say, so that one response names all errors. The
+ * schema never sees the payload, which is kept as it was sent.
+ */
+@Component
+final class SubmissionReader {
+  /** Longest text of one option; 32 labels or 64 workers of full length are shorter. */
+  private static final int OPTION_LENGTH_MAX = 1 << 17;
+
+  private static final Set<String> OPTIONS =
+      Arrays.stream(JobOptions.class.getRecordComponents())
+          .map(RecordComponent::getName)
+          .collect(Collectors.toUnmodifiableSet());
+
+  /** Options that a batch has in its query, as text. */
+  private static final List<String> TEXTS =
+      List.of("type", "timeout", "delivery", "policy", "priority");
+
+  private final JsonSchema schema = JsonSchema.compile(SubmissionSchema.text());
+  private final CrawlReader crawls = new CrawlReader();
+
+  /** Reads an example, so that the first client does not wait until the classes are loaded. */
+  SubmissionReader() {
+    job("{\"type\":\"echo\",\"payload\":{},\"timeout\":\"PT10S\"}".getBytes(UTF_8), "", null);
+  }
+
+  /**
+   * Reads a job. Members that only answers have are ignored, so that a client can send a job again
+   * as it was shown.
+   *
+   * @throws ProblemException if the body is not a job
+   */
+  JobRequest job(byte[] body, String client, @Nullable String idempotencyKey) {
+    Map<String, String> members = JsonBody.members(body);
+    String payload = members.getOrDefault("payload", "null");
+    String objection = JsonBody.objection(payload);
+    if (objection != null) {
+      throw JsonBody.malformed("The payload " + objection, null);
+    }
+    ObjectNode options = JsonBody.VALUES.createObjectNode();
+    members.forEach(
+        (name, value) -> {
+          if (OPTIONS.contains(name)) {
+            setOption(options, name, option(name, value));
+          } else if (name.equals("payload") || !JobView.MEMBERS.contains(name)) {
+            options.put(name, true);
+          }
+        });
+    return request(
+        options,
+        Content.of(Content.JSON, payload.getBytes(UTF_8)),
+        client,
+        idempotencyKey,
+        errors -> ValidationErrors.invalidJob("", errors));
+  }
+
+  /**
+   * Reads a job with live delivery.
+   *
+   * @throws ProblemException if the body is not a job, or must not run twice
+   */
+  JobRequest liveJob(byte[] body, String client) {
+    JobRequest job = job(body, client, null);
+    if (job.delivery() == Delivery.AT_MOST_ONCE) {
+      throw ValidationErrors.invalidJob(
+          "",
+          List.of(
+              new PayloadError(
+                  "/delivery",
+                  "must be left out: until the first output, a live job may run twice")));
+    }
+    return new JobRequest(
+        job.type(),
+        job.payload(),
+        job.timeout(),
+        job.labels(),
+        job.maxAttempts(),
+        Delivery.LIVE,
+        job.preferences(),
+        client,
+        null);
+  }
+
+  /**
+   * Reads a batch, whose options are in the query.
+   *
+   * @throws ProblemException if an item or an option is wrong
+   */
+  JobRequest batch(
+      HttpServletRequest query, byte[] body, String client, @Nullable String idempotencyKey) {
+    // Spring accepts an empty body of any type, also without one.
+    BatchItems items =
+        body.length > 0
+                && MediaType.parseMediaType(query.getContentType())
+                    .isCompatibleWith(MediaType.APPLICATION_JSON)
+            ? BatchItems.ofDocument(body)
+            : BatchItems.ofLines(body);
+    ObjectNode options = options(query, items.type());
+    if (items.type() != null && !items.type().equals(options.path("type").asString())) {
+      throw ProblemException.invalidRequest(
+          ValidationError.inParameter("type", "must not differ from the type in the body"));
+    }
+    return request(
+        options, items.content(), client, idempotencyKey, SubmissionReader::invalidQuery);
+  }
+
+  /**
+   * Reads a crawl. The options of the batch are in the query.
+   *
+   * @throws ProblemException if a member or an option is wrong
+   */
+  JobRequest crawl(
+      HttpServletRequest query, byte[] body, String client, @Nullable String idempotencyKey) {
+    Content pages = crawls.read(query, body);
+    return request(
+        options(query, CrawlReader.TYPE),
+        pages,
+        client,
+        idempotencyKey,
+        SubmissionReader::invalidQuery);
+  }
+
+  /** The options in a query. */
+  private static ObjectNode options(HttpServletRequest query, @Nullable String type) {
+    ObjectNode options = JsonBody.VALUES.createObjectNode().put("payload", true);
+    if (type != null) {
+      options.put("type", type);
+    }
+    for (String name : TEXTS) {
+      String text = query.getParameter(name);
+      if (text != null) {
+        options.put(name, text);
+      }
+    }
+    String attempts = query.getParameter("maxAttempts");
+    if (attempts != null && attempts.matches("[0-9]{1,9}")) {
+      options.put("maxAttempts", Integer.parseInt(attempts));
+    } else if (attempts != null) {
+      options.put("maxAttempts", attempts);
+    }
+    String requirements = query.getParameter("requirements");
+    if (requirements != null) {
+      try {
+        JsonNode value = JsonBody.VALUES.readValue(requirements, JsonNode.class);
+        setOption(options, "requirements", value);
+      } catch (JacksonException notJson) {
+        options.put("requirements", requirements);
+      }
+    }
+    Map<String, String> labels = Parameters.labels(query);
+    options.set("labels", JsonBody.VALUES.valueToTree(labels));
+    List<String> workers = Parameters.list(query.getParameterValues("worker"));
+    options.set("workers", JsonBody.VALUES.valueToTree(workers));
+    return options;
+  }
+
+  private static JsonNode option(String name, String json) {
+    if (json.length() > OPTION_LENGTH_MAX) {
+      throw ValidationErrors.invalidJob(
+          "", List.of(new PayloadError("/" + name, "is too long for a job")));
+    }
+    try {
+      return JsonBody.VALUES.readTree(json);
+    } catch (JacksonException malformed) {
+      throw JsonBody.malformed("The value of " + name + " has a member twice", null);
+    }
+  }
+
+  /** Null means the same as to leave an option out, also within the requirements. */
+  private static void setOption(ObjectNode options, String name, JsonNode value) {
+    if (name.equals("requirements") && value instanceof ObjectNode lists) {
+      lists.removeIf(JsonNode::isNull);
+    }
+    if (!value.isNull()) {
+      options.set(name, value);
+    }
+  }
+
+  private JobRequest request(
+      ObjectNode options,
+      Content payload,
+      String client,
+      @Nullable String idempotencyKey,
+      Function<List<PayloadError>, ProblemException> problem) {
+    List<PayloadError> errors = new ArrayList<>(schema.check(options));
+    for (PayloadError error : errors) {
+      options.remove(optionOf(error));
+    }
+    JobRequest request =
+        JsonBody.VALUES
+            .treeToValue(options, JobOptions.class)
+            .toRequest(payload, client, idempotencyKey, errors);
+    if (request == null) {
+      throw problem.apply(errors);
+    }
+    return request;
+  }
+
+  /** Errors inside of the requirements have pointers as in a job, since those are JSON here too. */
+  private static ProblemException invalidQuery(List<PayloadError> errors) {
+    if (errors.stream().anyMatch(error -> error.pointer().startsWith("/requirements/"))) {
+      return ValidationErrors.invalidJob("", errors);
+    }
+    return ProblemException.invalidRequest(
+        errors.stream()
+            .map(
+                error ->
+                    switch (optionOf(error)) {
+                      case "labels" -> ValidationError.inParameter("label", error.detail());
+                      case "workers" -> ValidationError.inParameter("worker", error.detail());
+                      case String name -> ValidationError.inParameter(name, error.detail());
+                    })
+            .toList());
+  }
+
+  private static String optionOf(PayloadError error) {
+    return String.valueOf(JsonPointer.compile(error.pointer()).getMatchingProperty());
+  }
+}

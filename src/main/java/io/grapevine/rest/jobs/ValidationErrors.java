@@ -1,0 +1,70 @@
+package io.grapevine.rest.jobs;
+
+import io.grapevine.coordination.PayloadError;
+import io.grapevine.job.WellFormedText;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.rest.problem.ValidationError;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Makes problems of the errors in a submission, which quote what the client sent. */
+final class ValidationErrors {
+  /** Most errors in one response. */
+  static final int COUNT_MAX = 20;
+
+  private static final int TEXT_LENGTH_MAX = 300;
+  private static final Pattern INDEX = Pattern.compile("/([0-9]{1,9})");
+
+  private ValidationErrors() {}
+
+  /**
+   * The problem of a job.
+   *
+   * @param prefix pointer to the value in which the errors are; empty for the whole job
+   */
+  static ProblemException invalidJob(String prefix, List<PayloadError> errors) {
+    List<ValidationError> shown = shown(prefix, errors);
+    String detail =
+        shown.stream()
+            .limit(3)
+            .map(
+                error ->
+                    ("".equals(error.pointer()) ? "The body" : error.pointer())
+                        + " "
+                        + error.detail())
+            .collect(Collectors.joining("; ", "", shown.size() > 3 ? "; and more." : "."));
+    return ProblemException.of(ProblemType.INVALID_JOB, detail, shown);
+  }
+
+  /**
+   * The problem of a batch.
+   *
+   * @param errors whose pointers begin with the index of an item
+   */
+  static ProblemException invalidItems(List<PayloadError> errors) {
+    List<ValidationError> shown = shown("/items", errors);
+    Matcher index = INDEX.matcher(errors.getFirst().pointer());
+    int item = index.lookingAt() ? Integer.parseInt(index.group(1)) + 1 : 1;
+    return ProblemException.of(
+        ProblemType.INVALID_BATCH,
+        "Item %d (line %d) is wrong: %s %s. Nothing was submitted."
+            .formatted(item, item, shown.getFirst().pointer(), shown.getFirst().detail()),
+        shown);
+  }
+
+  private static List<ValidationError> shown(String prefix, List<PayloadError> errors) {
+    return errors.stream()
+        .limit(COUNT_MAX)
+        .map(
+            error ->
+                ValidationError.at(shortened(prefix + error.pointer()), shortened(error.detail())))
+        .toList();
+  }
+
+  private static String shortened(String text) {
+    return WellFormedText.shortened(text, TEXT_LENGTH_MAX);
+  }
+}

@@ -1,0 +1,36 @@
+package io.grapevine.rest.jobs;
+
+import static io.grapevine.limits.Comparables.min;
+
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The preference {@code wait} of the header {@code Prefer} (RFC 7240 section 4.3). As section 2
+ * requires, unknown preferences are ignored, and the first of repeated ones counts.
+ */
+final class WaitPreference {
+
+  private static final Pattern WAIT = Pattern.compile("wait\\s*=\\s*\"?(\\d{1,9})\"?(\\s*;.*)?");
+
+  private WaitPreference() {}
+
+  /** How long the client would wait, at most the limit; empty if it does not say, or says 0. */
+  static Optional<Duration> parse(@Nullable String header, Duration limit) {
+    if (header == null) {
+      return Optional.empty();
+    }
+    for (String preference : header.split(",", -1)) {
+      Matcher wait = WAIT.matcher(preference.trim().toLowerCase(Locale.ROOT));
+      if (wait.matches()) {
+        Duration asked = Duration.ofSeconds(Long.parseLong(wait.group(1)));
+        return Optional.of(min(asked, limit)).filter(Duration::isPositive);
+      }
+    }
+    return Optional.empty();
+  }
+}

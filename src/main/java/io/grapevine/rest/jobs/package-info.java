@@ -1,0 +1,10 @@
+/**
+ * The front door for jobs, batches and crawls.
+ *
+ * <p>{@code SubmissionReader} reads and checks submissions, {@code EventStreams} sends live events,
+ * and {@code RequesterForwarding} forwards calls to the peer that has the job.
+ */
+@NullMarked
+package io.grapevine.rest.jobs;
+
+import org.jspecify.annotations.NullMarked;

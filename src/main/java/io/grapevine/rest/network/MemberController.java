@@ -1,0 +1,118 @@
+package io.grapevine.rest.network;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.NetworkSnapshot;
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.MembershipException;
+import io.grapevine.membership.NetworkMembers;
+import io.grapevine.rest.model.InvitationView;
+import io.grapevine.rest.model.MemberView;
+import io.grapevine.rest.model.Page;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
+import org.springframework.web.bind.annotation.DeleteMapping;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.ResponseStatus;
+import org.springframework.web.bind.annotation.RestController;
+
+/** The members of the private network. */
+@RestController
+final class MemberController {
+  private final CoordinationService service;
+  private final NetworkMembers members;
+
+  MemberController(CoordinationService service, NetworkMembers members) {
+    this.service = service;
+    this.members = members;
+  }
+
+  @PostMapping(path = "/api/v1/network/invitations", produces = MediaType.APPLICATION_JSON_VALUE)
+  @ResponseStatus(HttpStatus.CREATED)
+  InvitationView invite() {
+    try {
+      return InvitationView.of(members.invite());
+    } catch (MembershipException fixed) {
+      throw keyFixed(fixed);
+    }
+  }
+
+  @GetMapping(path = "/api/v1/network/members", produces = MediaType.APPLICATION_JSON_VALUE)
+  Page.Members list() {
+    PeerId self = service.names().self();
+    Set<PeerId> connected = connected();
+    return new Page.Members(
+        known().stream()
+            .map(
+                peer ->
+                    new MemberView(
+                        peer.toString(),
+                        service.names().find(peer).orElse(null),
+                        peer.equals(self),
+                        connected.contains(peer),
+                        service.lastSeen(peer).orElse(null)))
+            .sorted(
+                Comparator.comparing(MemberView::self)
+                    .thenComparing(MemberView::connected)
+                    .reversed()
+                    .thenComparing(MemberView::name, Comparator.nullsLast(String::compareTo))
+                    .thenComparing(MemberView::peerId))
+            .toList(),
+        members.isPrivate());
+  }
+
+  @DeleteMapping(
+      path = "/api/v1/network/members/{peerId}",
+      produces = MediaType.APPLICATION_JSON_VALUE)
+  @ResponseStatus(HttpStatus.NO_CONTENT)
+  void remove(@PathVariable("peerId") String peerId) {
+    PeerId peer;
+    try {
+      peer = PeerId.parse(peerId);
+    } catch (MalformedException wrong) {
+      throw ProblemException.of(
+          ProblemType.INVALID_REQUEST,
+          peerId + " is not a peer id. Take one from the list of members.");
+    }
+    if (peer.equals(service.names().self())) {
+      throw ProblemException.of(
+          ProblemType.INVALID_REQUEST,
+          "A peer cannot remove itself. Send the request to another member.");
+    }
+    if (!known().contains(peer)) {
+      throw ProblemException.of(
+          ProblemType.NOT_FOUND,
+          "This peer knows no member " + peerId + ". Take one from the list of members.");
+    }
+    try {
+      members.remove(peer);
+    } catch (MembershipException fixed) {
+      throw keyFixed(fixed);
+    }
+  }
+
+  private Set<PeerId> known() {
+    Set<PeerId> all = new LinkedHashSet<>(service.names().peers());
+    all.removeAll(members.removed());
+    all.addAll(connected());
+    return all;
+  }
+
+  private Set<PeerId> connected() {
+    return service.network().connections().stream()
+        .map(NetworkSnapshot.Connection::peerId)
+        .collect(Collectors.toSet());
+  }
+
+  private static ProblemException keyFixed(MembershipException fixed) {
+    return ProblemException.of(ProblemType.NETWORK_KEY_FIXED, String.valueOf(fixed.getMessage()));
+  }
+}

@@ -1,0 +1,92 @@
+package io.grapevine.rest.network;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.Finding;
+import io.grapevine.coordination.KnownPeer;
+import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.rest.Parameters;
+import io.grapevine.rest.inference.ModelDirectory;
+import io.grapevine.rest.model.ActivityView;
+import io.grapevine.rest.model.NetworkView;
+import io.grapevine.rest.model.Page;
+import io.grapevine.rest.model.WorkTypeView;
+import io.grapevine.rest.model.WorkerView;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.MediaType;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+
+/** This peer, and those that it knows. */
+@RestController
+@RequestMapping(path = "/api/v1", produces = MediaType.APPLICATION_JSON_VALUE)
+final class NetworkController {
+  private final CoordinationService service;
+  private final ModelDirectory models;
+  private final Finding.Doctor doctor;
+
+  NetworkController(CoordinationService service, ModelDirectory models, Finding.Doctor doctor) {
+    this.service = service;
+    this.models = models;
+    this.doctor = doctor;
+  }
+
+  @GetMapping("/network")
+  NetworkView network() {
+    return NetworkView.of(service.network(), service.names());
+  }
+
+  @GetMapping("/workers")
+  Page.Workers workers(
+      @RequestParam @Nullable String type,
+      @RequestParam @Nullable String limit,
+      @RequestParam @Nullable String cursor) {
+    WorkType wanted = Parameters.workType(type);
+    PeerId after = cursor == null ? null : peer(cursor);
+    int most = Parameters.limit(limit);
+    List<KnownPeer> found =
+        service.workers().stream()
+            .filter(peer -> after == null || after.compareTo(peer.announcement().peer()) < 0)
+            .filter(peer -> wanted == null || peer.announcement().workTypes().contains(wanted))
+            .limit(most + 1L)
+            .toList();
+    List<KnownPeer> shown = found.subList(0, Math.min(most, found.size()));
+    return new Page.Workers(
+        shown.stream().map(peer -> WorkerView.of(peer, service.names())).toList(),
+        found.size() > most ? shown.getLast().announcement().peer().toString() : null);
+  }
+
+  private static PeerId peer(String cursor) {
+    try {
+      return PeerId.parse(cursor);
+    } catch (IOException notAPeer) {
+      throw Parameters.wrong("cursor", "must be the nextCursor of an earlier page");
+    }
+  }
+
+  @GetMapping("/work-types")
+  Page.WorkTypes workTypes() {
+    return new Page.WorkTypes(
+        service.catalog().all().stream()
+            .map(models::suggestingModel)
+            .map(WorkTypeView::of)
+            .toList(),
+        null);
+  }
+
+  @GetMapping("/activity")
+  Page.Minutes activity() {
+    return new Page.Minutes(service.activity().stream().map(ActivityView::of).toList());
+  }
+
+  @GetMapping("/doctor")
+  Findings examine() {
+    return new Findings(doctor.examine());
+  }
+
+  record Findings(List<Finding> findings) {}
+}

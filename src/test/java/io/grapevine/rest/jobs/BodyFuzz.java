@@ -1,0 +1,51 @@
+package io.grapevine.rest.jobs;
+
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.job.BatchItem;
+import io.grapevine.job.Content;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.libp2p.fuzz.Claims;
+import io.grapevine.libp2p.fuzz.DecoderFuzz;
+import io.grapevine.libp2p.fuzz.FuzzTarget;
+import io.grapevine.rest.problem.ProblemException;
+import java.util.List;
+
+/** Bodies of requests: each is read, or the answer is a problem that says why not. */
+public final class BodyFuzz {
+  /** A parser of JSON for each item, and the shortest item takes two bytes of the longest input. */
+  private static final int ALLOWANCE_BYTES = 2048 * 1536;
+
+  private static final SubmissionReader READER = new SubmissionReader();
+
+  private BodyFuzz() {}
+
+  /** One target for each kind of body. */
+  public static List<FuzzTarget> targets() {
+    return List.of(
+        target("job-body", BodyFuzz::job),
+        target("batch-lines", BodyFuzz::lines),
+        target("batch-body", BodyFuzz::document));
+  }
+
+  private static FuzzTarget target(String name, DecoderFuzz.Check check) {
+    return new DecoderFuzz(name, ProblemException.class, ALLOWANCE_BYTES, check);
+  }
+
+  private static void job(byte[] input) {
+    JobRequest job = READER.job(input, "fuzz", null);
+    Claims.that(job.payload().size() > 0, "a job without a payload");
+  }
+
+  private static void lines(byte[] input) {
+    checkItems(BatchItems.ofLines(input).content());
+  }
+
+  private static void document(byte[] input) {
+    checkItems(BatchItems.ofDocument(input).content());
+  }
+
+  private static void checkItems(Content items) {
+    int count = ShareFormat.items(items).size();
+    Claims.that(count >= 1 && count <= BatchItem.NUMBER_MAX, "a batch of %d".formatted(count));
+  }
+}

@@ -1,0 +1,79 @@
+package io.grapevine.rest.network;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.Invitation;
+import io.grapevine.rest.FakeMembers;
+import io.grapevine.rest.RestTest;
+import io.grapevine.testing.FakeCoordinationService.Peers;
+import java.net.http.HttpResponse;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import tools.jackson.databind.JsonNode;
+
+class MembersTest extends RestTest {
+  @Autowired private FakeMembers members;
+
+  @BeforeEach
+  void forgetRemovals() {
+    members.reset(false);
+  }
+
+  @Test
+  void invitationHasTheCommandToRun() throws Exception {
+    HttpResponse<String> response = post("/api/v1/network/invitations", "");
+
+    assertThat(response.statusCode()).isEqualTo(201);
+    JsonNode invitation = json(response);
+    String line = invitation.path("line").asString();
+    assertThat(Invitation.parse(line).inviter()).isEqualTo(Peers.SELF);
+    assertThat(invitation.path("command").asString())
+        .isEqualTo("echo " + line + " | java -jar grapevine.jar join");
+    assertThat(invitation.path("warning").isNull()).isTrue();
+  }
+
+  @Test
+  void removedMemberIsNotListed() throws Exception {
+    PeerId laptop = Peers.numbered(1);
+    service.names().heard(laptop, "laptop");
+    assertThat(names()).contains("me", "laptop");
+
+    assertThat(delete(laptop.toString()).statusCode()).isEqualTo(204);
+
+    assertThat(names()).contains("me").doesNotContain("laptop");
+    assertThat(delete(laptop.toString()).statusCode()).isEqualTo(404);
+  }
+
+  @Test
+  void peerCannotRemoveItself() throws Exception {
+    problem(delete(Peers.SELF.toString()), 400, "invalid-request", "Invalid request");
+    problem(delete("laptop"), 400, "invalid-request", "Invalid request");
+  }
+
+  @Test
+  void fixedNetworkKeyIsAConflict() throws Exception {
+    members.reset(true);
+
+    JsonNode body =
+        problem(
+            post("/api/v1/network/invitations", ""),
+            409,
+            "network-key-fixed",
+            "Network key cannot be used here");
+    assertThat(body.path("detail").asString()).isEqualTo("The key comes from a file.");
+  }
+
+  private java.util.List<String> names() throws Exception {
+    return json(get("/api/v1/network/members"))
+        .path("items")
+        .valueStream()
+        .map(member -> member.path("name").asString("?"))
+        .toList();
+  }
+
+  private HttpResponse<String> delete(String peerId) throws Exception {
+    return send(to("/api/v1/network/members/" + peerId).DELETE());
+  }
+}
