@@ -10,4 +10,5 @@ grapevine:
     # The pages of this peer itself, and nothing else that listens on this machine.
     allowed-networks: 127.0.0.1/32:${server.port}
   http:
-    url: http://127.0.0.1:9000/
+    endpoints:
+      http: http://127.0.0.1:9000/

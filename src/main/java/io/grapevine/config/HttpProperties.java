@@ -11,13 +11,12 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Work types that HTTP endpoints do, in any language.
  *
- * @param url short for {@code grapevine.http.endpoints.http}
  * @param endpoints the URL of each work type, such as {@code grapevine.http.endpoints.word-count};
  *     or below that {@code url}, {@code headers}, {@code description}, {@code payload-schema},
  *     {@code example} and {@code concurrency}
  */
 @ConfigurationProperties("grapevine.http")
-public record HttpProperties(@Nullable String url, @DefaultValue Map<String, Endpoint> endpoints) {
+public record HttpProperties(@DefaultValue Map<String, Endpoint> endpoints) {
 
   /** Checks the names, which become work types. */
   public HttpProperties {
@@ -32,11 +31,6 @@ public record HttpProperties(@Nullable String url, @DefaultValue Map<String, End
             "grapevine.http.endpoints holds the name '%s'; a work type is 1 to 64 lower-case letters, digits, dots and hyphens"
                 .formatted(name));
       }
-    }
-    if (url != null && all.putIfAbsent("http", Endpoint.of(url)) != null) {
-      throw new IllegalArgumentException(
-          "grapevine.http.url is short for grapevine.http.endpoints.http, which is set as well;"
-              + " remove one of them");
     }
     endpoints = Map.copyOf(all);
   }

@@ -53,7 +53,6 @@ final class PeerFactory {
 
   private final PeerProperties peer;
   private final NetworkProperties network;
-  private final NetworkLimitProperties limits;
   private final AccessList access;
   private final Membership membership;
   private final PeeringProperties introductions;
@@ -74,7 +73,6 @@ final class PeerFactory {
   PeerFactory(
       PeerProperties peer,
       NetworkProperties network,
-      NetworkLimitProperties limits,
       NetworkAccessProperties access,
       Membership membership,
       PeeringProperties introductions,
@@ -84,7 +82,6 @@ final class PeerFactory {
       ObjectProvider<BuildProperties> build) {
     this.peer = peer;
     this.network = network;
-    this.limits = limits;
     this.access = access.toAccessList();
     this.membership = membership;
     this.introductions = introductions;
@@ -203,10 +200,8 @@ final class PeerFactory {
               .keyPair(identity)
               .listenAddresses(location.listen())
               .agentVersion("grapevine/" + version)
-              .config(host())
               .access(access)
               .network(membership)
-              .announceObserved(network.announceObserved())
               .observer(observers.network())
               .build();
       host.start();
@@ -231,14 +226,6 @@ final class PeerFactory {
     }
   }
 
-  private HostConfig host() {
-    return new HostConfig(
-        limits.toLimits(network.connectionsMax(), Runtime.getRuntime().maxMemory()),
-        network.toTrimming(),
-        Math.max(HostConfig.DEFAULT.knownPeers(), network.connectionsMax()),
-        HostConfig.Times.DEFAULT);
-  }
-
   /**
    * Ignores topics of other applications, with which strangers could fill the memory.
    *
@@ -258,7 +245,7 @@ final class PeerFactory {
         Math.toIntExact(worker.payloadSizeMax().toBytes()),
         Math.toIntExact(jobs.resultSizeMax().toBytes()),
         jobs.allowedWorkers(),
-        introductions.toConfig(network.toTrimming().downTo(), requested));
+        introductions.toConfig(HostConfig.DEFAULT.trimming().downTo(), requested));
   }
 
   private HandlerRunner runner(WorkerConfig work, PeerObservers observers) {
@@ -278,7 +265,7 @@ final class PeerFactory {
   /** Looks for at most as many peers as are left after connections were closed. */
   private DiscoveryConfig discovery(List<Multiaddr> bootstrap, boolean mdns) {
     try {
-      return DiscoveryConfig.of(bootstrap, mdns, network.toTrimming().downTo());
+      return DiscoveryConfig.of(bootstrap, mdns, HostConfig.DEFAULT.trimming().downTo());
     } catch (IllegalArgumentException wrong) {
       throw new StartupException(
           "grapevine.network.bootstrap does not fit: " + wrong.getMessage(), wrong);

@@ -21,9 +21,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 public record PeerProperties(
     @Pattern(
             regexp = "[!-~]([ -~]{0,61}[!-~])?",
-            message = "1 to 63 printable ASCII characters, the first and the last of them no space")
+            message =
+                "must be 1 to 63 printable ASCII characters, the first and the last of them no"
+                    + " space")
         @Nullable String name,
-    @NotEmpty(message = "requester, worker, or both") @DefaultValue({"requester", "worker"})
+    @NotEmpty(message = "must be requester, worker, or both") @DefaultValue({"requester", "worker"})
         Set<Role> roles,
     @DefaultValue List<Path> workTypeJars) {
 

@@ -2,15 +2,19 @@ package io.grapevine.config;
 
 import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.storage.sql.StoreException;
-import java.net.BindException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanInstantiationException;
+import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.boot.json.JsonParseException;
 import org.springframework.boot.web.server.PortInUseException;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
-import org.yaml.snakeyaml.error.YAMLException;
+import org.springframework.core.convert.ConversionFailedException;
+import org.yaml.snakeyaml.error.MarkedYAMLException;
 
 /** Prints the sentence for the operator instead of a stack trace. */
 @Order(Ordered.HIGHEST_PRECEDENCE)
@@ -24,11 +28,14 @@ final class StartupFailureAnalyzer implements FailureAnalyzer {
             case PortInUseException taken ->
                 "HTTP port %d is in use. Stop the process that has it, or choose another one, such as --server.port=%d."
                     .formatted(taken.getPort(), taken.getPort() + 1);
-            case BindException address ->
+            case BindException setting -> wrongValue(setting);
+            case java.net.BindException address ->
                 "The service cannot listen at server.address: %s. Set an address of this machine, or 0.0.0.0 for all."
                     .formatted(address.getMessage());
-            case YAMLException syntax ->
-                "A file with settings is not valid YAML: " + syntax.getMessage();
+            // Its message quotes the line, which may hold a key.
+            case MarkedYAMLException syntax ->
+                "A file with settings is not valid YAML in line %d: %s"
+                    .formatted(syntax.getProblemMark().getLine() + 1, syntax.getProblem());
             case JsonParseException _ -> "SPRING_APPLICATION_JSON is not a JSON object.";
             default -> null;
           };
@@ -37,5 +44,21 @@ final class StartupFailureAnalyzer implements FailureAnalyzer {
       }
     }
     return null;
+  }
+
+  /** Spring's own text has Java's types and annotations. Keys are text, so they always convert. */
+  private static @Nullable String wrongValue(BindException failure) {
+    Throwable root = NestedExceptionUtils.getMostSpecificCause(failure);
+    if (!(failure.getCause() instanceof ConversionFailedException conversion)) {
+      return failure.getCause() instanceof BeanInstantiationException ? root.getMessage() : null;
+    }
+    Class<?> type = conversion.getTargetType().getType();
+    String reason =
+        root instanceof NumberFormatException ? "it is not a whole number" : root.getMessage();
+    return "%s cannot be '%s': %s."
+        .formatted(
+            failure.getName(),
+            conversion.getValue(),
+            type.isEnum() ? "choose from " + List.of(type.getEnumConstants()) : reason);
   }
 }

@@ -19,9 +19,6 @@ import org.springframework.util.unit.DataSize;
  *     no store
  * @param user user of the PostgreSQL database
  * @param password password of the PostgreSQL database
- * @param connections database connections for reading; one more writes
- * @param patience how long a write is retried if the database is unreachable; after that clients
- *     get a 503
  * @param lease silence of a requester after which others on the same database resume its jobs
  * @param keptFor how long finished jobs are kept
  * @param keptMax finished jobs that are kept; the oldest are removed first
@@ -32,8 +29,6 @@ public record StorageProperties(
     @DefaultValue("jdbc:sqlite:data/grapevine.db") String url,
     @Nullable String user,
     @Nullable String password,
-    @Min(1) @DefaultValue("4") int connections,
-    @DurationMin(millis = 1) @DefaultValue("3s") Duration patience,
     @DurationMin(seconds = 1) @DefaultValue("15s") Duration lease,
     @DurationMin(millis = 1) @DefaultValue("30d") Duration keptFor,
     @Min(1) @DefaultValue("100000") long keptMax,
@@ -45,7 +40,7 @@ public record StorageProperties(
   }
 
   DatabaseConfig toDatabase() {
-    return new DatabaseConfig(url, user, password, connections, patience);
+    return DatabaseConfig.of(url, user, password);
   }
 
   JournalConfig toJournal() {

@@ -29,7 +29,10 @@ public record WebScrapeProperties(
     @DefaultValue("")
         @Pattern(regexp = "[!-'*-~]{0,200}", message = "must be a URL or an e-mail address")
         String contact,
-    @DurationMin(millis = 0) @DurationMax(minutes = 5) @DefaultValue("1s") Duration interval,
+    @DurationMin(millis = 0)
+        @DurationMax(minutes = 5, message = "must be at most 5m")
+        @DefaultValue("1s")
+        Duration interval,
     @DefaultValue("true") boolean robots,
     @DefaultValue("") String browser) {
   ScrapeConfig toConfig() {

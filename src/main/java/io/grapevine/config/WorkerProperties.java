@@ -4,7 +4,6 @@ import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.runner.Availability;
-import io.grapevine.worker.RequesterRules;
 import io.grapevine.worker.ResultSpill;
 import io.grapevine.worker.WorkerConfig;
 import jakarta.validation.constraints.Max;
@@ -35,7 +34,6 @@ import org.springframework.util.unit.DataSize;
  * @param payloadSizeMax largest payload that this worker accepts
  * @param resultSizeMax largest result of a job
  * @param resultRetention how long a result is kept that its requester has not fetched
- * @param resultsMax number of results that are kept until their requesters fetch them
  * @param resultMemoryMax results above this size are kept on disk only, until their requester
  *     fetches them
  * @param resultsDiskMax disk space for results that were not fetched; the oldest are removed first;
@@ -43,7 +41,6 @@ import org.springframework.util.unit.DataSize;
  * @param resultDirectory directory for results that were not fetched, which one process at a time
  *     can use, and for files that clients upload for batches
  * @param allowedRequesters the only peer ids that may send work here; empty means all
- * @param deniedRequesters peer ids that may not send work here, even if they are allowed
  * @param hours time of the day in which this machine accepts jobs, such as 22:00-07:00; without it,
  *     the whole day
  * @param onlyWhenIdle whether this machine accepts jobs only while no other program uses more than
@@ -58,20 +55,20 @@ public record WorkerProperties(
     @Positive @Max(Integer.MAX_VALUE) @DefaultValue("8MB") DataSize payloadSizeMax,
     @Positive @Max(Integer.MAX_VALUE) @DefaultValue("8MB") DataSize resultSizeMax,
     @DurationMin(millis = 1) @DefaultValue("10m") Duration resultRetention,
-    @Min(1) @DefaultValue("1000") int resultsMax,
     @PositiveOrZero @DefaultValue("256KB") DataSize resultMemoryMax,
     @PositiveOrZero @DefaultValue("1GB") DataSize resultsDiskMax,
     @DefaultValue("data/results") Path resultDirectory,
     @DefaultValue Set<PeerId> allowedRequesters,
-    @DefaultValue Set<PeerId> deniedRequesters,
     @Pattern(
             regexp = "|([01]\\d|2[0-3]):[0-5]\\d-(([01]\\d|2[0-3]):[0-5]\\d|24:00)",
-            message = "a time of the day such as 22:00-07:00")
+            message = "must be a time of the day such as 22:00-07:00")
         @Nullable String hours,
     @DefaultValue("false") boolean onlyWhenIdle,
     @DefaultValue Map<String, String> attributes) {
   /** How long a slot is held for a requester that does not use it. */
   private static final Duration RESERVATION = Duration.ofSeconds(3);
+
+  private static final int RESULTS_MAX = 1_000;
 
   /**
    * The times at which this machine accepts jobs.
@@ -98,8 +95,8 @@ public record WorkerProperties(
         RESERVATION,
         payloadSizeMax.toBytes(),
         resultRetention,
-        resultsMax,
-        new RequesterRules(allowedRequesters, deniedRequesters),
+        RESULTS_MAX,
+        allowedRequesters,
         attributes(name),
         new ResultSpill(resultMemoryMax.toBytes(), resultsDiskMax.toBytes()));
   }

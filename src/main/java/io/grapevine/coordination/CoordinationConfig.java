@@ -10,8 +10,7 @@ import java.time.Duration;
  *
  * @param defaultTimeout for a job whose client names none
  * @param maxTimeout longest that a client may name
- * @param defaultAttempts for a job whose client names no number of workers to try
- * @param maxAttempts most that a client may name
+ * @param maxAttempts most attempts that a client may name
  * @param payloadSizeMax largest payload, in bytes
  * @param policy how to choose a worker for a job without a policy
  * @param dialTimeout for dialling a worker and its answer to an award
@@ -25,7 +24,6 @@ import java.time.Duration;
 public record CoordinationConfig(
     Duration defaultTimeout,
     Duration maxTimeout,
-    int defaultAttempts,
     int maxAttempts,
     int payloadSizeMax,
     SelectionPolicy policy,
@@ -35,4 +33,10 @@ public record CoordinationConfig(
     ClientLimits clients,
     int mailboxCapacity,
     int outcomesKept,
-    Duration drainLimit) {}
+    Duration drainLimit) {
+
+  /** The attempts of a job whose client names no number. */
+  public int defaultAttempts() {
+    return Math.min(3, maxAttempts);
+  }
+}

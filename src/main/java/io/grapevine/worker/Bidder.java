@@ -242,7 +242,7 @@ final class Bidder {
 
   /** The refusal that does not depend on how busy the worker is. */
   private Optional<Refusal> refusalOf(Offer offer, Readiness readiness) {
-    if (!config.requesters().admits(offer.requester())) {
+    if (!config.allowsRequester(offer.requester())) {
       return Optional.of(
           refusal(
               offer, RefusalReason.NOT_ALLOWED, "this requester is not allowed to send work here"));

@@ -2,7 +2,9 @@ package io.grapevine.worker;
 
 import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -16,7 +18,7 @@ import java.util.TreeMap;
  * @param payloadSizeMax largest payload, in bytes
  * @param resultRetention how long a result is kept that is not acknowledged
  * @param resultsMax number of such results; the oldest is removed first
- * @param requesters which requesters may send work
+ * @param allowedRequesters the only peers that may send work; empty for all
  * @param attributes attributes that clients can require
  * @param spill when such results are moved to disk
  */
@@ -27,12 +29,17 @@ public record WorkerConfig(
     long payloadSizeMax,
     Duration resultRetention,
     int resultsMax,
-    RequesterRules requesters,
+    Set<PeerId> allowedRequesters,
     Attributes attributes,
     ResultSpill spill) {
 
-  /** Copies the map. */
+  /** Copies the collections. */
   public WorkerConfig {
     concurrency = new TreeMap<>(concurrency);
+    allowedRequesters = Set.copyOf(allowedRequesters);
+  }
+
+  boolean allowsRequester(PeerId requester) {
+    return allowedRequesters.isEmpty() || allowedRequesters.contains(requester);
   }
 }

@@ -33,7 +33,7 @@ class HttpPropertiesTest {
                     "http://a/",
                     ENDPOINTS + "[text.words]",
                     "http://c/",
-                    "grapevine.http.url",
+                    "grapevine.http.endpoints.http",
                     "http://d/")))
         .isEqualTo(
             Map.of(
@@ -62,19 +62,8 @@ class HttpPropertiesTest {
   @Test
   void nameThatIsNoWorkTypeIsNamed() {
     assertThatThrownBy(() -> endpoints(Map.of(), Map.of(ENDPOINTS + ".word_count", "http://a/")))
+        .rootCause()
         .hasMessageContaining("holds the name 'word_count'");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "GRAPEVINE_HTTP_ENDPOINTS_WORD_COUNT,grapevine.http.endpoints.word.count",
-    "GRAPEVINE_HTTP_ENDPOINTS_A_URI,grapevine.http.endpoints.a.uri",
-    "grapevine.http.endpoints.text.words,grapevine.http.endpoints.text.words"
-  })
-  void settingThatWouldBeIgnoredIsNamed(String setting, String understood) {
-    assertThatThrownBy(() -> endpoints(Map.of(setting, "http://a/"), Map.of()))
-        .isInstanceOf(StartupException.class)
-        .hasMessageContaining("There is no setting " + understood + ".");
   }
 
   @Test
@@ -96,12 +85,5 @@ class HttpPropertiesTest {
   void actuatorHidesKeys(String key, String shown) {
     SanitizableData setting = new SanitizableData(null, key, "secret");
     assertThat(new HandlerConfiguration().hiddenKeys().apply(setting).getValue()).isEqualTo(shown);
-  }
-
-  @Test
-  void builtInTypeHasOneEndpoint() {
-    assertThatThrownBy(
-            () -> new HttpProperties("http://a/", Map.of("http", Endpoint.of("http://b/"))))
-        .hasMessageContaining("grapevine.http.url is short for");
   }
 }

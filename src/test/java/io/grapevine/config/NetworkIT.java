@@ -68,7 +68,7 @@ class NetworkIT {
 
   @DynamicPropertySource
   static void endpoints(DynamicPropertyRegistry registry) {
-    registry.add("grapevine.http.url", () -> webAddress() + "/double");
+    registry.add("grapevine.http.endpoints.http", () -> webAddress() + "/double");
     registry.add("grapevine.work-type-jars", NetworkIT::workTypeJar);
     registry.add("grapevine.web-scrape.allowed-networks", () -> "127.0.0.0/8");
     registry.add("grapevine.identity.key-file", () -> "target/network-it/peer.key");

@@ -1,17 +1,21 @@
 package io.grapevine.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.env.OriginTrackedMapPropertySource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.support.GenericApplicationContext;
-import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.SimpleCommandLinePropertySource;
 import org.springframework.core.env.StandardEnvironment;
@@ -28,7 +32,7 @@ class SettingsCheckTest {
     sources.addLast(
         new SystemEnvironmentPropertySource(
             StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME, variables));
-    sources.addLast(new MapPropertySource("settings", properties));
+    sources.addLast(new OriginTrackedMapPropertySource("settings", properties));
     return environment;
   }
 
@@ -53,8 +57,8 @@ class SettingsCheckTest {
     try {
       check(environment);
       return "";
-    } catch (StartupException mistakes) {
-      return String.valueOf(mistakes.getMessage());
+    } catch (StartupException | BindException failure) {
+      return Objects.requireNonNull(new StartupFailureAnalyzer().analyze(failure)).getDescription();
     }
   }
 
@@ -64,117 +68,94 @@ class SettingsCheckTest {
 
   @ParameterizedTest
   @CsvSource({
-    "grapevine.worker.processor, grapevine.worker.processors",
-    "grapevine.processors, grapevine.worker.processors",
-    "grapevine.worker.processors.max, grapevine.worker.processors",
-    "grapevine.job.max-timeout, grapevine.jobs.max-timeout",
-    "grapevine.nmae, grapevine.name",
-    "grapevin.worker.processors, grapevine.worker.processors",
-    "grapevine.jobs.allowed-workers.nas, grapevine.jobs.allowed-workers",
-    "grapevine.network.listen.port, grapevine.network.listen",
-    "grapevine.worker.results.max, grapevine.worker.results-max",
+    "grapevine.worker.processor, grapevine.worker has processors",
+    "grapevine.nmae, grapevine has name",
+    "grapevine.worker, grapevine has name",
+    "grapevine.storage.pasword, password",
+    "grapevine.http.endpoints.resize.timout, has url",
+    "grapevine.worker.processors.max, configuration.md",
+    "grapevine.job.max-timeout, configuration.md",
+    "grapevin.worker.processors, configuration.md",
+    "grapevine.network.listen.port, configuration.md",
+    "grapevine.jobs.queue.max, configuration.md",
   })
-  void unknownPropertyIsRefusedWithTheNearestOne(String given, String nearest) {
-    assertThat(mistakes(given + "=1"))
-        .isEqualTo("There is no setting %s; the nearest one is %s.", given, nearest);
+  void unknownPropertyIsRefusedWithoutItsValue(String given, String advice) {
+    assertThat(mistakes(given + "=secret"))
+        .contains("There is no setting " + given, advice)
+        .doesNotContain("secret");
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {
         "grapevine.worker.processors=1",
-        "grapevine.worker.resultsMax=1",
-        "grapevine.worker.results_max=1",
-        "grapevine.libp2p.ed25519=1",
+        "grapevine.jobs.queueMax=1",
+        "grapevine.jobs.queue_max=1",
         "grapevine.roles[0]=worker",
         "grapevine.worker.attributes.region=eu",
         "grapevine.worker.attributes[a.b]=1",
         "grapevine.http.endpoints.word-count.url=http://a/",
-        "grapevine.access.keys.nas.right=submit",
+        "grapevine.access.keys.nas.key=0123456789abcdef",
+        "grapevine.network.alone=",
         "spring.application.name=1",
-        "grape.worker.processor=1",
       })
   void knownPropertyIsAccepted(String given) {
-    assertThat(mistakes(given)).doesNotContain("There is no setting");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "GRAPEVINE_WORKER_PROCESSOR, GRAPEVINE_WORKER_PROCESSORS",
-    "GRAPEVINE_BOOTSTRAP, GRAPEVINE_NETWORK_BOOTSTRAP",
-    "GRAPEVINE_NETWORK_ANNOUNCE_OBSERVD, GRAPEVINE_NETWORK_ANNOUNCEOBSERVED",
-    "grapevine_worker_processor, GRAPEVINE_WORKER_PROCESSORS",
-  })
-  void unknownVariableIsRefusedWithTheNearestOne(String given, String nearest) {
-    assertThat(mistakesOfVariable(given))
-        .isEqualTo(
-            "There is no setting %s in the environment; the nearest one is %s.", given, nearest);
+    assertThat(mistakes(given)).isEmpty();
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "GRAPEVINE_WORKER_RESULTSMAX",
-        "GRAPEVINE_WORKER_RESULTS_MAX",
-        "grapevine_worker_processors",
-        "GRAPEVINE_WORKER_WORKTYPES_0",
-        "GRAPEVINE_WORKER_ATTRIBUTES_REGION",
-        "GRAPEVINE_HTTP_ENDPOINTS_RESIZE_URL",
-        "GRAPEVINE_PORT",
-        "GRAPEVINE_PORT_8080_TCP",
+        "GRAPEVINE",
+        "GRAPEVINE_URL",
+        "GRAPEVINE_ACCESS_KEY",
+        "GRAPEVINE_STORAGE",
         "GRAPEVINE_PORT_8080_TCP_ADDR",
-        "GRAPEVINE_SERVICE_HOST",
-        "GRAPEVINE_SERVICE_PORT_HTTP",
-        "GRAPEVINE_HEADLESS_PORT_4001_TCP_PROTO",
-        "GRAPEVINE_HEADLESS_SERVICE_PORT",
-        "GRAPEVINES",
+        "GRAPEVINE_WORKER_SERVICE_HOST"
       })
-  void knownVariableAndThoseOfKubernetesAreAccepted(String given) {
+  void variableOfAnotherProgramDoesNotStopThePeer(String given) {
     assertThat(mistakesOfVariable(given)).isEmpty();
+  }
+
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void misspeltVariableIsLogged(CapturedOutput log) {
+    check(
+        environment(Map.of("GRAPEVINE_JOBS_QUEU", "1", "GRAPEVINE_JOBS_QUEUE_MAX", "1"), Map.of()));
+    assertThat(log)
+        .contains("grapevine.jobs.queu in the environment")
+        .doesNotContain("jobs.queue.max");
   }
 
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
-      quoteCharacter = '"',
       value = {
-        "jobs.drain-limit=3 | jobs.drain-limit is '3'; it has to be a time",
-        "worker.payload-size-max=8 | worker.payload-size-max is '8'; it has to be a size",
-        "worker.payloadSizeMax=8000000 | worker.payload-size-max is '8000000'; it has",
-        "worker.payload-size-max=3GB | worker.payload-size-max is '3GB'; it has to be at most",
-        "jobs.drain-limit=${HOLD:3} | jobs.drain-limit is '${HOLD:3}'; it has to be a time",
-        "name=${MACHINE} | name refers to MACHINE, which is not set",
-        "worker.attributes=region=eu | worker.attributes has named values. Set each by itself, as"
-            + " grapevine.worker.attributes.NAME=VALUE",
-        "jobs.drain-limit=soon | jobs.drain-limit is 'soon'; it has to be a time",
-        "worker.processors=many | worker.processors is 'many'; it has to be a whole number",
-        "worker.processors=-1 | worker.processors is '-1'; it has to be at least 0",
-        "worker.work-types=echo,Re_Size | worker.work-types is 'Re_Size'; it has to be 1 to 64",
-        "roles=boss | roles is 'boss'; it has to be one of requester, worker",
-        "roles= | roles is ''; it has to be requester, worker, or both",
-        "http.endpoints.resize.concurrency=x | http.endpoints.resize.concurrency is 'x'; it has",
-        "http.endpoints.resize.timout=90s | There is no setting"
-            + " grapevine.http.endpoints.resize.timout",
-        "http.endpoints[Re_Size].url=http://a/ | a work type is 1 to 64 lower-case letters",
-        "network.connections-max=0 | network.connections-max is '0'; it has to be at least 1",
-        "network.listen=/ip4/10.0.0.5/tcp/4001,10.0.0.6 | network.listen is '10.0.0.6'; it has to"
-            + " be a multiaddr such as /ip4/10.0.0.5/tcp/4001: ",
-        "network.access.denied-networks=10.0.0.1/8 | network.access.denied-networks is"
-            + " '10.0.0.1/8'; it has to be a network such as 10.0.0.0/8",
-        "network.access.allowed-peers=nobody | network.access.allowed-peers is 'nobody'; it has",
-        "web-scrape.allowed-networks=local | web-scrape.allowed-networks is 'local'; it has to be",
-        "network.limits.buffers-size-max=5KB | buffers-size-max (5KB) is less than 1MB",
-        "local.workers=65 | local.workers is '65'; it has to be at most 64",
-        "storage.lease=10ms | storage.lease is '10ms'; it has to be at least 1000ms",
-        "jobs.default-timeout=999d | jobs.default-timeout (999d) is longer than"
-            + " grapevine.jobs.max-timeout",
+        "jobs.drain-limit | 3 | needs a unit",
+        "jobs.drain-limit | ${HOLD:3} | needs a unit",
+        "jobs.drain-limit | soon | not a valid duration",
+        "jobs.default-timeout | 999d | is longer than grapevine.jobs.max-timeout",
+        "worker.payload-size-max | 8 | needs a unit",
+        "worker.payload-size-max | 3GB | 2147483647",
+        "name | ${MACHINE} | refers to a variable that is not set",
+        "worker.attributes | region=eu | grapevine.worker.attributes.NAME=VALUE",
+        "worker.processors | many | not a whole number",
+        "worker.processors | -1 | must be greater than or equal to 0",
+        "worker.work-types | echo,Re_Size | Re_Size",
+        "roles | boss | REQUESTER",
+        "roles | '' | must be requester, worker, or both",
+        "http.endpoints.resize.concurrency | many | not a whole number",
+        "network.listen | /ip4/10.0.0.5/tcp/4001,10.0.0.6 | 10.0.0.6",
+        "network.access.denied-networks | 10.0.0.1/8 | 10.0.0.1/8",
+        "network.access.allowed-peers | nas | nas",
+        "web-scrape.allowed-networks | local | local",
+        "storage.lease | 10ms | must be at least 1000ms.",
       })
-  void wrongValueIsRefusedInOneSentence(String setting, String sentence) {
-    assertThat(mistakes("grapevine." + setting))
-        .contains(sentence)
-        .contains("grapevine.")
-        .endsWith(".")
-        .doesNotContain("\n");
+  void wrongValueIsRefusedWithItsSetting(String name, String value, String reason) {
+    assertThat(mistakes("grapevine." + name + "=" + value))
+        .contains("grapevine." + name, reason)
+        .hasLineCount(1)
+        .doesNotContain("java.", "${");
   }
 
   @ParameterizedTest
@@ -194,18 +175,9 @@ class SettingsCheckTest {
 
   @Test
   void settingsThatContradictEachOtherAreBothNamed() {
-    String high = "grapevine.network.connections-high";
-    String low = "grapevine.network.connections-low";
-    String max = "grapevine.network.connections-max";
-    assertThat(mistakes(max + "=100", high + "=200"))
-        .isEqualTo("%s (200) is more than %s (100).", high, max);
-    assertThat(mistakes(max + "=100", high + "=50", low + "=60"))
-        .isEqualTo("%s (60) is more than %s (50).", low, high);
-    assertThat(mistakes(max + "=100", low + "=101"))
-        .isEqualTo("%s (101) is more than %s (100).", low, max);
     assertThat(mistakes("grapevine.network.open=true", "grapevine.network.key-file=swarm.key"))
-        .contains("grapevine.network.open (true)")
-        .contains("grapevine.network.key-file (swarm.key)");
+        .contains("grapevine.network.open")
+        .contains("grapevine.network.key-file");
   }
 
   @Test
@@ -213,24 +185,19 @@ class SettingsCheckTest {
     assertThat(mistakes("grapevine.access.keys.nas=0123456789abcdefghij"))
         .contains("grapevine.access.keys.nas has named values")
         .doesNotContain("0123456789");
+    assertThat(mistakes("grapevine.access.keys.nas.key=0123456789"))
+        .contains("at least 16")
+        .doesNotContain("0123456789");
   }
 
   @Test
-  void allMistakesAreReportedAtOnce() {
+  void severalMistakesAreReportedAtOnce() {
     assertThat(
             mistakes(
-                    "grapevine.worker.processor=4",
-                    "grapevine.jobs.drain-limit=soon",
-                    "grapevine.worker.results-max=-1",
-                    "grapevine.network.connections-max=0")
-                .lines())
-        .containsExactlyInAnyOrder(
-            "There is no setting grapevine.worker.processor; the nearest one is"
-                + " grapevine.worker.processors.",
-            "grapevine.jobs.drain-limit is 'soon'; it has to be a time with its unit, such as"
-                + " 500ms, 3s, 5m, 1h or 30d.",
-            "grapevine.worker.results-max is '-1'; it has to be at least 1.",
-            "grapevine.network.connections-max is '0'; it has to be at least 1.");
+                "grapevine.worker.processor=4",
+                "grapevine.jobs.drain-limit=3",
+                "grapevine.local.workers=65"))
+        .hasLineCount(3);
   }
 
   @Test
@@ -241,7 +208,6 @@ class SettingsCheckTest {
                 "grapevine.jobs.drain-limit=0",
                 "grapevine.worker.results-disk-max=0",
                 "grapevine.worker.result-retention=1h",
-                "grapevine.network.limits.buffers-size-max=0",
                 "grapevine.http.endpoints.resize.url=http://127.0.0.1/"))
         .isEmpty();
   }
@@ -256,15 +222,8 @@ class SettingsCheckTest {
   }
 
   @Test
-  void portOutOfRangeIsRefused() {
-    assertThat(mistakes("server.port=65536"))
-        .isEqualTo("server.port is '65536'; it has to be at most 65535.");
-    assertThat(mistakes("server.port=65535")).isEmpty();
-  }
-
-  @Test
   void optionOfNeitherGrapevineNorSpringIsRefused() {
-    StandardEnvironment environment = environment(Map.of(), Map.of("own.value", "1"));
+    StandardEnvironment environment = environment(Map.of(), Map.of());
     environment
         .getPropertySources()
         .addFirst(
@@ -272,15 +231,6 @@ class SettingsCheckTest {
                 "--worker.processors=2", "--server.port=1", "--debug"));
 
     assertThat(mistakes(environment))
-        .isEqualTo(
-            "There is no setting worker.processors; the nearest one is"
-                + " grapevine.worker.processors.");
-  }
-
-  @Test
-  void argumentWithoutDashesIsRefused() {
-    assertThatExceptionOfType(StartupException.class)
-        .isThrownBy(() -> check(environment(Map.of(), Map.of("nonOptionArgs", "name=gpu-box"))))
-        .withMessageContaining("settings begin with two dashes");
+        .isEqualTo("There is no setting worker.processors. See docs/operate/configuration.md.");
   }
 }

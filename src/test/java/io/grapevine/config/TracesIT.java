@@ -129,7 +129,7 @@ class TracesIT {
     String first = peer.addresses().getFirst().withPeer(peer.peerId().toMultihash()).toString();
     List<String> arguments = new ArrayList<>(List.of(more));
     arguments.add("--grapevine.network.bootstrap=" + first);
-    arguments.add("--grapevine.http.url=" + address() + "/work");
+    arguments.add("--grapevine.http.endpoints.http=" + address() + "/work");
     start("worker", arguments.toArray(String[]::new));
   }
 

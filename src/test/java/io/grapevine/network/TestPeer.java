@@ -93,7 +93,6 @@ final class TestPeer implements AutoCloseable {
     return new CoordinationConfig(
         bounds.defaultTimeout(),
         bounds.maxTimeout(),
-        bounds.defaultAttempts(),
         bounds.maxAttempts(),
         bounds.payloadSizeMax(),
         bounds.policy(),

@@ -32,7 +32,6 @@ import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
-import io.grapevine.worker.RequesterRules;
 import io.grapevine.worker.ResultSpill;
 import io.grapevine.worker.WorkerConfig;
 import io.grapevine.worker.WorkerEvent;
@@ -178,7 +177,7 @@ final class Simulation {
         random.nextInt(8) == 0 ? Set.of(JobSamples.peer(1 + random.nextInt(4))) : Set.of();
     return Settings.worker(types(1 + random.nextInt(4)))
         .reservation(world.between(300, 4_000))
-        .requesters(new RequesterRules(allowed, Set.of()))
+        .requesters(allowed)
         .payloadSizeMax(random.nextInt(8) == 0 ? 1 : 1_000)
         .resultRetention(world.between(500, 10_000))
         .resultsMax(1 + random.nextInt(5))

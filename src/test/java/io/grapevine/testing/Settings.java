@@ -33,7 +33,6 @@ public final class Settings {
     return new CoordinationConfig(
         Duration.ofMinutes(1),
         Duration.ofHours(1),
-        3,
         10,
         8 << 20,
         SelectionPolicy.SOONEST,

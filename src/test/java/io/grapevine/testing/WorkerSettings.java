@@ -2,7 +2,7 @@ package io.grapevine.testing;
 
 import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
-import io.grapevine.worker.RequesterRules;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.worker.ResultSpill;
 import io.grapevine.worker.WorkerConfig;
 import java.time.Duration;
@@ -18,7 +18,7 @@ public final class WorkerSettings {
   private long payloadSizeMax = 8L << 20;
   private Duration resultRetention = Duration.ofMinutes(10);
   private int resultsMax = 1_000;
-  private RequesterRules requesters = new RequesterRules(Set.of(), Set.of());
+  private Set<PeerId> requesters = Set.of();
   private Attributes attributes = Attributes.NONE;
   private ResultSpill spill = ResultSpill.NEVER;
 
@@ -51,7 +51,7 @@ public final class WorkerSettings {
     return this;
   }
 
-  public WorkerSettings requesters(RequesterRules rules) {
+  public WorkerSettings requesters(Set<PeerId> rules) {
     requesters = rules;
     return this;
   }

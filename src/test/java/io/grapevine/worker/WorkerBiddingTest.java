@@ -18,6 +18,7 @@ import io.grapevine.job.Requirement;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.Sampling;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -132,14 +133,9 @@ class WorkerBiddingTest {
 
   @Test
   void requesterThatIsNotAllowedIsRefused() {
-    RequesterRules only = new RequesterRules(Set.of(peer(REQUESTER)), Set.of());
+    Set<PeerId> only = Set.of(peer(REQUESTER));
     assertThat(withRules(only).offer(1).lines()).containsExactly("bid 1 for 100");
     assertThat(withRules(only).offer(OTHER, 1).lines()).containsExactly("refuse NOT_ALLOWED");
-    RequesterRules denied = new RequesterRules(Set.of(), Set.of(peer(REQUESTER)));
-    assertThat(withRules(denied).offer(1).lines()).containsExactly("refuse NOT_ALLOWED");
-    assertThat(withRules(denied).offer(OTHER, 1).lines()).containsExactly("bid 1 for another");
-    RequesterRules both = new RequesterRules(Set.of(peer(REQUESTER)), Set.of(peer(REQUESTER)));
-    assertThat(withRules(both).offer(1).lines()).containsExactly("refuse NOT_ALLOWED");
   }
 
   @Test
@@ -246,7 +242,7 @@ class WorkerBiddingTest {
     return fixture.only(WorkerEffect.SendRefusal.class).refusal().detail();
   }
 
-  private static WorkerFixture withRules(RequesterRules rules) {
+  private static WorkerFixture withRules(Set<PeerId> rules) {
     return new WorkerFixture(WorkerFixture.settings(1).requesters(rules).config());
   }
 }

@@ -59,8 +59,8 @@ public final class WaitText {
       case TURN -> "A machine is free. The job waits for its turn.";
       case RETRY -> "The work failed. It is tried again after a pause.";
       case REQUESTER_FULL ->
-          "This peer has as many running jobs as grapevine.jobs.active-max and active-size-max"
-              + " allow.";
+          "This peer has as many running jobs as grapevine.jobs.active-max or its memory for"
+              + " payloads allows.";
     };
   }
 

@@ -39,7 +39,12 @@ public record DatabaseConfig(
 
   /** The defaults. */
   public static DatabaseConfig of(String url) {
-    return new DatabaseConfig(url, null, null, READERS, PATIENCE);
+    return of(url, null, null);
+  }
+
+  /** The defaults, with an account. */
+  public static DatabaseConfig of(String url, @Nullable String user, @Nullable String password) {
+    return new DatabaseConfig(url, user, password, READERS, PATIENCE);
   }
 
   /** Without the password. */

@@ -97,7 +97,6 @@ final class PeerFixture implements AutoCloseable {
     return new CoordinationConfig(
         d.defaultTimeout(),
         d.maxTimeout(),
-        d.defaultAttempts(),
         d.maxAttempts(),
         d.payloadSizeMax(),
         d.policy(),
