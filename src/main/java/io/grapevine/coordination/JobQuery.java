@@ -61,7 +61,7 @@ public record JobQuery(
         && (submittedAfter == null || job.submittedAt().isAfter(submittedAfter))
         && (submittedBefore == null || job.submittedAt().isBefore(submittedBefore))
         && (before == null || job.id().compareTo(before) < 0)
-        && job.spec().labels().entrySet().containsAll(labels.entrySet());
+        && job.spec().options().labels().entrySet().containsAll(labels.entrySet());
   }
 
   private boolean isInScope(JobSpec spec) {

@@ -1,19 +1,25 @@
 package io.grapevine.coordination;
 
+import io.grapevine.crawl.CrawlLimits;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
-import io.grapevine.job.Preferences;
+import io.grapevine.job.Digest;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.Requirement;
+import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
-import java.time.Duration;
-import java.util.Collections;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import io.grapevine.libp2p.peer.PeerId;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's request for a job. Absent values have the configured defaults.
+ * A client's request for a job.
  *
- * @param preferences how the job is to be placed
  * @param client name of the client; quotas and idempotency keys are per client
  * @param idempotencyKey chosen by the client: the same key with the same request gives the same
  *     job; 1 to 255 characters
@@ -21,36 +27,59 @@ import org.jspecify.annotations.Nullable;
 public record JobRequest(
     WorkType type,
     Content payload,
-    @Nullable Duration timeout,
-    SortedMap<String, String> labels,
-    @Nullable Integer maxAttempts,
-    Delivery delivery,
-    Preferences preferences,
+    JobOptions options,
     String client,
     @Nullable String idempotencyKey) {
-  /** Copies the labels. */
-  public JobRequest {
-    labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
+  /** Whether the request is for a batch or a crawl: its payload has one item per line. */
+  public boolean isBatch() {
+    return payload.mediaType().equals(ShareFormat.ITEMS_MEDIA_TYPE) || CrawlLimits.isCrawl(payload);
   }
 
-  /** A request without a named client and without preferences. */
-  public JobRequest(
-      WorkType type,
-      Content payload,
-      @Nullable Duration timeout,
-      SortedMap<String, String> labels,
-      @Nullable Integer maxAttempts,
-      Delivery delivery,
-      @Nullable String idempotencyKey) {
-    this(
-        type,
-        payload,
-        timeout,
-        labels,
-        maxAttempts,
-        delivery,
-        Preferences.NONE,
-        "",
-        idempotencyKey);
+  /** The idempotency key as the journal knows it, with a digest of the request. */
+  public Optional<JobJournal.Key> key() {
+    return Optional.ofNullable(idempotencyKey)
+        // The length keeps two pairs of client and key from becoming one text.
+        .map(value -> "%d %s %s".formatted(client.length(), client, value))
+        .map(own -> new JobJournal.Key(own, fingerprint()));
+  }
+
+  /** Journals keep these digests. So a new option is written last, and only if it is set. */
+  private Digest fingerprint() {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (DataOutputStream out = new DataOutputStream(bytes)) {
+      out.writeUTF(type.name());
+      out.writeUTF(payload.mediaType());
+      out.write(payload.digest().toBytes());
+      out.writeUTF(String.valueOf(options.timeout()));
+      out.writeUTF(String.valueOf(options.maxAttempts()));
+      out.writeUTF(options.delivery().name());
+      out.writeInt(options.labels().size());
+      for (Map.Entry<String, String> label : options.labels().entrySet()) {
+        out.writeUTF(label.getKey());
+        out.writeUTF(label.getValue());
+      }
+      write(options.requirements().hard(), out);
+      write(options.requirements().soft(), out);
+      out.writeUTF(String.valueOf(options.policy()));
+      out.writeUTF(options.priority().name());
+      out.writeUTF(String.valueOf(options.attemptTimeout()));
+      out.writeBoolean(options.hedged());
+      for (PeerId worker : options.workers()) {
+        out.writeUTF(worker.toString());
+      }
+    } catch (IOException impossible) {
+      throw new UncheckedIOException("memory does not fail to be written", impossible);
+    }
+    return Digest.of(bytes.toByteArray());
+  }
+
+  private static void write(List<Requirement> requirements, DataOutputStream out)
+      throws IOException {
+    out.writeInt(requirements.size());
+    for (Requirement requirement : requirements) {
+      out.writeUTF(requirement.attribute());
+      out.writeUTF(requirement.comparison().name());
+      out.writeUTF(requirement.value());
+    }
   }
 }

@@ -1,24 +1,16 @@
 package io.grapevine.job;
 
 import java.time.Duration;
-import java.util.Collections;
-import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.stream.Stream;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The request of a client for a job. It does not change after the submission.
+ * A job as its requester has accepted it. It does not change after the submission.
  *
  * @param id chosen by the requester
  * @param type which handler is needed
  * @param payload the handler's input
- * @param timeout for the whole job, from submission to outcome
- * @param labels the client's own names and values, for lists
- * @param maxAttempts how many workers may be tried, at least 1
- * @param delivery whether a started attempt may be followed by another
- * @param preferences the client's preferences for the worker
+ * @param options those of the client, completed with the defaults of the requester
  * @param batch the batch whose share this job is, or its own id if it is the batch as a whole;
  *     absent for a single job
  * @param client name of the client that submitted the job; absent for a share. It is not sent to
@@ -28,51 +20,32 @@ public record JobSpec(
     JobId id,
     WorkType type,
     Content payload,
-    Duration timeout,
-    SortedMap<String, String> labels,
-    int maxAttempts,
-    Delivery delivery,
-    Preferences preferences,
+    JobOptions options,
     @Nullable JobId batch,
     @Nullable String client) {
 
   /**
-   * @throws IllegalArgumentException if the timeout is not positive or no attempt is allowed
+   * @throws IllegalArgumentException if the options lack the timeout or the number of attempts
    */
   public JobSpec {
-    if (!timeout.isPositive()) {
-      throw new IllegalArgumentException("the timeout of a job is positive");
+    if (options.timeout() == null || options.maxAttempts() == null) {
+      throw new IllegalArgumentException("a job needs a timeout and a number of attempts");
     }
-    if (maxAttempts < 1) {
-      throw new IllegalArgumentException("a job needs at least one attempt");
-    }
-    labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
   }
 
-  /** A job without a client. */
-  public JobSpec(
-      JobId id,
-      WorkType type,
-      Content payload,
-      Duration timeout,
-      SortedMap<String, String> labels,
-      int maxAttempts,
-      Delivery delivery,
-      Preferences preferences,
-      @Nullable JobId batch) {
-    this(id, type, payload, timeout, labels, maxAttempts, delivery, preferences, batch, null);
+  /** The time from submission to outcome. */
+  public Duration timeout() {
+    return Objects.requireNonNull(options.timeout());
   }
 
-  /** A single job without preferences. */
-  public JobSpec(
-      JobId id,
-      WorkType type,
-      Content payload,
-      Duration timeout,
-      SortedMap<String, String> labels,
-      int maxAttempts,
-      Delivery delivery) {
-    this(id, type, payload, timeout, labels, maxAttempts, delivery, Preferences.NONE, null);
+  /** How many workers may be tried, at least 1. */
+  public int maxAttempts() {
+    return Objects.requireNonNull(options.maxAttempts());
+  }
+
+  /** Whether its client reads the output as it comes. No journal keeps such a job. */
+  public boolean isLive() {
+    return options.delivery() == Delivery.LIVE;
   }
 
   /** Whether this is a batch as a whole. Workers get its shares only. */
@@ -85,28 +58,8 @@ public record JobSpec(
     return other.equals(batch) && !isBatch();
   }
 
-  /** The same job with further hard requirements. */
-  public JobSpec requiring(List<Requirement> more) {
-    if (more.isEmpty()) {
-      return this;
-    }
-    Requirements own = preferences.requirements();
-    Preferences changed =
-        new Preferences(
-            new Requirements(
-                Stream.concat(own.hard().stream(), more.stream()).toList(), own.soft()),
-            preferences.policy(),
-            preferences.priority(),
-            preferences.attemptTimeout(),
-            preferences.hedged(),
-            preferences.workers());
-    return new JobSpec(
-        id, type, payload, timeout, labels, maxAttempts, delivery, changed, batch, client);
-  }
-
   /** The same job with another payload. */
   public JobSpec withPayload(Content bytes) {
-    return new JobSpec(
-        id, type, bytes, timeout, labels, maxAttempts, delivery, preferences, batch, client);
+    return new JobSpec(id, type, bytes, options, batch, client);
   }
 }

@@ -6,6 +6,6 @@ import java.util.List;
 public record Kind(WorkType type, List<Requirement> requirements) {
   /** The kind of this job. */
   public static Kind of(JobSpec job) {
-    return new Kind(job.type(), job.preferences().requirements().hard());
+    return new Kind(job.type(), job.options().requirements().hard());
   }
 }

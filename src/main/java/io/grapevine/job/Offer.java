@@ -46,7 +46,7 @@ public record Offer(
       throw new IllegalArgumentException(
           "an offer is for 1 to %d jobs, at a rate of 1 to %d".formatted(JOBS_MAX, SAMPLE_ALL));
     }
-    if (requirements.size() > Requirements.COUNT_MAX || workers.size() > Preferences.WORKERS_MAX) {
+    if (requirements.size() > Requirements.COUNT_MAX || workers.size() > JobOptions.WORKERS_MAX) {
       throw new IllegalArgumentException("an offer has too many requirements or workers");
     }
   }

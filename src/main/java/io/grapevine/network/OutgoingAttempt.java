@@ -6,7 +6,6 @@ import io.grapevine.coordination.LiveJob;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.KeyedDigest;
@@ -102,7 +101,7 @@ final class OutgoingAttempt {
             digestKey,
             award.timeLeft(),
             award.lease(),
-            job.delivery() == Delivery.LIVE,
+            job.isLive(),
             award.waiting()));
     sendPayload();
     return true;
@@ -185,7 +184,7 @@ final class OutgoingAttempt {
       }
       case WorkMessage.Heartbeat heartbeat when confirmed ->
           renewLease(HEARTBEAT_INTERVAL_MIN, heartbeat.progress());
-      case WorkMessage.Output output when confirmed && job.delivery() == Delivery.LIVE -> {
+      case WorkMessage.Output output when confirmed && job.isLive() -> {
         renewLease(leasePart(), null);
         receiveOutput(open, output);
       }

@@ -4,7 +4,6 @@ import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptEnd;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -83,7 +82,7 @@ public final class JobLog implements CoordinationListener {
 
   private void submitted(JobEvent.Submitted event) {
     JobKind kind = JobKind.of(event);
-    boolean isLive = event.spec().delivery() == Delivery.LIVE;
+    boolean isLive = event.spec().isLive();
     jobs.put(event.job(), new LoggedJob(event.at(), kind, isLive));
     LOG.atLevel(usual(kind))
         .addKeyValue("job", event.job())

@@ -9,6 +9,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.access.Access;
+import io.grapevine.rest.model.Labels;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ValidationError;

@@ -231,7 +231,7 @@ final class ActiveJob implements WaitingJob, JobAttempts.Actions {
       latestAward = write;
       awards.put(awarded.attempt(), write);
     } else if (event instanceof JobEvent.AttemptStarted started
-        && spec.delivery() == Delivery.AT_MOST_ONCE) {
+        && spec.options().delivery() == Delivery.AT_MOST_ONCE) {
       awards.put(started.attempt(), write);
     }
   }

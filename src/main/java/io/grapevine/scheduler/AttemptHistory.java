@@ -179,7 +179,7 @@ final class AttemptHistory {
 
   /** The attempt whose failure ended the job before the restart, if one did. */
   Optional<Decision> decisiveFailure() {
-    boolean isRetried = spec().delivery() == Delivery.AT_LEAST_ONCE;
+    boolean isRetried = spec().options().delivery() == Delivery.AT_LEAST_ONCE;
     return job.attempts().stream()
         .filter(attempt -> failures.containsKey(attempt.id()))
         .map(one -> new Decision(attemptOf(one), Objects.requireNonNull(failures.get(one.id()))))

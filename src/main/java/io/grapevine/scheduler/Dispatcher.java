@@ -5,10 +5,10 @@ import static io.grapevine.limits.Comparables.min;
 import io.grapevine.job.Bid;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Offer;
-import io.grapevine.job.Preferences;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.Requirements;
@@ -222,14 +222,14 @@ final class Dispatcher {
 
   /** The only workers that may have any waiting job of this kind; empty for any. */
   private Set<PeerId> workers(Kind kind, JobId first) {
-    Set<PeerId> named = new LinkedHashSet<>(jobs.find(first).spec().preferences().workers());
+    Set<PeerId> named = new LinkedHashSet<>(jobs.find(first).spec().options().workers());
     for (Line line : queue.linesOf(kind)) {
       if (line.workers().isEmpty()) {
         return Set.of();
       }
       named.addAll(line.workers());
     }
-    return named.size() > Preferences.WORKERS_MAX ? Set.of() : named;
+    return named.size() > JobOptions.WORKERS_MAX ? Set.of() : named;
   }
 
   // Questions
@@ -239,7 +239,7 @@ final class Dispatcher {
     return Stream.concat(
             present(job, now).filter(one -> !one.accepts(job)).map(one -> tooLarge(job, one)),
             offers.refusals(Kind.of(job)).stream()
-                .filter(one -> job.preferences().accepts(one.worker())))
+                .filter(one -> job.options().accepts(one.worker())))
         .limit(Job.BIDS_MAX)
         .toList();
   }
@@ -253,7 +253,7 @@ final class Dispatcher {
 
   private Stream<KnownWorker> present(JobSpec job, Instant now) {
     return pool(Kind.of(job)).workers().stream()
-        .filter(worker -> worker.isPresent(now) && job.preferences().accepts(worker.id()));
+        .filter(worker -> worker.isPresent(now) && job.options().accepts(worker.id()));
   }
 
   int recipients(Kind kind) {
@@ -303,7 +303,7 @@ final class Dispatcher {
 
   private static boolean isBetter(
       JobSpec job, KnownWorker one, KnownWorker other, double usual, Instant now) {
-    Requirements wanted = job.preferences().requirements();
+    Requirements wanted = job.options().requirements();
     return one.expectedSeconds(usual, now) < other.expectedSeconds(usual, now)
         || wanted.score(one.attributes()) > wanted.score(other.attributes());
   }

@@ -35,7 +35,7 @@ final class FaultedJobs {
             FailureCode.INTERNAL,
             "The job failed because of a defect of Grapevine. The log of this peer has the cause,"
                 + " with the job's id.",
-            job.spec().delivery() == Delivery.AT_LEAST_ONCE),
+            job.spec().options().delivery() == Delivery.AT_LEAST_ONCE),
         null);
   }
 

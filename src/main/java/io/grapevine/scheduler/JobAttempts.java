@@ -321,7 +321,7 @@ final class JobAttempts {
     // A small payload is sent before the worker confirms, unless the job must run at most once: if
     // the worker began unheard, another one can run the job again.
     boolean early =
-        spec.delivery() != Delivery.AT_MOST_ONCE
+        spec.options().delivery() != Delivery.AT_MOST_ONCE
             && spec.payload().size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
     Instant answerBy = dial(attempt, Instant.MAX, waiting);
     Instant giveUpAt = early ? atMostIn(config.dialTimeout().plus(REPORT_MARGIN)) : answerBy;
@@ -334,7 +334,7 @@ final class JobAttempts {
   /** Dials the worker, and returns when its answer is due. */
   private Instant dial(Attempt attempt, Instant latest, int waiting) {
     Instant answerBy = min(atMostIn(config.dialTimeout()), latest);
-    Duration limit = spec.preferences().attemptTimeout();
+    Duration limit = spec.options().attemptTimeout();
     // The worker stops by itself after this time, even if no message reaches it.
     Duration workTime =
         limit == null ? timeLeft() : min(limit.plus(config.dialTimeout()), timeLeft());
@@ -386,7 +386,8 @@ final class JobAttempts {
   }
 
   private Instant hedgeAt() {
-    boolean isHedged = spec.preferences().hedged() && spec.delivery() == Delivery.AT_LEAST_ONCE;
+    boolean isHedged =
+        spec.options().hedged() && spec.options().delivery() == Delivery.AT_LEAST_ONCE;
     double usual = pool.usualSeconds();
     return isHedged && usual > 0
         ? now.plus(Duration.ofMillis((long) (usual * SLOW_FACTOR * 1e3)))
@@ -394,7 +395,7 @@ final class JobAttempts {
   }
 
   private Instant timesOutAt(Instant start) {
-    Duration limit = spec.preferences().attemptTimeout();
+    Duration limit = spec.options().attemptTimeout();
     return limit == null ? Instant.MAX : start.plus(limit);
   }
 
@@ -435,8 +436,7 @@ final class JobAttempts {
           failOver(dialing, AttemptEnd.CONNECTION_LOST, detail, dialing.early());
       // Output may be lost with the connection, so a live attempt cannot continue.
       case Running running
-          when spec.delivery() == Delivery.LIVE
-              || running.reconnects() >= ReconnectPolicy.PER_ATTEMPT_MAX ->
+          when spec.isLive() || running.reconnects() >= ReconnectPolicy.PER_ATTEMPT_MAX ->
           failOver(running, AttemptEnd.CONNECTION_LOST, detail, true);
       case Running running -> reconnect(running, detail);
       case Reconnecting _ -> dialFailed(id, detail, false);
@@ -475,7 +475,9 @@ final class JobAttempts {
       failOver(failed, AttemptEnd.NOT_BEGUN, failure.detail(), false);
     } else if (failure.code() == FailureCode.WORKER_STOPPING) {
       failOver(failed, AttemptEnd.HANDED_BACK, failure.detail(), true);
-    } else if (failure.retryable() && spec.delivery() != Delivery.AT_MOST_ONCE && !hasOutput) {
+    } else if (failure.retryable()
+        && spec.options().delivery() != Delivery.AT_MOST_ONCE
+        && !hasOutput) {
       failOver(failed, AttemptEnd.WORK_FAILED, failure.detail(), true, failure, event.slotFor());
     } else {
       Blame blame = failure.retryable() ? Blame.WORKER : Blame.OTHERS;
@@ -555,7 +557,7 @@ final class JobAttempts {
     // Waiting costs nothing if no other worker may have the job. Otherwise a worker that is gone
     // for good must not delay the job for long.
     Duration limit =
-        spec.delivery() == Delivery.AT_LEAST_ONCE ? policy.lossLimit() : policy.limit();
+        spec.options().delivery() == Delivery.AT_LEAST_ONCE ? policy.lossLimit() : policy.limit();
     Reconnecting lost =
         new Reconnecting(
             running.attempt(),
@@ -635,7 +637,7 @@ final class JobAttempts {
     }
     if (hasOutput) {
       end(outcomes.outputBroken(attempt), null);
-    } else if (mayHaveStarted && spec.delivery() == Delivery.AT_MOST_ONCE) {
+    } else if (mayHaveStarted && spec.options().delivery() == Delivery.AT_MOST_ONCE) {
       end(outcomes.possiblyStarted(attempt), null);
     } else if (live.isEmpty()) {
       waitForNext(Optional.of(attempt));
@@ -768,7 +770,7 @@ final class JobAttempts {
     ReconnectPolicy policy = config.reconnect();
     // If no other worker may have the job, the search lasts as long as a result is of use.
     Duration search =
-        spec.delivery() == Delivery.AT_MOST_ONCE
+        spec.options().delivery() == Delivery.AT_MOST_ONCE
             ? max(policy.limit(), min(timeLeft().minus(policy.grace()), SEARCH_MAX))
             : policy.limit();
     Instant giveUpAt = atMostIn(search);
@@ -801,7 +803,7 @@ final class JobAttempts {
     Optional<Attempt> started = lastOfOthers.or(history::firstStarted);
     // If another attempt ended after it, that one decided the job, and not the client.
     Optional<Attempt> cancelled = lastOfOthers.isEmpty() ? history.cancelled() : Optional.empty();
-    if (spec.delivery() == Delivery.AT_MOST_ONCE && started.isPresent()) {
+    if (spec.options().delivery() == Delivery.AT_MOST_ONCE && started.isPresent()) {
       end(outcomes.possiblyStarted(started.get()), null);
     } else if (cancelled.isPresent()) {
       end(outcomes.cancelled(cancelled, ""), null);

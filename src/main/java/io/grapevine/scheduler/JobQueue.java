@@ -84,7 +84,7 @@ final class JobQueue {
 
   /** Adds a share, which is active at once. If it has to wait again, it does so at the front. */
   void addShare(JobSpec share) {
-    put(share, queue.presentPlace(share.preferences().priority()), RESUMED, active);
+    put(share, queue.presentPlace(share.options().priority()), RESUMED, active);
   }
 
   private void put(JobSpec job, String client, Room room) {
@@ -93,7 +93,7 @@ final class JobQueue {
 
   /** Turns count for each kind, so jobs that no worker can do hold up no others of their client. */
   private FairQueue.Place newPlace(JobSpec job, String client) {
-    return queue.newPlace(job.preferences().priority(), client + "\n" + Kind.of(job));
+    return queue.newPlace(job.options().priority(), client + "\n" + Kind.of(job));
   }
 
   private void put(JobSpec job, FairQueue.Place place, String client, Room room) {
@@ -239,7 +239,7 @@ final class JobQueue {
   }
 
   private Room waiting(JobSpec job) {
-    Room room = waiting.get(job.preferences().priority());
+    Room room = waiting.get(job.options().priority());
     if (room == null) {
       throw new IllegalStateException("every priority has its room");
     }

@@ -143,8 +143,7 @@ final class KnownWorker {
 
   /** The size of a batch does not count, since a worker gets only shares of it. */
   boolean accepts(JobSpec job) {
-    return job.preferences().accepts(id)
-        && (job.payload().size() <= payloadSizeMax || job.isBatch());
+    return job.options().accepts(id) && (job.payload().size() <= payloadSizeMax || job.isBatch());
   }
 
   /** Whether it has answered lately or has a job, so that it makes sense to wait for it. */

@@ -16,7 +16,7 @@ record Line(Kind kind, Set<PeerId> workers, int kibibytes, Set<PeerId> pausing) 
   static Line of(JobSpec job, Set<PeerId> pausing) {
     return new Line(
         Kind.of(job),
-        job.preferences().workers(),
+        job.options().workers(),
         job.isBatch() ? 1 : rounded(Math.ceilDiv(job.payload().size(), 1_024)),
         pausing);
   }

@@ -154,7 +154,7 @@ final class Matching {
   }
 
   private SelectionPolicy policy(JobSpec job) {
-    return Objects.requireNonNullElse(job.preferences().policy(), defaultPolicy);
+    return Objects.requireNonNullElse(job.options().policy(), defaultPolicy);
   }
 
   /** The workers that count for this job, free or busy. */
@@ -168,7 +168,7 @@ final class Matching {
         .anyMatch(one -> !job.hasTried(one.id()) && (one.free(now) > 0 || one.hasRoom()))) {
       workers.removeIf(one -> job.hasTried(one.id()));
     }
-    List<Requirement> soft = job.spec().preferences().requirements().soft();
+    List<Requirement> soft = job.spec().options().requirements().soft();
     double usual = pool.usualSeconds();
     List<Option> options = new ArrayList<>();
     for (KnownWorker worker : workers) {

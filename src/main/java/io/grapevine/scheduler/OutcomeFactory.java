@@ -52,7 +52,8 @@ final class OutcomeFactory {
    * may have run is not called retryable.
    */
   private Failure retryable(FailureCode code, String detail) {
-    boolean mayRunAgain = spec.delivery() == Delivery.AT_LEAST_ONCE || attempts.starts() == 0;
+    boolean mayRunAgain =
+        spec.options().delivery() == Delivery.AT_LEAST_ONCE || attempts.starts() == 0;
     return new Failure(code, detail, mayRunAgain);
   }
 

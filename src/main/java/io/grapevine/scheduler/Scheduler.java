@@ -3,7 +3,6 @@ package io.grapevine.scheduler;
 import io.grapevine.crawl.CrawlLimits;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -223,7 +222,7 @@ public final class Scheduler {
 
   /** Live jobs are in memory only, so no other requester ever continues them. */
   private static boolean needsStore(JobSpec spec) {
-    return spec.delivery() != Delivery.LIVE;
+    return !spec.isLive();
   }
 
   private void reject(JobSpec spec, Rejection reason, Duration retryAfter) {
@@ -588,7 +587,7 @@ public final class Scheduler {
     public boolean mayStartAt(KnownWorker worker, Instant now) {
       return !effects.isBehind()
           && batches.ready(spec.id()) > 0
-          && spec.preferences().accepts(worker.id())
+          && spec.options().accepts(worker.id())
           && !(hasTried(worker.id()) && isAnotherPresent(worker, now))
           && !hasDeclined(worker.id());
     }
@@ -608,7 +607,7 @@ public final class Scheduler {
 
     private boolean isAnotherPresent(KnownWorker worker, Instant now) {
       return dispatcher.pool(Kind.of(spec)).workers().stream()
-          .filter(other -> other != worker && spec.preferences().accepts(other.id()))
+          .filter(other -> other != worker && spec.options().accepts(other.id()))
           .anyMatch(other -> other.isPresent(now) && !other.isResting(now));
     }
 

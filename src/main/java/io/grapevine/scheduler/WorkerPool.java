@@ -1,6 +1,5 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.job.Delivery;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.RunTimes;
@@ -101,7 +100,7 @@ final class WorkerPool {
       if (measured != null) {
         learn(worker, measured, now);
       }
-      List<Requirement> soft = job.preferences().requirements().soft();
+      List<Requirement> soft = job.options().requirements().soft();
       if (!soft.isEmpty()) {
         served.putLast(soft, worker.id());
       }
@@ -113,8 +112,7 @@ final class WorkerPool {
 
   /** The client of a live job may read slowly, and a worker may do only some items of a share. */
   private static boolean isTelling(JobSpec job) {
-    return job.delivery() != Delivery.LIVE
-        && (job.batch() == null || ShareFormat.count(job.payload()) == 1);
+    return !job.isLive() && (job.batch() == null || ShareFormat.count(job.payload()) == 1);
   }
 
   private void learn(KnownWorker worker, Run run, Instant now) {

@@ -8,8 +8,8 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import java.io.IOException;
@@ -18,7 +18,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.springframework.context.ConfigurableApplicationContext;
 
@@ -110,10 +109,8 @@ final class JobBenchmark {
             new JobRequest(
                 new WorkType("echo"),
                 Content.of(Content.JSON, block),
-                null,
-                new TreeMap<>(),
-                null,
-                Delivery.AT_LEAST_ONCE,
+                JobOptions.DEFAULTS,
+                "",
                 null));
     if (!(submission instanceof Submission.Accepted(Job accepted))) {
       throw new IOException("not accepted: " + submission);

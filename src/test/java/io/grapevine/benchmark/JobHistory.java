@@ -3,7 +3,6 @@ package io.grapevine.benchmark;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -15,7 +14,6 @@ import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.TreeMap;
 
 /** The history of a job for which three workers bid and one does it. */
 record JobHistory(JobEvent.Submitted submitted, List<JobEvent> later) {
@@ -31,14 +29,7 @@ record JobHistory(JobEvent.Submitted submitted, List<JobEvent> later) {
 
   private static JobEvent.Submitted submission(int number, Content payload) {
     JobSpec spec =
-        new JobSpec(
-            id(number),
-            JobSamples.ECHO,
-            payload,
-            Duration.ofMinutes(1),
-            new TreeMap<>(),
-            3,
-            Delivery.AT_LEAST_ONCE);
+        new JobSpec(id(number), JobSamples.ECHO, payload, JobSamples.OPTIONS, null, null);
     return new JobEvent.Submitted(id(number), Instant.now(), spec, SELF);
   }
 

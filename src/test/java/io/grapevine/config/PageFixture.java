@@ -12,16 +12,13 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.Preferences;
-import io.grapevine.job.Priority;
 import io.grapevine.job.Receipt;
-import io.grapevine.job.Requirements;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -29,6 +26,7 @@ import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.KeyHistory;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.testing.Browser;
+import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -45,7 +43,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -118,10 +115,9 @@ abstract class PageFixture {
             id,
             new WorkType(type),
             Content.of(Content.JSON, "1".getBytes(UTF_8)),
-            Duration.ofMinutes(1),
-            new TreeMap<>(labels),
-            3,
-            Delivery.AT_LEAST_ONCE);
+            JobSamples.OPTIONS.toBuilder().labels(labels).build(),
+            null,
+            null);
     AttemptId attempt = new AttemptId(id, 1);
     Usage usage = new Usage(Duration.ofSeconds(1), 1, result.size());
     Receipt receipt =
@@ -140,16 +136,17 @@ abstract class PageFixture {
         Arrays.stream(machines)
             .map(name -> peer(name).getBean(Peer.class).peerId())
             .collect(Collectors.toSet());
+    // The same client as the browser.
     JobRequest request =
         new JobRequest(
             new WorkType(type),
             Content.of(Content.JSON, "{\"file\":\"episode-12.mp3\"}".getBytes(UTF_8)),
-            Duration.ofMinutes(10),
-            new TreeMap<>(Map.of("show", "the-vine")),
-            null,
-            Delivery.AT_LEAST_ONCE,
-            new Preferences(Requirements.NONE, null, Priority.NORMAL, null, false, workers),
-            InetAddress.getLoopbackAddress().getHostAddress(), // The same client as the browser.
+            JobOptions.builder()
+                .timeout(Duration.ofMinutes(10))
+                .labels(Map.of("show", "the-vine"))
+                .workers(workers)
+                .build(),
+            InetAddress.getLoopbackAddress().getHostAddress(),
             null);
     Submission answer = peer("laptop").getBean(Peer.class).coordination().submit(request);
     assertThat(answer).isInstanceOf(Submission.Accepted.class);

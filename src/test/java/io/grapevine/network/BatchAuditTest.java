@@ -8,10 +8,9 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.Preferences;
 import io.grapevine.job.Priority;
-import io.grapevine.job.Requirements;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.echo.EchoHandler;
@@ -162,7 +161,7 @@ class BatchAuditTest {
             400,
             Delivery.AT_LEAST_ONCE,
             Duration.ofSeconds(2),
-            Preferences.NONE,
+            JobOptions.DEFAULTS,
             n -> "{\"n\":" + n + ",\"delay\":\"PT0.05S\"}");
     Job job = client.finished(batch);
     assertThat(job.status()).isEqualTo(JobStatus.EXPIRED);
@@ -182,13 +181,11 @@ class BatchAuditTest {
             100,
             Delivery.AT_LEAST_ONCE,
             Duration.ofMinutes(1),
-            new Preferences(
-                Requirements.NONE,
-                SelectionPolicy.SOONEST,
-                Priority.HIGH,
-                null,
-                false,
-                Set.of(only)),
+            JobOptions.builder()
+                .policy(SelectionPolicy.SOONEST)
+                .priority(Priority.HIGH)
+                .workers(Set.of(only))
+                .build(),
             n -> "{\"n\":" + n + "}");
     assertThat(client.finished(batch).status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(runs.get(1)).hasSize(100);

@@ -12,7 +12,7 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
-import io.grapevine.job.Preferences;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.Settings;
@@ -50,14 +50,14 @@ record BatchClient(TestPeer requester) {
   }
 
   JobId submit(int count, Delivery delivery, IntFunction<String> item) {
-    return submit(count, delivery, Duration.ofMinutes(1), Preferences.NONE, item);
+    return submit(count, delivery, Duration.ofMinutes(1), JobOptions.DEFAULTS, item);
   }
 
   JobId submit(
       int count,
       Delivery delivery,
       Duration timeout,
-      Preferences preferences,
+      JobOptions options,
       IntFunction<String> item) {
     String items = IntStream.rangeClosed(1, count).mapToObj(item).collect(Collectors.joining("\n"));
     Submission answer =
@@ -65,11 +65,7 @@ record BatchClient(TestPeer requester) {
             new JobRequest(
                 ECHO,
                 Content.of(ShareFormat.ITEMS_MEDIA_TYPE, items.getBytes(UTF_8)),
-                timeout,
-                new TreeMap<>(),
-                null,
-                delivery,
-                preferences,
+                options.toBuilder().timeout(timeout).delivery(delivery).build(),
                 "test",
                 null));
     assertThat(answer).isInstanceOf(Submission.Accepted.class);

@@ -9,10 +9,10 @@ import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
@@ -137,10 +137,8 @@ class CancellationTest {
             new JobRequest(
                 TYPE,
                 Content.of(mediaType, payload.getBytes(UTF_8)),
-                Duration.ofMinutes(1),
-                new TreeMap<>(),
-                null,
-                Delivery.AT_LEAST_ONCE,
+                JobOptions.builder().timeout(Duration.ofMinutes(1)).build(),
+                "",
                 null));
     assertThat(answer).isInstanceOf(Submission.Accepted.class);
     return ((Submission.Accepted) answer).job().id();

@@ -9,9 +9,9 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.crawl.CrawlLimits;
 import io.grapevine.crawl.Scope;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -197,10 +197,8 @@ class CrawlTest {
             new JobRequest(
                 PAGE,
                 CrawlLimits.payload(depth, pagesMax, Scope.HOST, List.of(SITE + 0), ""),
-                null,
-                new TreeMap<>(),
-                null,
-                Delivery.AT_LEAST_ONCE,
+                JobOptions.DEFAULTS,
+                "",
                 null));
     assertThat(answer).isInstanceOf(Submission.Accepted.class);
     return ((Submission.Accepted) answer).job().id();

@@ -10,6 +10,7 @@ import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.KeyedDigest;
 import io.grapevine.job.ReservationId;
@@ -21,7 +22,6 @@ import io.grapevine.scheduler.SchedulerEffect;
 import java.io.IOException;
 import java.net.SocketException;
 import java.time.Duration;
-import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -52,10 +52,13 @@ class LiveAttemptTest {
                     ATTEMPT.job(),
                     ScriptedRunner.ECHO,
                     Content.of("text/plain", new byte[1]),
-                    LIMIT,
-                    new TreeMap<>(),
-                    3,
-                    Delivery.LIVE),
+                    JobOptions.builder()
+                        .timeout(LIMIT)
+                        .maxAttempts(3)
+                        .delivery(Delivery.LIVE)
+                        .build(),
+                    null,
+                    null),
                 ATTEMPT,
                 network.self(),
                 new ReservationId(7),

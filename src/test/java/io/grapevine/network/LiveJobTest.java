@@ -10,6 +10,7 @@ import io.grapevine.coordination.LiveJob.Step;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.Settings;
@@ -88,10 +89,8 @@ class LiveJobTest {
             new JobRequest(
                 TYPE,
                 Content.of(Content.JSON, "{}".getBytes(UTF_8)),
-                null,
-                new TreeMap<>(),
-                null,
-                Delivery.LIVE,
+                JobOptions.builder().delivery(Delivery.LIVE).build(),
+                "",
                 null));
     assertThat(answer).isInstanceOf(Submission.Accepted.class);
     return requester.coordination.follow(((Submission.Accepted) answer).job().id());

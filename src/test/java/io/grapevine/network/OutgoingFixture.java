@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.KeyedDigest;
 import io.grapevine.job.ReservationId;
@@ -18,7 +18,6 @@ import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEffect;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -77,10 +76,9 @@ final class OutgoingFixture implements AutoCloseable {
             attempt.job(),
             ScriptedRunner.ECHO,
             payload,
-            Duration.ofSeconds(30),
-            new TreeMap<>(),
-            3,
-            Delivery.AT_LEAST_ONCE);
+            JobOptions.builder().timeout(Duration.ofSeconds(30)).maxAttempts(3).build(),
+            null,
+            null);
     attempts.dial(
         new SchedulerEffect.Dial(
             job,

@@ -8,9 +8,9 @@ import com.sun.net.httpserver.HttpServer;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.fuzz.Records;
@@ -141,10 +141,8 @@ class RetryTest {
             new JobRequest(
                 type,
                 Content.of(Content.JSON, payload.getBytes(UTF_8)),
-                Duration.ofMinutes(1),
-                new TreeMap<>(),
-                10,
-                Delivery.AT_LEAST_ONCE,
+                JobOptions.builder().timeout(Duration.ofMinutes(1)).maxAttempts(10).build(),
+                "",
                 null));
     assertThat(answer).isInstanceOf(Submission.Accepted.class);
     return ((Submission.Accepted) answer).job().id();

@@ -11,8 +11,8 @@ import io.grapevine.crawl.CrawlLimits;
 import io.grapevine.crawl.PageUrl;
 import io.grapevine.crawl.Scope;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.SharedPace;
 import io.grapevine.job.WorkType;
@@ -173,9 +173,7 @@ class SiteCrawlTest {
 
   private static JobId submit(TestPeer peer, Content pages) {
     return accepted(
-        peer.coordination.submit(
-            new JobRequest(
-                TYPE, pages, null, new TreeMap<>(), null, Delivery.AT_LEAST_ONCE, null)));
+        peer.coordination.submit(new JobRequest(TYPE, pages, JobOptions.DEFAULTS, "", null)));
   }
 
   private static JobId accepted(Submission answer) {

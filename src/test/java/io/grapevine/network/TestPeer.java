@@ -13,9 +13,9 @@ import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeQuery;
@@ -27,7 +27,6 @@ import io.grapevine.testing.Settings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -123,8 +122,7 @@ final class TestPeer implements AutoCloseable {
     Content payload = Content.of("text/plain", text.getBytes(UTF_8));
     Submission answer =
         coordination.submit(
-            new JobRequest(
-                type, payload, timeout, new TreeMap<>(), null, Delivery.AT_LEAST_ONCE, null));
+            new JobRequest(type, payload, JobOptions.builder().timeout(timeout).build(), "", null));
     if (answer instanceof Submission.Accepted accepted) {
       return accepted.job().id();
     }

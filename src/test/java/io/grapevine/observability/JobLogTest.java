@@ -17,6 +17,7 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
@@ -27,7 +28,6 @@ import io.grapevine.testing.JobStories;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -98,16 +98,7 @@ class JobLogTest {
   }
 
   private static JobSpec ofBatch(JobSpec spec, JobId batch) {
-    return new JobSpec(
-        spec.id(),
-        spec.type(),
-        spec.payload(),
-        spec.timeout(),
-        spec.labels(),
-        spec.maxAttempts(),
-        spec.delivery(),
-        spec.preferences(),
-        batch);
+    return new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), batch, null);
   }
 
   @Test
@@ -182,10 +173,8 @@ class JobLogTest {
         new JobRequest(
             new WorkType("echo"),
             Content.of(Content.JSON, new byte[] {'1'}),
-            null,
-            new TreeMap<>(),
-            null,
-            Delivery.LIVE,
+            JobOptions.builder().delivery(Delivery.LIVE).build(),
+            "",
             null);
     Job job = ((Submission.Accepted) service.submit(request)).job();
     JobStories.start(service, job);

@@ -125,16 +125,7 @@ class JobMetersTest {
   }
 
   private static JobSpec ofBatch(JobSpec spec, JobId batch) {
-    return new JobSpec(
-        spec.id(),
-        spec.type(),
-        spec.payload(),
-        spec.timeout(),
-        spec.labels(),
-        spec.maxAttempts(),
-        spec.delivery(),
-        spec.preferences(),
-        batch);
+    return new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), batch, null);
   }
 
   @Test

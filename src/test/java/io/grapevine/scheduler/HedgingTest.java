@@ -10,13 +10,9 @@ import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.Preferences;
-import io.grapevine.job.Priority;
-import io.grapevine.job.Requirements;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** A second worker tries a job that takes unusually long at the first one. */
@@ -136,11 +132,8 @@ class HedgingTest {
         plain.id(),
         plain.type(),
         plain.payload(),
-        plain.timeout(),
-        plain.labels(),
-        plain.maxAttempts(),
-        delivery,
-        new Preferences(Requirements.NONE, null, Priority.NORMAL, null, isHedged, Set.of()),
+        plain.options().toBuilder().delivery(delivery).hedged(isHedged).build(),
+        null,
         null);
   }
 }

@@ -14,10 +14,7 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.Preferences;
-import io.grapevine.job.Priority;
 import io.grapevine.job.RefusalReason;
-import io.grapevine.job.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.SendPayload;
 import java.time.Duration;
@@ -455,12 +452,12 @@ class JobAttemptsTest {
         plain.id(),
         plain.type(),
         plain.payload(),
-        plain.timeout(),
-        plain.labels(),
-        plain.maxAttempts(),
-        plain.delivery(),
-        new Preferences(
-            Requirements.NONE, null, Priority.NORMAL, attemptTimeout, isHedged, workers),
+        plain.options().toBuilder()
+            .attemptTimeout(attemptTimeout)
+            .hedged(isHedged)
+            .workers(workers)
+            .build(),
+        null,
         null);
   }
 }

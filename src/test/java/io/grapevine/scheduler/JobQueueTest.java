@@ -6,19 +6,16 @@ import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.Preferences;
 import io.grapevine.job.Priority;
-import io.grapevine.job.Requirements;
+import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -190,11 +187,8 @@ class JobQueueTest {
         job(number),
         ECHO,
         Content.of("text/plain", new byte[size]),
-        Duration.ofMinutes(1),
-        new TreeMap<>(),
-        3,
-        Delivery.AT_LEAST_ONCE,
-        new Preferences(Requirements.NONE, null, priority, null, false, Set.of()),
-        batch);
+        JobSamples.OPTIONS.toBuilder().priority(priority).build(),
+        batch,
+        null);
   }
 }

@@ -12,8 +12,6 @@ import io.grapevine.job.Comparison;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Load;
-import io.grapevine.job.Preferences;
-import io.grapevine.job.Priority;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.SelectionPolicy;
@@ -314,12 +312,12 @@ class MatchingTest {
           plain.id(),
           plain.type(),
           plain.payload(),
-          plain.timeout(),
-          plain.labels(),
-          3,
-          plain.delivery(),
-          new Preferences(
-              new Requirements(List.of(), soft), policy, Priority.NORMAL, null, false, Set.of()),
+          plain.options().toBuilder()
+              .maxAttempts(3)
+              .requirements(new Requirements(List.of(), soft))
+              .policy(policy)
+              .build(),
+          null,
           null);
     }
 

@@ -106,10 +106,9 @@ class RetryTest {
             plain.id(),
             plain.type(),
             plain.payload(),
-            Duration.ofDays(7),
-            plain.labels(),
-            10,
-            plain.delivery()));
+            plain.options().toBuilder().timeout(Duration.ofDays(7)).maxAttempts(10).build(),
+            null,
+            null));
     fixture.run(Duration.ofSeconds(2));
     assertThat(fixture.awards).containsExactlyInAnyOrder("1 at 1", "1 at 2");
     Failure failure = Objects.requireNonNull(fixture.outcome(1).orElseThrow().failure());

@@ -186,12 +186,9 @@ final class SchedulerFixture {
             plain.id(),
             plain.type(),
             Content.of(ShareFormat.ITEMS_MEDIA_TYPE, lines),
-            plain.timeout(),
-            plain.labels(),
-            3,
-            plain.delivery(),
-            plain.preferences(),
-            plain.id()));
+            plain.options().toBuilder().maxAttempts(3).build(),
+            plain.id(),
+            null));
   }
 
   void news(AttemptEvent event) {
@@ -355,7 +352,8 @@ final class SchedulerFixture {
             outcome.failure(),
             outcome.worker(),
             history.stream().anyMatch(JobEvent.AttemptStarted.class::isInstance),
-            end.at());
+            end.at(),
+            null);
     handle(new SchedulerEvent.ShareRead(result, new FoundLinks(limits)));
   }
 

@@ -44,11 +44,8 @@ class SchedulerTest {
             plain.id(),
             plain.type(),
             content("x".repeat(100_000)),
-            plain.timeout(),
-            plain.labels(),
-            3,
-            plain.delivery(),
-            plain.preferences(),
+            plain.options().toBuilder().maxAttempts(3).build(),
+            null,
             null));
     fixture.submit(2);
     Bid any = SchedulerFixture.bid(fixture.offers.getLast().id(), 1, 1);
@@ -461,15 +458,6 @@ class SchedulerTest {
   }
 
   private static JobSpec numbered(JobSpec spec, int number) {
-    return new JobSpec(
-        job(number),
-        spec.type(),
-        spec.payload(),
-        spec.timeout(),
-        spec.labels(),
-        spec.maxAttempts(),
-        spec.delivery(),
-        spec.preferences(),
-        null);
+    return new JobSpec(job(number), spec.type(), spec.payload(), spec.options(), null, null);
   }
 }

@@ -55,10 +55,9 @@ class WaitReasonTest {
             plain.id(),
             plain.type(),
             content("x".repeat(9 << 20)),
-            plain.timeout(),
-            plain.labels(),
-            3,
-            plain.delivery()));
+            plain.options().toBuilder().maxAttempts(3).build(),
+            null,
+            null));
     fixture.run(SECOND);
     assertThat(reason(1).cause()).isEqualTo(Cause.TOO_LARGE);
 

@@ -87,7 +87,7 @@ final class Safety {
   /** Whether an attempt lasts that may have begun before its worker is heard of. */
   boolean isUnheard(AttemptId id) {
     Job job = observed(id.job()).job;
-    return job.spec().delivery() == Delivery.AT_LEAST_ONCE
+    return job.spec().options().delivery() == Delivery.AT_LEAST_ONCE
         && job.attempts().stream()
             .filter(attempt -> attempt.id().equals(id))
             .anyMatch(attempt -> attempt.end() == null && attempt.startedAt() == null);
@@ -256,7 +256,7 @@ final class Safety {
             "an award is durable before its payload leaves",
             attempt);
         require(
-            watched.job.spec().delivery() == Delivery.AT_LEAST_ONCE
+            watched.job.spec().options().delivery() == Delivery.AT_LEAST_ONCE
                 || watched.startsWritten.contains(attempt),
             "a start that is not to be repeated is durable before its payload leaves",
             attempt);
@@ -322,7 +322,8 @@ final class Safety {
   }
 
   private static int leasesMax(JobSpec spec) {
-    boolean isHedged = spec.preferences().hedged() && spec.delivery() == Delivery.AT_LEAST_ONCE;
+    boolean isHedged =
+        spec.options().hedged() && spec.options().delivery() == Delivery.AT_LEAST_ONCE;
     return isHedged ? 2 : 1;
   }
 
@@ -379,7 +380,7 @@ final class Safety {
     watched.runs++;
     JobSpec spec = watched.job.spec();
     require(
-        spec.delivery() == Delivery.AT_LEAST_ONCE || watched.runs == 1,
+        spec.options().delivery() == Delivery.AT_LEAST_ONCE || watched.runs == 1,
         "at most once is at most once",
         spec.id());
     require(

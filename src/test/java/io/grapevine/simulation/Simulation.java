@@ -13,12 +13,10 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Load;
-import io.grapevine.job.Preferences;
-import io.grapevine.job.Priority;
-import io.grapevine.job.Requirements;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
@@ -238,7 +236,13 @@ final class Simulation {
   private JobSpec spec(WorkType type, Duration timeout, int maxAttempts, Delivery delivery) {
     JobId id = world.nextJob();
     Content payload = JobSamples.content("payload of " + id);
-    return new JobSpec(id, type, payload, timeout, new TreeMap<>(), maxAttempts, delivery);
+    return new JobSpec(
+        id,
+        type,
+        payload,
+        JobOptions.builder().timeout(timeout).maxAttempts(maxAttempts).delivery(delivery).build(),
+        null,
+        null);
   }
 
   private JobSpec anySpec() {
@@ -249,25 +253,27 @@ final class Simulation {
             1 + random.nextInt(4),
             random.nextInt(3) == 0 ? Delivery.AT_MOST_ONCE : Delivery.AT_LEAST_ONCE);
     SelectionPolicy[] policies = SelectionPolicy.values();
-    Preferences preferences =
-        new Preferences(
-            Requirements.NONE,
-            random.nextBoolean() ? null : policies[random.nextInt(policies.length)],
-            Priority.NORMAL,
-            random.nextInt(4) == 0 ? world.between(200, 3_000) : null,
-            random.nextInt(3) == 0,
-            random.nextInt(8) == 0 ? Set.of(JobSamples.peer(1), JobSamples.peer(2)) : Set.of());
+    JobOptions options =
+        JobOptions.builder()
+            .policy(random.nextBoolean() ? null : policies[random.nextInt(policies.length)])
+            .attemptTimeout(random.nextInt(4) == 0 ? world.between(200, 3_000) : null)
+            .hedged(random.nextInt(3) == 0)
+            .workers(
+                random.nextInt(8) == 0 ? Set.of(JobSamples.peer(1), JobSamples.peer(2)) : Set.of())
+            .build();
     boolean isBatch = random.nextInt(5) == 0;
     return new JobSpec(
         plain.id(),
         plain.type(),
         isBatch ? items(1 + random.nextInt(60)) : plain.payload(),
-        plain.timeout(),
-        plain.labels(),
-        plain.maxAttempts(),
-        plain.delivery(),
-        preferences,
-        isBatch ? plain.id() : null);
+        options.toBuilder()
+            .timeout(plain.timeout())
+            .labels(plain.options().labels())
+            .maxAttempts(plain.maxAttempts())
+            .delivery(plain.options().delivery())
+            .build(),
+        isBatch ? plain.id() : null,
+        null);
   }
 
   private static Content items(int count) {

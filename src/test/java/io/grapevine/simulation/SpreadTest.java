@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Comparison;
 import io.grapevine.job.JobId;
-import io.grapevine.job.Preferences;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
@@ -202,7 +202,7 @@ class SpreadTest {
     WorkType[] types = {new WorkType("a"), new WorkType("b"), new WorkType("c")};
     List.of(1.0, 0.5, 0.1).forEach(speed -> world.machine(4, speed, types));
     for (int job = 0; job < 120; job++) {
-      requester.submit(types[job % 3], 1, Preferences.NONE);
+      requester.submit(types[job % 3], 1, JobOptions.DEFAULTS);
     }
     assertThat(seconds(world.untilDone())).isLessThan(BOUND * 120 / 6.4);
   }
@@ -213,7 +213,7 @@ class SpreadTest {
     world.machine(2, 1, COMPUTE, other);
     nCopies(4, 600.0).forEach(requester::submit);
     world.runFor(Duration.ofMinutes(1));
-    JobId quick = requester.submit(other, 0.1, Preferences.NONE);
+    JobId quick = requester.submit(other, 0.1, JobOptions.DEFAULTS);
     world.runFor(Duration.ofSeconds(1));
     assertThat(requester.ends).containsKey(quick);
   }
@@ -226,12 +226,12 @@ class SpreadTest {
     Requirements name =
         new Requirements(
             List.of(new Requirement("name", Comparison.EQUALS, first.toString())), List.of());
-    Preferences named =
+    JobOptions named =
         isByName
-            ? new Preferences(name, null, Priority.NORMAL, null, false, Set.of())
-            : preferences(Priority.NORMAL, Set.of(first));
+            ? JobOptions.builder().requirements(name).build()
+            : options(Priority.NORMAL, Set.of(first));
     for (int job = 0; job < 120; job++) {
-      requester.submit(COMPUTE, 1, job % 4 == 0 ? named : Preferences.NONE);
+      requester.submit(COMPUTE, 1, job % 4 == 0 ? named : JobOptions.DEFAULTS);
     }
     assertThat(seconds(world.untilDone())).isLessThan(BOUND * 10);
   }
@@ -240,7 +240,7 @@ class SpreadTest {
   void jobsThatNoMachineDoesCostTheirClientNoTurns() {
     machines(1, 1);
     nCopies(50, new WorkType("unknown"))
-        .forEach(type -> requester.submit(type, 1, Preferences.NONE));
+        .forEach(type -> requester.submit(type, 1, JobOptions.DEFAULTS));
     JobId early = requester.submit(1);
     requester.client = "another client";
     nCopies(50, 1.0).forEach(requester::submit);
@@ -253,7 +253,7 @@ class SpreadTest {
     machines(4, 1);
     nCopies(100, 1.0).forEach(requester::submit);
     world.runFor(Duration.ofMillis(5_500));
-    JobId urgent = requester.submit(COMPUTE, 1, preferences(Priority.HIGH, Set.of()));
+    JobId urgent = requester.submit(COMPUTE, 1, options(Priority.HIGH, Set.of()));
     world.runFor(Duration.ofSeconds(1));
     assertThat(requester.starts).containsKey(urgent);
   }
@@ -383,8 +383,8 @@ class SpreadTest {
     return works;
   }
 
-  private static Preferences preferences(Priority priority, Set<PeerId> workers) {
-    return new Preferences(Requirements.NONE, null, priority, null, false, workers);
+  private static JobOptions options(Priority priority, Set<PeerId> workers) {
+    return JobOptions.builder().priority(priority).workers(workers).build();
   }
 
   private static double seconds(Duration time) {

@@ -11,14 +11,13 @@ import io.grapevine.job.Attributes;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Offer;
-import io.grapevine.job.Preferences;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.ShareFormat;
@@ -49,7 +48,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.PriorityQueue;
-import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
@@ -188,12 +186,12 @@ final class SpreadWorld {
     }
 
     JobId submit(double seconds) {
-      return submit(COMPUTE, seconds, Preferences.NONE);
+      return submit(COMPUTE, seconds, JobOptions.DEFAULTS);
     }
 
     /** Submits a job that takes so long on one core of speed 1. */
-    JobId submit(WorkType type, double seconds, Preferences preferences) {
-      return submit(type, JobSamples.content(Double.toString(seconds)), preferences, false);
+    JobId submit(WorkType type, double seconds, JobOptions options) {
+      return submit(type, JobSamples.content(Double.toString(seconds)), options, false);
     }
 
     /** Submits a batch of such jobs. */
@@ -201,22 +199,19 @@ final class SpreadWorld {
       StringBuilder lines = new StringBuilder();
       seconds.forEach(each -> lines.append(each).append('\n'));
       Content items = Content.of(ShareFormat.ITEMS_MEDIA_TYPE, lines.toString().getBytes(US_ASCII));
-      return submit(COMPUTE, items, Preferences.NONE, true);
+      return submit(COMPUTE, items, JobOptions.DEFAULTS, true);
     }
 
-    private JobId submit(WorkType type, Content payload, Preferences preferences, boolean isBatch) {
+    private JobId submit(WorkType type, Content payload, JobOptions options, boolean isBatch) {
       JobId job = nextJob();
       JobSpec spec =
           new JobSpec(
               job,
               type,
               payload,
-              LONGEST,
-              new TreeMap<>(),
-              3,
-              Delivery.AT_LEAST_ONCE,
-              preferences,
-              isBatch ? job : null);
+              options.toBuilder().timeout(LONGEST).maxAttempts(3).build(),
+              isBatch ? job : null,
+              null);
       unfinished++;
       handle(new SchedulerEvent.Submitted(new JobEvent.Submitted(job, now, spec, id), client));
       return job;

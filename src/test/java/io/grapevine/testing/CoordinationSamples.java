@@ -4,11 +4,11 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
@@ -22,8 +22,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Test values with defaults that make sense. */
@@ -51,10 +49,9 @@ public final class CoordinationSamples {
         job(number),
         ECHO,
         content("payload " + number),
-        Duration.ofMinutes(1),
-        new TreeMap<>(labels),
-        3,
-        Delivery.AT_LEAST_ONCE);
+        JobSamples.OPTIONS.toBuilder().labels(labels).build(),
+        null,
+        null);
   }
 
   public static JobEvent.Submitted submitted(int number) {
@@ -69,16 +66,7 @@ public final class CoordinationSamples {
   public static JobEvent.Submitted submittedIn(int number, JobId batch) {
     JobSpec alone = spec(number, Map.of());
     JobSpec spec =
-        new JobSpec(
-            alone.id(),
-            alone.type(),
-            alone.payload(),
-            alone.timeout(),
-            alone.labels(),
-            alone.maxAttempts(),
-            alone.delivery(),
-            alone.preferences(),
-            batch);
+        new JobSpec(alone.id(), alone.type(), alone.payload(), alone.options(), batch, null);
     return new JobEvent.Submitted(spec.id(), T0, spec, SELF);
   }
 
@@ -119,7 +107,6 @@ public final class CoordinationSamples {
   }
 
   public static JobRequest request(String text, @Nullable String key) {
-    SortedMap<String, String> none = new TreeMap<>();
-    return new JobRequest(ECHO, content(text), null, none, null, Delivery.AT_LEAST_ONCE, key);
+    return new JobRequest(ECHO, content(text), JobOptions.DEFAULTS, "", key);
   }
 }

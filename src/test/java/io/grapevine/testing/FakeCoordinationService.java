@@ -18,10 +18,10 @@ import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.Content;
 import io.grapevine.job.ContentRange;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WaitReason;
@@ -42,7 +42,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -120,10 +119,8 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
         new JobRequest(
             new WorkType(type),
             Content.of(Content.JSON, payload.getBytes(UTF_8)),
-            null,
-            new TreeMap<>(labels),
-            null,
-            Delivery.AT_LEAST_ONCE,
+            JobOptions.builder().labels(labels).build(),
+            "",
             null);
     return admitted(request);
   }
@@ -222,11 +219,14 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
             id,
             request.type(),
             request.payload(),
-            request.timeout() == null ? Duration.ofMinutes(1) : request.timeout(),
-            request.labels(),
-            request.maxAttempts() == null ? 3 : request.maxAttempts(),
-            request.delivery(),
-            request.preferences(),
+            request.options().toBuilder()
+                .timeout(
+                    request.options().timeout() == null
+                        ? Duration.ofMinutes(1)
+                        : request.options().timeout())
+                .maxAttempts(
+                    request.options().maxAttempts() == null ? 3 : request.options().maxAttempts())
+                .build(),
             isBatch ? id : null,
             request.client());
     return given(

@@ -5,6 +5,7 @@ import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Load;
 import io.grapevine.job.Receipt;
@@ -16,7 +17,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.TreeMap;
 import java.util.UUID;
 
 /** Values of the protocol for tests, each with what matters to the test and defaults beside it. */
@@ -26,6 +26,10 @@ public final class JobSamples {
 
   /** The work type of every sample. */
   public static final WorkType ECHO = new WorkType("echo");
+
+  /** One minute and three attempts. */
+  public static final JobOptions OPTIONS =
+      JobOptions.builder().timeout(Duration.ofMinutes(1)).maxAttempts(3).build();
 
   private JobSamples() {}
 
@@ -55,10 +59,9 @@ public final class JobSamples {
         job(number),
         ECHO,
         content("payload " + number),
-        Duration.ofMinutes(1),
-        new TreeMap<>(),
-        maxAttempts,
-        delivery);
+        OPTIONS.toBuilder().maxAttempts(maxAttempts).delivery(delivery).build(),
+        null,
+        null);
   }
 
   /** A worker of four slots of which so many are taken, and one is held. */

@@ -7,7 +7,6 @@ import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.job.Content;
 import io.grapevine.job.ContentRange;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -45,7 +44,7 @@ public final class LiveJobJournal implements JobJournal {
   @Override
   public CompletableFuture<Admission> admit(
       JobEvent.Submitted event, @Nullable Key key, boolean isFollowed) {
-    return event.spec().delivery() == Delivery.LIVE
+    return event.spec().isLive()
         ? live.admit(event, null, isFollowed)
         : lasting.admit(event, key, isFollowed);
   }

@@ -1,13 +1,9 @@
 package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.LiveJob.Step;
-import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.admission.RequestAdmission.Scheduling;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -17,17 +13,12 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
-/**
- * Submits jobs to the scheduler, and connects the live ones with their clients. Safe for use by
- * many threads.
- */
-final class LiveJobs implements Scheduling {
+/** Connects live jobs with their clients. Safe for use by many threads. */
+final class LiveJobs {
   /** While a client reads slowly, the worker's lease is renewed this often. */
   private static final Duration RENEWAL = Duration.ofSeconds(1);
 
-  private final Scheduling scheduler;
   private final CoordinationService service;
   private final Map<JobId, LiveOutput> outputs = new ConcurrentHashMap<>();
   private volatile boolean isDraining;
@@ -37,24 +28,22 @@ final class LiveJobs implements Scheduling {
    *
    * @param service knows how jobs end, and cancels them
    */
-  LiveJobs(Scheduling scheduler, CoordinationService service) {
-    this.scheduler = scheduler;
+  LiveJobs(CoordinationService service) {
     this.service = service;
     var _ = service.watchAll(this::jobChanged);
   }
 
-  @Override
-  public Submission submit(JobEvent.Submitted entry, String client, JobJournal.@Nullable Key key) {
-    JobId job = entry.job();
-    if (entry.spec().delivery() == Delivery.LIVE) {
-      // Output may come before the submission returns.
-      outputs.put(job, new LiveOutput(Job.submitted(entry), this::closed));
+  /**
+   * Prepares for the output of a job if it is live. Output may come before its submission returns.
+   */
+  void submitted(JobEvent.Submitted entry) {
+    if (entry.spec().isLive()) {
+      outputs.put(entry.job(), new LiveOutput(Job.submitted(entry), this::closed));
     }
-    Submission answer = scheduler.submit(entry, client, key);
-    if (!(answer instanceof Submission.Accepted)) {
-      outputs.remove(job);
-    }
-    return answer;
+  }
+
+  void rejected(JobId job) {
+    outputs.remove(job);
   }
 
   private void closed(Job job) {
@@ -77,11 +66,6 @@ final class LiveJobs implements Scheduling {
       boolean hasResult = end == JobStatus.SUCCEEDED;
       output.apply(event, hasResult ? service.result(event.job()).orElse(null) : null);
     }
-  }
-
-  @Override
-  public void found(JobId job) {
-    scheduler.found(job);
   }
 
   /**

@@ -5,6 +5,7 @@ import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationSnapshot;
+import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
@@ -16,8 +17,6 @@ import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
-import io.grapevine.coordination.admission.JobIds;
-import io.grapevine.coordination.admission.RequestAdmission;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.job.Announcement;
@@ -26,6 +25,7 @@ import io.grapevine.job.ContentRange;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.Load;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
@@ -81,6 +81,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private final EventLoop loop;
   private final SchedulerDriver scheduler;
   private final RequestAdmission admission;
+  private final JobIds ids;
   private final LiveJobs live;
   private final WorkerDriver worker;
   private final BatchRegistry batches;
@@ -112,7 +113,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         new EventLoop(
             "grapevine-" + self.toShortString(), bounds.mailboxCapacity(), clock, listener);
     this.batches = new BatchRegistry(components.journal(), activity);
-    JobIds ids = new JobIds(self, clock, components.random());
+    this.ids = new JobIds(self, clock, components.random());
     this.scheduler =
         new SchedulerDriver(
             components,
@@ -123,10 +124,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             batches,
             listener,
             loop);
-    this.live = new LiveJobs(scheduler, this);
-    this.admission =
-        new RequestAdmission(
-            bounds, components.journal(), components.catalog(), clock, self, ids, live);
+    this.live = new LiveJobs(this);
+    this.admission = new RequestAdmission(bounds, components.catalog());
     this.worker = new WorkerDriver(components, listener, loop);
     this.shutdown = new GracefulShutdown(components, loop, scheduler, worker);
   }
@@ -179,8 +178,27 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   @Override
   public Submission submit(JobRequest request) {
-    Submission answer = admission.admit(request);
+    Optional<JobJournal.Key> key = request.key();
+    Submission answer =
+        admission
+            .check(request)
+            .or(() -> key.flatMap(scheduler::recall))
+            .orElseGet(() -> submitNew(request, key.orElse(null)));
     listener.requestAnswered(answer);
+    return answer;
+  }
+
+  private Submission submitNew(JobRequest request, JobJournal.@Nullable Key key) {
+    JobId id = ids.next();
+    JobSpec spec = admission.spec(request, id);
+    var entry = new JobEvent.Submitted(id, clock.instant(), spec, components.network().self());
+    live.submitted(entry);
+    listener.jobSubmitted(entry);
+    Submission answer = scheduler.submit(entry, request.client(), key);
+    if (!(answer instanceof Submission.Accepted)) {
+      live.rejected(id);
+      listener.jobRejected(id);
+    }
     return answer;
   }
 

@@ -4,13 +4,14 @@ import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobNetwork;
+import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.admission.RequestAdmission;
 import io.grapevine.coordination.journal.JournalWriter;
 import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WaitReason;
@@ -45,8 +46,7 @@ import org.slf4j.LoggerFactory;
  * Runs the scheduler on the loop thread, and carries out its effects with the journal, the network
  * and the watches. Reads from the journal have their own threads.
  */
-final class SchedulerDriver
-    implements DeadlineListener, RequestAdmission.Scheduling, JobJournal.Ownership {
+final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private static final Logger LOG = LoggerFactory.getLogger(SchedulerDriver.class);
 
   /** Longest wait of a question for the loop thread. */
@@ -128,25 +128,40 @@ final class SchedulerDriver
     unfinished.forEach(history -> tell(new SchedulerEvent.Recovered(history)));
   }
 
-  @Override
-  public Submission submit(JobEvent.Submitted entry, String client, JobJournal.@Nullable Key key) {
+  /** Submits a job, and waits until it is in the journal or is rejected. */
+  Submission submit(JobEvent.Submitted entry, String client, JobJournal.@Nullable Key key) {
     CompletableFuture<Submission> answer = new CompletableFuture<>();
     submissions.put(entry.job(), new Pending(key, answer));
-    listener.jobSubmitted(entry);
     if (!tell(new SchedulerEvent.Submitted(entry, client))) {
       submissions.remove(entry.job());
       answer.complete(rejection(SchedulerEffect.Rejection.STOPPING, config.queue().retryAfter()));
     }
-    Submission submission = answer.join();
-    if (!(submission instanceof Submission.Accepted)) {
-      listener.jobRejected(entry.job());
-    }
-    return submission;
+    return answer.join();
   }
 
-  @Override
-  public void found(JobId job) {
-    tell(new SchedulerEvent.Found(job));
+  /** The answer for a key that was used before; empty if it is new. Waits for the journal. */
+  Optional<Submission> recall(JobJournal.Key key) {
+    try {
+      Optional<Submission> earlier = journal.recall(key).map(SchedulerDriver::answer);
+      if (earlier.orElse(null) instanceof Submission.Repeated(Job job)
+          && !job.status().isFinal()
+          && job.requester().equals(config.self())) {
+        // A job whose admission seemed to fail may be in the journal after all.
+        tell(new SchedulerEvent.Found(job.id()));
+      }
+      return earlier;
+    } catch (JournalException _) {
+      return Optional.of(new Submission.StorageUnavailable(config.queue().retryAfter()));
+    }
+  }
+
+  /** The answer to the client for an answer of the journal. */
+  private static Submission answer(JobJournal.Admission admission) {
+    return switch (admission) {
+      case JobJournal.Admission.Admitted(Job job) -> new Submission.Accepted(job);
+      case JobJournal.Admission.Repeated(Job job) -> new Submission.Repeated(job);
+      case JobJournal.Admission.Conflict(JobId existing) -> new Submission.KeyConflict(existing);
+    };
   }
 
   /** Posts an event for the scheduler; false if the loop is stopped. For any thread. */
@@ -303,7 +318,7 @@ final class SchedulerDriver
                       .answer()
                       .complete(
                           failure == null
-                              ? RequestAdmission.answer(admission)
+                              ? answer(admission)
                               : new Submission.StorageUnavailable(config.queue().retryAfter())));
     }
   }

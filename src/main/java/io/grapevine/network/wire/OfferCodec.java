@@ -4,8 +4,8 @@ import static io.grapevine.network.wire.WireFields.require;
 
 import com.google.protobuf.ByteString;
 import io.grapevine.job.Bytes;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.Offer;
-import io.grapevine.job.Preferences;
 import io.grapevine.job.Requirements;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;
@@ -55,7 +55,7 @@ public final class OfferCodec {
     require(requesterRecord.size() <= SignedEnvelope.MAX_BYTES, "peer record is too long");
     require(
         offer.getRequirementsCount() <= Requirements.COUNT_MAX
-            && offer.getWorkersCount() <= Preferences.WORKERS_MAX,
+            && offer.getWorkersCount() <= JobOptions.WORKERS_MAX,
         "an offer has too many requirements or workers");
     Set<PeerId> workers = new LinkedHashSet<>();
     for (ByteString worker : offer.getWorkersList()) {

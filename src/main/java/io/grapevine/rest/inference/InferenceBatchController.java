@@ -161,7 +161,7 @@ final class InferenceBatchController {
           case CANCELLED -> "cancelled";
           case EXPIRED -> "expired";
         };
-    Map<String, String> labels = batch.spec().labels();
+    Map<String, String> labels = batch.spec().options().labels();
     ObjectNode view =
         JsonBody.VALUES
             .createObjectNode()
@@ -173,7 +173,7 @@ final class InferenceBatchController {
             .put("completion_window", batch.spec().timeout().toHours() + "h")
             .put("created_at", batch.submittedAt().getEpochSecond())
             .put("expires_at", batch.submittedAt().plus(batch.spec().timeout()).getEpochSecond());
-    for (Requirement requirement : batch.spec().preferences().requirements().hard()) {
+    for (Requirement requirement : batch.spec().options().requirements().hard()) {
       if (requirement.attribute().equals("model")) {
         view.put("model", requirement.value());
         if (!batch.status().isFinal() && models.find(requirement.value()).isEmpty()) {

@@ -4,15 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
-import io.grapevine.job.Preferences;
-import io.grapevine.job.Priority;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WellFormedText;
 import io.grapevine.rest.JsonBody;
-import io.grapevine.rest.Labels;
 import io.grapevine.rest.jobs.BatchItems;
+import io.grapevine.rest.model.Labels;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.work.models.InferenceHandler;
@@ -75,11 +73,11 @@ final class InferenceBatchReader {
     return new JobRequest(
         InferenceHandler.TYPE,
         items(lines, String.valueOf(creation.endpoint()), model),
-        Duration.ofHours(Integer.parseInt(window.substring(0, window.length() - 1))),
-        labels(creation),
-        null,
-        Delivery.AT_LEAST_ONCE,
-        new Preferences(requirements(model), null, Priority.NORMAL, null, false, Set.of()),
+        JobOptions.builder()
+            .timeout(Duration.ofHours(Integer.parseInt(window.substring(0, window.length() - 1))))
+            .labels(labels(creation))
+            .requirements(requirements(model))
+            .build(),
         client,
         idempotencyKey);
   }

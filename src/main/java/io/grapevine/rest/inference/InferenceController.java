@@ -8,8 +8,7 @@ import io.grapevine.job.Bytes;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
-import io.grapevine.job.Preferences;
-import io.grapevine.job.Priority;
+import io.grapevine.job.JobOptions;
 import io.grapevine.rest.jobs.LiveResponses;
 import io.grapevine.rest.jobs.Submissions;
 import io.grapevine.rest.problem.ProblemException;
@@ -21,8 +20,6 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
@@ -112,11 +109,12 @@ final class InferenceController {
     return new JobRequest(
         InferenceHandler.TYPE,
         call.payload(),
-        timeout,
-        new TreeMap<>(Map.of("model", call.model())),
-        null,
-        Delivery.LIVE,
-        new Preferences(call.requirements(), null, Priority.NORMAL, null, false, Set.of()),
+        JobOptions.builder()
+            .timeout(timeout)
+            .labels(Map.of("model", call.model()))
+            .delivery(Delivery.LIVE)
+            .requirements(call.requirements())
+            .build(),
         client,
         null);
   }

@@ -7,6 +7,7 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobView;
@@ -69,7 +70,7 @@ final class JobController {
         request.getContextPath() + PATH,
         prefer,
         this::view,
-        accepted -> JobView.of(accepted, null, service.names()));
+        accepted -> JobView.of(accepted, null, null, service.names()));
   }
 
   @GetMapping
@@ -131,14 +132,10 @@ final class JobController {
         job.status() == JobStatus.SUCCEEDED
             ? service.result(job.id(), 0, ResultView.JSON_SIZE_MAX).map(ResultView::of).orElse(null)
             : null;
-    JobView view = JobView.of(job, result, service.names());
     boolean isWaiting = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;
-    return isWaiting
-        ? service
-            .waitReason(job.id())
-            .map(reason -> view.waitingFor(WaitText.of(job.spec(), reason, service)))
-            .orElse(view)
-        : view;
+    Optional<WaitReason> reason = isWaiting ? service.waitReason(job.id()) : Optional.empty();
+    String waitsFor = reason.map(one -> WaitText.of(job.spec(), one, service)).orElse(null);
+    return JobView.of(job, result, waitsFor, service.names());
   }
 
   /** The outcome that the requester of the job has broadcast. */

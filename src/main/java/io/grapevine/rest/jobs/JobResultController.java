@@ -2,7 +2,6 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.job.ContentRange;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -64,7 +63,7 @@ final class JobResultController {
   ResponseEntity<Resource> payload(@PathVariable String id, HttpServletRequest request) {
     JobId jobId = Parameters.jobId(id);
     JobSpec job = service.find(jobId).orElseThrow(() -> Parameters.jobNotFound(id)).spec();
-    if (job.delivery() == Delivery.LIVE) {
+    if (job.isLive()) {
       throw ProblemException.of(
           ProblemType.PAYLOAD_PRIVATE, "The input of a live job is not shown.");
     }

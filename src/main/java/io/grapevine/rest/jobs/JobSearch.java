@@ -3,7 +3,6 @@ package io.grapevine.rest.jobs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
@@ -45,8 +44,8 @@ final class JobSearch implements Predicate<Job> {
             .add(job.id().toString())
             .add(spec.type().name())
             .add(job.status().name());
-    spec.labels().forEach((name, value) -> text.add(name + "=" + value));
-    spec.preferences().requirements().hard().forEach(one -> text.add(one.value()));
+    spec.options().labels().forEach((name, value) -> text.add(name + "=" + value));
+    spec.options().requirements().hard().forEach(one -> text.add(one.value()));
     PeerId worker = job.worker();
     if (worker != null) {
       text.add(service.names().label(worker));
@@ -55,7 +54,7 @@ final class JobSearch implements Predicate<Job> {
     if (outcome != null && outcome.failure() != null) {
       text.add(outcome.failure().detail());
     }
-    if (client.equals(spec.client()) && spec.delivery() != Delivery.LIVE) {
+    if (client.equals(spec.client()) && !spec.isLive()) {
       service
           .payload(job.id(), 0, PAYLOAD_SEARCHED)
           .ifPresent(part -> text.add(unescaped(new String(part.bytes().array(), UTF_8))));

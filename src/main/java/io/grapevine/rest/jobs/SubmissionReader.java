@@ -6,9 +6,12 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.WorkType;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobView;
+import io.grapevine.rest.model.OptionsView;
 import io.grapevine.rest.model.SubmissionSchema;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ValidationError;
@@ -19,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -32,7 +36,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Reads the jobs and batches that clients submit. The schema of the contract checks the options,
- * and {@link JobOptions} what a schema cannot say, so that one response names all errors. The
+ * and {@link OptionsView} what a schema cannot say, so that one response names all errors. The
  * schema never sees the payload, which is kept as it was sent.
  */
 @Component
@@ -41,13 +45,9 @@ final class SubmissionReader {
   private static final int OPTION_LENGTH_MAX = 1 << 17;
 
   private static final Set<String> OPTIONS =
-      Arrays.stream(JobOptions.class.getRecordComponents())
+      Arrays.stream(OptionsView.class.getRecordComponents())
           .map(RecordComponent::getName)
           .collect(Collectors.toUnmodifiableSet());
-
-  /** Options that a batch has in its query, as text. */
-  private static final List<String> TEXTS =
-      List.of("type", "timeout", "delivery", "policy", "priority");
 
   private final JsonSchema schema = JsonSchema.compile(SubmissionSchema.text());
   private final CrawlReader crawls = new CrawlReader();
@@ -73,7 +73,7 @@ final class SubmissionReader {
     ObjectNode options = JsonBody.VALUES.createObjectNode();
     members.forEach(
         (name, value) -> {
-          if (OPTIONS.contains(name)) {
+          if (name.equals("type") || OPTIONS.contains(name)) {
             setOption(options, name, option(name, value));
           } else if (name.equals("payload") || !JobView.MEMBERS.contains(name)) {
             options.put(name, true);
@@ -94,7 +94,7 @@ final class SubmissionReader {
    */
   JobRequest liveJob(byte[] body, String client) {
     JobRequest job = job(body, client, null);
-    if (job.delivery() == Delivery.AT_MOST_ONCE) {
+    if (job.options().delivery() == Delivery.AT_MOST_ONCE) {
       throw ValidationErrors.invalidJob(
           "",
           List.of(
@@ -105,11 +105,7 @@ final class SubmissionReader {
     return new JobRequest(
         job.type(),
         job.payload(),
-        job.timeout(),
-        job.labels(),
-        job.maxAttempts(),
-        Delivery.LIVE,
-        job.preferences(),
+        job.options().toBuilder().delivery(Delivery.LIVE).build(),
         client,
         null);
   }
@@ -156,10 +152,10 @@ final class SubmissionReader {
   /** The options in a query. */
   private static ObjectNode options(HttpServletRequest query, @Nullable String type) {
     ObjectNode options = JsonBody.VALUES.createObjectNode().put("payload", true);
-    if (type != null) {
-      options.put("type", type);
-    }
-    for (String name : TEXTS) {
+    Optional.ofNullable(query.getParameter("type"))
+        .or(() -> Optional.ofNullable(type))
+        .ifPresent(name -> options.put("type", name));
+    for (String name : OptionsView.IN_QUERY) {
       String text = query.getParameter(name);
       if (text != null) {
         options.put(name, text);
@@ -219,14 +215,12 @@ final class SubmissionReader {
     for (PayloadError error : errors) {
       options.remove(optionOf(error));
     }
-    JobRequest request =
-        JsonBody.VALUES
-            .treeToValue(options, JobOptions.class)
-            .toRequest(payload, client, idempotencyKey, errors);
-    if (request == null) {
+    JsonNode type = options.path("type");
+    JobOptions read = JsonBody.VALUES.treeToValue(options, OptionsView.class).read(errors);
+    if (!errors.isEmpty()) {
       throw problem.apply(errors);
     }
-    return request;
+    return new JobRequest(new WorkType(type.asString()), payload, read, client, idempotencyKey);
   }
 
   /** Errors inside of the requirements have pointers as in a job, since those are JSON here too. */

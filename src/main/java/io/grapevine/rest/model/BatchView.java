@@ -15,7 +15,6 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /** The state of a batch, as JSON. */
@@ -25,7 +24,7 @@ public record BatchView(
     String type,
     boolean crawl,
     JobStatus status,
-    SortedMap<String, String> labels,
+    Map<String, String> labels,
     Instant submittedAt,
     @Nullable Instant finishedAt,
     String requester,
@@ -61,7 +60,7 @@ public record BatchView(
         batch.spec().type().name(),
         CrawlLimits.isCrawl(batch.spec().payload()),
         begun ? JobStatus.RUNNING : batch.status(),
-        batch.spec().labels(),
+        batch.spec().options().labels(),
         batch.submittedAt(),
         batch.finishedAt(),
         batch.requester().toString(),

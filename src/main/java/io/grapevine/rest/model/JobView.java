@@ -1,8 +1,8 @@
 package io.grapevine.rest.model;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.AttemptEnd;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
@@ -10,23 +10,17 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Load;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.Preferences;
-import io.grapevine.job.Priority;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ScoredBid;
-import io.grapevine.job.SelectionPolicy;
 import io.grapevine.ledger.LedgerEntry;
-import io.grapevine.libp2p.peer.PeerId;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -37,22 +31,13 @@ public record JobView(
     UUID id,
     String type,
     JobStatus status,
-    SortedMap<String, String> labels,
     Instant submittedAt,
     @Nullable Instant finishedAt,
     String requester,
     @Nullable String requesterName,
     @Nullable String worker,
     @Nullable String workerName,
-    @Nullable String timeout,
-    @Nullable Integer maxAttempts,
-    @Nullable Delivery delivery,
-    @Nullable RequirementsView requirements,
-    @Nullable SelectionPolicy policy,
-    @Nullable Priority priority,
-    boolean hedged,
-    @Nullable String attemptTimeout,
-    List<String> workers,
+    @JsonUnwrapped OptionsView options,
     @Nullable String queuedFor,
     @Nullable String waitsFor,
     @Nullable ProgressView progress,
@@ -63,44 +48,36 @@ public record JobView(
     @Nullable ResultView result,
     boolean outcomeOnly) {
 
-  /** Names of all members. */
+  /** Names of all members but the options. */
   public static final Set<String> MEMBERS =
       Arrays.stream(JobView.class.getRecordComponents())
+          .filter(member -> member.getType() != OptionsView.class)
           .map(RecordComponent::getName)
           .collect(Collectors.toUnmodifiableSet());
 
   /** The view of a job in a list, which does not load its result. */
   public static JobView summary(Job job, PeerNames names) {
-    return of(job, ResultView.summary(job), names);
+    return of(job, ResultView.summary(job), null, names);
   }
 
-  /** The view of a job with a result that was prepared by the caller. */
-  public static JobView of(Job job, @Nullable ResultView result, PeerNames names) {
+  /** The view of a job with its result, or with a sentence on what it waits for. */
+  public static JobView of(
+      Job job, @Nullable ResultView result, @Nullable String waitsFor, PeerNames names) {
     JobSpec spec = job.spec();
-    Preferences asked = spec.preferences();
     Outcome outcome = job.outcome();
     return new JobView(
         spec.id().value(),
         spec.type().name(),
         job.status(),
-        spec.labels(),
         job.submittedAt(),
         job.finishedAt(),
         job.requester().toString(),
         Views.name(names, job.requester()),
         Views.text(job.worker()),
         Views.name(names, job.worker()),
-        spec.timeout().toString(),
-        spec.maxAttempts(),
-        spec.delivery(),
-        RequirementsView.of(asked.requirements()),
-        asked.policy(),
-        asked.priority(),
-        asked.hedged(),
-        Views.text(asked.attemptTimeout()),
-        asked.workers().stream().map(PeerId::toString).toList(),
+        OptionsView.of(spec.options()),
         Views.text(waited(job)),
-        null,
+        waitsFor,
         ProgressView.of(job.progress(), job.progressAt()),
         job.attempts().stream().map(attempt -> AttemptView.of(attempt, names)).toList(),
         job.attempts().stream().flatMap(attempt -> BidView.of(attempt, names)).toList(),
@@ -117,22 +94,13 @@ public record JobView(
         outcome.job().value(),
         outcome.type().name(),
         outcome.status(),
-        Collections.emptySortedMap(),
         Instant.ofEpochMilli(outcome.job().epochMillis()),
         entry.receivedAt(),
         outcome.requester().toString(),
         Views.name(names, outcome.requester()),
         Views.text(outcome.worker()),
         Views.name(names, outcome.worker()),
-        null,
-        null,
-        null,
-        null,
-        null,
-        null,
-        false,
-        null,
-        List.of(),
+        OptionsView.UNKNOWN,
         null,
         null,
         null,
@@ -142,39 +110,6 @@ public record JobView(
         FailureView.of(outcome.failure()),
         null,
         true);
-  }
-
-  /** The same view of a job that waits. */
-  public JobView waitingFor(String reason) {
-    return new JobView(
-        id,
-        type,
-        status,
-        labels,
-        submittedAt,
-        finishedAt,
-        requester,
-        requesterName,
-        worker,
-        workerName,
-        timeout,
-        maxAttempts,
-        delivery,
-        requirements,
-        policy,
-        priority,
-        hedged,
-        attemptTimeout,
-        workers,
-        queuedFor,
-        reason,
-        progress,
-        attempts,
-        bids,
-        refusals,
-        failure,
-        result,
-        outcomeOnly);
   }
 
   /** Never negative, though the award and the submission may have times of different clocks. */

@@ -52,9 +52,7 @@ public final class WaitText {
       case BETTER_WORKER ->
           "A machine is free, but a %s one is worth the wait: %s"
               .formatted(
-                  job.preferences().requirements().soft().isEmpty()
-                      ? "faster"
-                      : "faster or preferred",
+                  job.options().requirements().soft().isEmpty() ? "faster" : "faster or preferred",
                   busy(reason));
       case TURN -> "A machine is free. The job waits for its turn.";
       case RETRY -> "The work failed. It is tried again after a pause.";
@@ -79,17 +77,17 @@ public final class WaitText {
       return "No machine does `%s`; there %s %s."
           .formatted(job.type(), types.size() == 1 ? "is" : "are", listed(types));
     }
-    List<String> named = job.preferences().workers().stream().map(names::label).toList();
+    List<String> named = job.options().workers().stream().map(names::label).toList();
     return named.isEmpty()
         ? "No machine that does `%s` has answered yet.".formatted(job.type())
         : "There is no answer yet from %s.".formatted(listed(named));
   }
 
   private String refused(JobSpec job, WaitReason reason) {
-    List<Requirement> hard = job.preferences().requirements().hard();
+    List<Requirement> hard = job.options().requirements().hard();
     boolean isUnmet =
         !hard.isEmpty()
-            && job.preferences().workers().isEmpty()
+            && job.options().workers().isEmpty()
             && reason.refusals().stream().allMatch(one -> one.reason() == RefusalReason.UNSUITABLE);
     return isUnmet
         ? "No machine that does `%s` has %s."

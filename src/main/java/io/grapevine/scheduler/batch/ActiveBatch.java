@@ -130,12 +130,12 @@ final class ActiveBatch {
             context.nextId(),
             spec.type(),
             ShareFormat.encode(items),
-            Duration.between(now, deadline),
-            spec.labels(),
-            1,
-            spec.delivery(),
-            spec.preferences(),
-            id());
+            spec.options().toBuilder()
+                .timeout(Duration.between(now, deadline))
+                .maxAttempts(1)
+                .build(),
+            id(),
+            null);
     open.put(share.id(), new OpenShare(items, now));
     return share;
   }

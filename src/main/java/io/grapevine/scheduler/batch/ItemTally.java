@@ -38,7 +38,7 @@ public final class ItemTally {
    */
   public ItemTally(JobSpec batch, int items) {
     grow(items);
-    attemptsMax = batch.delivery() == Delivery.AT_MOST_ONCE ? 1 : batch.maxAttempts();
+    attemptsMax = batch.options().delivery() == Delivery.AT_MOST_ONCE ? 1 : batch.maxAttempts();
   }
 
   /** Adds the items up to this number, unless they are there. */

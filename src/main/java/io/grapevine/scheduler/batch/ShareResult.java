@@ -32,19 +32,6 @@ public record ShareResult(
     Instant endedAt,
     @Nullable Duration runTime) {
 
-  /** A share whose run time is not known. */
-  public ShareResult(
-      JobId share,
-      JobStatus status,
-      List<BatchItem> items,
-      List<ItemResult> results,
-      @Nullable Failure failure,
-      @Nullable PeerId worker,
-      boolean isStarted,
-      Instant endedAt) {
-    this(share, status, items, results, failure, worker, isStarted, endedAt, null);
-  }
-
   /** Counts this share's results, and returns those that are final. */
   public List<ItemResult> settle(ItemTally tally) {
     return failure == null

@@ -78,7 +78,7 @@ final class JobTables {
         Columns.nanos(event.at()),
         (long) payload.size(),
         parent == null ? null : Columns.id(parent));
-    for (Map.Entry<String, String> label : event.spec().labels().entrySet()) {
+    for (Map.Entry<String, String> label : event.spec().options().labels().entrySet()) {
       batch.add(
           "INSERT INTO job_labels (name, value, job) VALUES (?, ?, ?) ON CONFLICT DO NOTHING",
           label.getKey(),

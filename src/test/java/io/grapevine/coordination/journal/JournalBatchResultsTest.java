@@ -11,7 +11,6 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
@@ -21,13 +20,12 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.Preferences;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -108,16 +106,7 @@ class JournalBatchResultsTest {
 
   private Job submit(JobId id, Content payload) {
     JobSpec spec =
-        new JobSpec(
-            id,
-            CoordinationSamples.ECHO,
-            payload,
-            Duration.ofMinutes(1),
-            new TreeMap<>(),
-            3,
-            Delivery.AT_LEAST_ONCE,
-            Preferences.NONE,
-            BATCH);
+        new JobSpec(id, CoordinationSamples.ECHO, payload, JobSamples.OPTIONS, BATCH, null);
     JobEvent.Submitted submitted = new JobEvent.Submitted(id, T0, spec, CoordinationSamples.SELF);
     return ((JobJournal.Admission.Admitted) journal.admit(submitted, null).join()).job();
   }

@@ -12,11 +12,9 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.testing.JobSamples;
 import java.lang.reflect.Proxy;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -35,10 +33,9 @@ class LiveJobJournalTest {
             JobId.at(1_700_000_000_000L + number, number, number),
             JobSamples.ECHO,
             JobSamples.content("secret"),
-            Duration.ofMinutes(1),
-            new TreeMap<>(),
-            3,
-            delivery);
+            JobSamples.OPTIONS.toBuilder().delivery(delivery).build(),
+            null,
+            null);
     journal
         .admit(new JobEvent.Submitted(spec.id(), JobSamples.START, spec, JobSamples.peer(1)), null)
         .join();

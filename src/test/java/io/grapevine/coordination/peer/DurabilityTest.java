@@ -9,9 +9,9 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
@@ -21,7 +21,6 @@ import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import java.time.Duration;
 import java.util.Queue;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
@@ -231,9 +230,7 @@ class DurabilityTest {
 
   /** Submits the first job of a type, whose offer becomes an entry of its history. */
   private static void offerJobOf(PeerFixture bench, WorkType type) {
-    bench.submit(
-        new JobRequest(
-            type, content("x"), null, new TreeMap<>(), null, Delivery.AT_LEAST_ONCE, null));
+    bench.submit(new JobRequest(type, content("x"), JobOptions.DEFAULTS, "", null));
     Offer offer = bench.network.sent(Offer.class, any -> any.type().equals(type));
     bench.tell(new SchedulerEvent.OfferPublished(offer.id(), 1, 1));
   }

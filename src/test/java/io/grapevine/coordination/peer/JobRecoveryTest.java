@@ -12,7 +12,6 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -23,12 +22,12 @@ import io.grapevine.job.Outcome;
 import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.PeerComponentsBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -249,13 +248,7 @@ class JobRecoveryTest {
   private static List<JobEvent> history(JobEvent... later) {
     JobSpec spec =
         new JobSpec(
-            JOB,
-            CoordinationSamples.ECHO,
-            content("hello"),
-            Duration.ofMinutes(1),
-            new TreeMap<>(),
-            3,
-            Delivery.AT_LEAST_ONCE);
+            JOB, CoordinationSamples.ECHO, content("hello"), JobSamples.OPTIONS, null, null);
     List<JobEvent> history = new ArrayList<>();
     history.add(new JobEvent.Submitted(JOB, Instant.now(), spec, CoordinationSamples.SELF));
     history.addAll(List.of(later));

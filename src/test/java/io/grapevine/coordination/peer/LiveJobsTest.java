@@ -10,12 +10,12 @@ import io.grapevine.coordination.LiveJob.Step;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.testing.CoordinationSamples;
 import java.time.Duration;
-import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,10 +38,8 @@ class LiveJobsTest {
             new JobRequest(
                 CoordinationSamples.ECHO,
                 content("hello"),
-                null,
-                new TreeMap<>(),
-                null,
-                Delivery.LIVE,
+                JobOptions.builder().delivery(Delivery.LIVE).build(),
+                "",
                 null));
     assertThat(answer).isInstanceOf(Submission.Accepted.class);
     return ((Submission.Accepted) answer).job();

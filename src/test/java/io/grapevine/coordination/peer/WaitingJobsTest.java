@@ -8,23 +8,19 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.Preferences;
 import io.grapevine.job.Priority;
-import io.grapevine.job.Requirements;
 import io.grapevine.job.WaitReason;
 import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.testing.CoordinationSamples;
 import java.time.Duration;
-import java.util.Set;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -180,17 +176,12 @@ class WaitingJobsTest {
   }
 
   private Submission submit(String client, Priority priority, @Nullable Duration timeout) {
-    Preferences preferences =
-        new Preferences(Requirements.NONE, null, priority, null, false, Set.of());
+    JobOptions options = JobOptions.builder().priority(priority).build();
     return bench.peer.submit(
         new JobRequest(
             CoordinationSamples.ECHO,
             content("x"),
-            timeout,
-            new TreeMap<>(),
-            null,
-            Delivery.AT_LEAST_ONCE,
-            preferences,
+            options.toBuilder().timeout(timeout).build(),
             client,
             null));
   }

@@ -17,8 +17,8 @@ import io.grapevine.job.Model;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Requirement;
 import io.grapevine.rest.FakeBatchService;
-import io.grapevine.rest.Labels;
 import io.grapevine.rest.RestTest;
+import io.grapevine.rest.model.Labels;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.work.models.InferenceHandler;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -141,8 +141,8 @@ class InferenceBatchesTest extends RestTest {
     JobRequest request = service.requests().getLast();
     assertThat(request.type().name()).isEqualTo("inference");
     assertThat(new String(request.payload().bytes().array(), UTF_8)).isEqualTo(TWO);
-    assertThat(request.timeout()).isEqualTo(Duration.ofHours(24));
-    assertThat(request.preferences().requirements().hard())
+    assertThat(request.options().timeout()).isEqualTo(Duration.ofHours(24));
+    assertThat(request.options().requirements().hard())
         .containsExactly(new Requirement("model", Comparison.EQUALS, "m"));
     assertThat(batch.path("status").asString()).isEqualTo("in_progress");
     assertThat(batch.path("endpoint").asString()).isEqualTo("/v1/chat/completions");

@@ -72,15 +72,15 @@ class LanguageModelsTest extends RestTest {
     assertThat(header(response, "Grapevine-Worker")).isEqualTo("machine-1");
     assertThat(header(response, "Grapevine-Peer")).isEqualTo("me");
     JobRequest job = service.requests().getFirst();
-    assertThat(job.delivery()).isEqualTo(Delivery.LIVE);
-    assertThat(job.timeout()).isEqualTo(Duration.ofHours(1));
-    assertThat(job.preferences().requirements().hard())
+    assertThat(job.options().delivery()).isEqualTo(Delivery.LIVE);
+    assertThat(job.options().timeout()).isEqualTo(Duration.ofHours(1));
+    assertThat(job.options().requirements().hard())
         .containsExactly(new Requirement("model", Comparison.EQUALS, "llama3"));
     String payload = new String(job.payload().bytes().array(), UTF_8);
     assertThat(payload).endsWith(",\"body\":" + body.strip() + "}");
     JsonNode line = JSON.readTree(payload);
     assertThat(line.path("url").asString()).isEqualTo(CHAT);
-    assertThat(job.preferences().requirements().soft())
+    assertThat(job.options().requirements().soft())
         .containsExactly(
             new Requirement(
                 "conversation", Comparison.EQUALS, line.path("conversation").asString()));
@@ -125,7 +125,7 @@ class LanguageModelsTest extends RestTest {
     assertThat(response.body()).isEqualTo("{}\n");
     assertThat(new String(service.requests().getFirst().payload().bytes().array(), UTF_8))
         .isEqualTo("{\"url\":\"/api/generate\",\"body\":" + body + "}");
-    assertThat(service.requests().getFirst().preferences().requirements().soft()).isEmpty();
+    assertThat(service.requests().getFirst().options().requirements().soft()).isEmpty();
   }
 
   @ParameterizedTest

@@ -13,9 +13,9 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JsonText;
-import io.grapevine.job.Preferences;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
@@ -35,7 +35,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import tools.jackson.databind.JsonNode;
@@ -56,12 +55,9 @@ class BatchesTest extends RestTest {
             id,
             new WorkType("echo"),
             Content.of(ShareFormat.ITEMS_MEDIA_TYPE, "1\n2\n".getBytes(UTF_8)),
-            Duration.ofMinutes(1),
-            new TreeMap<>(),
-            3,
-            Delivery.AT_LEAST_ONCE,
-            Preferences.NONE,
-            ID);
+            JobSamples.OPTIONS,
+            ID,
+            null);
     return new JobEvent.Submitted(id, JobSamples.START, spec, JobSamples.peer(1));
   }
 
@@ -94,11 +90,11 @@ class BatchesTest extends RestTest {
     assertThat(header(answer, "Location")).isEqualTo("/api/v1/batches/" + ID);
     JobRequest request = service.requests().getLast();
     assertThat(items(request)).isEqualTo("{\"a\": 1} \n[2]\n");
-    assertThat(request.timeout()).isEqualTo(Duration.ofMinutes(5));
-    assertThat(request.labels()).containsEntry("team", "a");
-    assertThat(request.maxAttempts()).isEqualTo(4);
-    assertThat(request.delivery()).isEqualTo(Delivery.AT_MOST_ONCE);
-    assertThat(request.preferences().priority()).isEqualTo(Priority.LOW);
+    assertThat(request.options().timeout()).isEqualTo(Duration.ofMinutes(5));
+    assertThat(request.options().labels()).containsEntry("team", "a");
+    assertThat(request.options().maxAttempts()).isEqualTo(4);
+    assertThat(request.options().delivery()).isEqualTo(Delivery.AT_MOST_ONCE);
+    assertThat(request.options().priority()).isEqualTo(Priority.LOW);
     assertThat(request.idempotencyKey()).isEqualTo("k");
     JsonNode body = json(answer);
     assertThat(body.path("status").asString()).isEqualTo("RUNNING");
@@ -119,7 +115,7 @@ class BatchesTest extends RestTest {
                 .formatted(one, other, URLEncoder.encode(hard, UTF_8)),
             "1");
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
-    Preferences asked = service.requests().getLast().preferences();
+    JobOptions asked = service.requests().getLast().options();
     assertThat(asked.policy()).isEqualTo(SelectionPolicy.FAIR);
     assertThat(asked.workers()).containsExactlyInAnyOrder(one, other);
     assertThat(asked.requirements().hard())
@@ -186,8 +182,8 @@ class BatchesTest extends RestTest {
             "{\"type\":null,\"items\":[1]}");
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
     JobRequest request = service.requests().getLast();
-    assertThat(request.labels()).isEmpty();
-    assertThat(request.preferences()).isEqualTo(Preferences.NONE);
+    assertThat(request.options().labels()).isEmpty();
+    assertThat(request.options()).isEqualTo(JobOptions.DEFAULTS);
   }
 
   @Test

@@ -9,12 +9,10 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.crawl.CrawlLimits;
 import io.grapevine.crawl.Scope;
 import io.grapevine.job.BatchProgress;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.Preferences;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.FakeBatchService;
 import io.grapevine.rest.RestTest;
@@ -23,7 +21,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -42,12 +39,9 @@ class CrawlsTest extends RestTest {
             ID,
             new WorkType("web-scrape"),
             CrawlLimits.payload(1, 9, Scope.HOST, List.of("https://example.com/"), ""),
-            Duration.ofMinutes(1),
-            new TreeMap<>(),
-            3,
-            Delivery.AT_LEAST_ONCE,
-            Preferences.NONE,
-            ID);
+            JobSamples.OPTIONS,
+            ID,
+            null);
     return new Submission.Accepted(
         Job.submitted(new JobEvent.Submitted(ID, JobSamples.START, spec, JobSamples.peer(1))));
   }
@@ -80,8 +74,8 @@ class CrawlsTest extends RestTest {
     assertThat(json(answer).path("items").asInt()).isEqualTo(12);
     JobRequest request = service.requests().getLast();
     assertThat(request.type().name()).isEqualTo("web-scrape");
-    assertThat(request.timeout()).isEqualTo(Duration.ofMinutes(5));
-    assertThat(request.labels()).containsEntry("team", "a");
+    assertThat(request.options().timeout()).isEqualTo(Duration.ofMinutes(5));
+    assertThat(request.options().labels()).containsEntry("team", "a");
     assertThat(request.idempotencyKey()).isEqualTo("k");
     assertThat(lines(request))
         .isEqualTo(

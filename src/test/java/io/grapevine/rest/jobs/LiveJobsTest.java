@@ -48,7 +48,7 @@ public class LiveJobsTest extends RestTest {
     String job = header(response, "Grapevine-Job");
     assertThat(header(response, "Location")).isEqualTo("/api/v1/jobs/" + job);
     assertThat(service.closedLive()).extracting(Object::toString).containsExactly(job);
-    assertThat(service.requests().getFirst().delivery()).isEqualTo(Delivery.LIVE);
+    assertThat(service.requests().getFirst().options().delivery()).isEqualTo(Delivery.LIVE);
   }
 
   @Test
@@ -187,7 +187,8 @@ public class LiveJobsTest extends RestTest {
         post("/api/v1/jobs", "{\"type\":\"echo\",\"payload\":1,\"delivery\":\"LIVE\"}");
 
     assertThat(response.statusCode()).isEqualTo(202);
-    assertThat(service.requests().getFirst().delivery()).isEqualTo(Delivery.AT_LEAST_ONCE);
+    assertThat(service.requests().getFirst().options().delivery())
+        .isEqualTo(Delivery.AT_LEAST_ONCE);
   }
 
   public static Function<Job, Step> output(String mediaType, String text) {

@@ -9,8 +9,8 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JsonText;
-import io.grapevine.rest.Labels;
 import io.grapevine.rest.RestTest;
+import io.grapevine.rest.model.Labels;
 import io.grapevine.testing.JobStories;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -51,10 +51,10 @@ class SubmitJobTest extends RestTest {
 
     var request = service.requests().getFirst();
     assertThat(request.type().name()).isEqualTo("web-scrape");
-    assertThat(request.labels()).isEqualTo(Map.of("a", "x,y", "b", "2"));
-    assertThat(request.delivery()).isEqualTo(Delivery.AT_MOST_ONCE);
-    assertThat(request.maxAttempts()).isEqualTo(7);
-    assertThat(request.timeout()).isEqualTo(Duration.ofSeconds(90));
+    assertThat(request.options().labels()).isEqualTo(Map.of("a", "x,y", "b", "2"));
+    assertThat(request.options().delivery()).isEqualTo(Delivery.AT_MOST_ONCE);
+    assertThat(request.options().maxAttempts()).isEqualTo(7);
+    assertThat(request.options().timeout()).isEqualTo(Duration.ofSeconds(90));
     assertThat(request.idempotencyKey()).isEqualTo("key 1");
     assertThat(request.payload().mediaType()).isEqualTo("application/json");
   }
@@ -64,11 +64,11 @@ class SubmitJobTest extends RestTest {
     submit(ECHO);
 
     var request = service.requests().getFirst();
-    assertThat(request.timeout()).isNull();
-    assertThat(request.maxAttempts()).isNull();
+    assertThat(request.options().timeout()).isNull();
+    assertThat(request.options().maxAttempts()).isNull();
     assertThat(request.idempotencyKey()).isNull();
-    assertThat(request.labels()).isEmpty();
-    assertThat(request.delivery()).isEqualTo(Delivery.AT_LEAST_ONCE);
+    assertThat(request.options().labels()).isEmpty();
+    assertThat(request.options().delivery()).isEqualTo(Delivery.AT_LEAST_ONCE);
   }
 
   @ParameterizedTest
@@ -167,7 +167,8 @@ class SubmitJobTest extends RestTest {
     HttpResponse<String> response = submit(shown.put("payload", 1).toString());
 
     assertThat(response.statusCode()).as(response.body()).isEqualTo(202);
-    assertThat(service.requests().getFirst().labels()).isEqualTo(Map.of("team", "search"));
+    assertThat(service.requests().getFirst().options().labels())
+        .isEqualTo(Map.of("team", "search"));
     assertThat(json(response).path("id")).isNotEqualTo(shown.path("id"));
   }
 

@@ -6,7 +6,7 @@ import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Job;
-import io.grapevine.job.Preferences;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.SelectionPolicy;
@@ -41,7 +41,7 @@ class SubmitPreferencesTest extends RestTest {
   void preferencesReachTheService() throws Exception {
     assertThat(submit(ALL).statusCode()).isEqualTo(202);
 
-    Preferences asked = service.requests().getFirst().preferences();
+    JobOptions asked = service.requests().getFirst().options();
     assertThat(asked.requirements().hard())
         .containsExactly(
             new Requirement("region", Comparison.ONE_OF, "eu,us"),
@@ -59,7 +59,7 @@ class SubmitPreferencesTest extends RestTest {
   void missingPreferencesMeanNone() throws Exception {
     submit(ECHO);
 
-    assertThat(service.requests().getFirst().preferences()).isEqualTo(Preferences.NONE);
+    assertThat(service.requests().getFirst().options()).isEqualTo(JobOptions.DEFAULTS);
   }
 
   @Test

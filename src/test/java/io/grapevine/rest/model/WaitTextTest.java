@@ -9,10 +9,7 @@ import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.Comparison;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.Preferences;
-import io.grapevine.job.Priority;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.Requirement;
@@ -21,11 +18,10 @@ import io.grapevine.job.WaitReason;
 import io.grapevine.job.WaitReason.AwaitedWorker;
 import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.job.WorkType;
+import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.ZonedDateTime;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -86,11 +82,8 @@ class WaitTextTest {
             job(1),
             new WorkType(type),
             content("1"),
-            Duration.ofMinutes(1),
-            new TreeMap<>(),
-            3,
-            Delivery.AT_LEAST_ONCE,
-            new Preferences(wanted, null, Priority.NORMAL, null, false, Set.of()),
+            JobSamples.OPTIONS.toBuilder().requirements(wanted).build(),
+            null,
             null);
     return new WaitText(names, List.of(new KnownPeer(own, NOW.toInstant(), true)), NOW)
         .sentence(job, reason);

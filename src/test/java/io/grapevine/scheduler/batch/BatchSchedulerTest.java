@@ -134,7 +134,8 @@ class BatchSchedulerTest {
             refusal,
             null,
             false,
-            START);
+            START,
+            null);
     batches.sharesRead(BATCH, List.of(first, delivered(delivered)), List.of(), links());
     assertThat(context.outcome).isNull();
     assertThat(context.ready).isEqualTo(1);
@@ -148,12 +149,9 @@ class BatchSchedulerTest {
             BATCH,
             plain.type(),
             Content.of(ShareFormat.ITEMS_MEDIA_TYPE, items.getBytes(UTF_8)),
-            plain.timeout(),
-            plain.labels(),
-            3,
-            plain.delivery(),
-            plain.preferences(),
-            BATCH);
+            plain.options().toBuilder().maxAttempts(3).build(),
+            BATCH,
+            null);
     return new JobEvent.Submitted(BATCH, START, batch, peer(100));
   }
 
@@ -179,13 +177,13 @@ class BatchSchedulerTest {
             .map(item -> ItemResult.succeeded(item.number(), content("x")))
             .toList();
     return new ShareResult(
-        share.id(), JobStatus.SUCCEEDED, itemsOf(share), results, null, peer(1), true, START);
+        share.id(), JobStatus.SUCCEEDED, itemsOf(share), results, null, peer(1), true, START, null);
   }
 
   private static ShareResult failed(JobSpec share, PeerId worker) {
     Failure lost = Failure.transientFailure(FailureCode.ATTEMPTS_EXHAUSTED, "connection lost");
     return new ShareResult(
-        share.id(), JobStatus.FAILED, itemsOf(share), List.of(), lost, worker, true, START);
+        share.id(), JobStatus.FAILED, itemsOf(share), List.of(), lost, worker, true, START, null);
   }
 
   /** Records what a batch asks for. */

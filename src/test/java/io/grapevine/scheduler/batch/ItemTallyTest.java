@@ -13,11 +13,11 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.JobSpec;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -31,10 +31,9 @@ class ItemTallyTest {
         job(1),
         ECHO,
         content("1\n"),
-        Duration.ofMinutes(1),
-        new TreeMap<>(),
-        maxAttempts,
-        delivery);
+        JobSamples.OPTIONS.toBuilder().maxAttempts(maxAttempts).delivery(delivery).build(),
+        null,
+        null);
   }
 
   private static ItemTally tally(int items) {

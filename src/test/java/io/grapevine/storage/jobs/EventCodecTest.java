@@ -17,9 +17,9 @@ import io.grapevine.job.Digest;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Load;
-import io.grapevine.job.Preferences;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Refusal;
@@ -39,7 +39,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class EventCodecTest {
@@ -130,18 +129,20 @@ class EventCodecTest {
         job(7),
         new WorkType("echo"),
         payload,
-        Duration.ofMillis(61_001),
-        new TreeMap<>(Map.of("team", "a", "ключ", "значение")),
-        4,
-        Delivery.AT_MOST_ONCE,
-        new Preferences(
-            new Requirements(List.of(hard), List.of(soft)),
-            SelectionPolicy.FAIR,
-            Priority.HIGH,
-            Duration.ofSeconds(5),
-            true,
-            Set.of(peer(5), peer(6))),
-        job(70));
+        JobOptions.builder()
+            .timeout(Duration.ofMillis(61_001))
+            .labels(Map.of("team", "a", "ключ", "значение"))
+            .maxAttempts(4)
+            .delivery(Delivery.AT_MOST_ONCE)
+            .requirements(new Requirements(List.of(hard), List.of(soft)))
+            .policy(SelectionPolicy.FAIR)
+            .priority(Priority.HIGH)
+            .attemptTimeout(Duration.ofSeconds(5))
+            .hedged(true)
+            .workers(Set.of(peer(5), peer(6)))
+            .build(),
+        job(70),
+        null);
   }
 
   /** Prints what the file should hold when a version begins. */

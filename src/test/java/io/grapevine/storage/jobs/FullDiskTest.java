@@ -102,14 +102,7 @@ class FullDiskTest {
     return new JobEvent.Submitted(
         small.job(),
         small.at(),
-        new JobSpec(
-            spec.id(),
-            spec.type(),
-            payload,
-            spec.timeout(),
-            spec.labels(),
-            spec.maxAttempts(),
-            spec.delivery()),
+        new JobSpec(spec.id(), spec.type(), payload, spec.options(), null, null),
         small.requester());
   }
 }

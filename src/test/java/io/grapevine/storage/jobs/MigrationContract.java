@@ -50,7 +50,8 @@ abstract class MigrationContract {
     try (Database database = Database.open(DatabaseConfig.of(url));
         SqlJobJournal journal =
             SqlJobJournal.open(database, SELF, StoredJobs.CONFIG, InstantSource.system())) {
-      List<JobEvent> done = new ArrayList<>(List.of(submitted(8, Map.of("team", "a"))));
+      List<JobEvent> done =
+          new ArrayList<>(List.of(submitted(8, Map.of("team", "a", "timeout", "b"))));
       done.addAll(StoredJobs.success(8, content("done")));
       JobTables stored = new JobTables(StoredJobs.SELF, database.reads());
       assertThat(stored.fullHistory(job(8))).isEqualTo(done);

@@ -9,14 +9,12 @@ import io.grapevine.coordination.JobQuery;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.Preferences;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -24,7 +22,6 @@ import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Jobs and events for tests of the store. */
@@ -45,10 +42,9 @@ public final class StoredJobs {
             job(number),
             ECHO,
             JobSamples.content("payload " + number),
-            Duration.ofMinutes(1),
-            new TreeMap<>(labels),
-            3,
-            Delivery.AT_LEAST_ONCE);
+            JobSamples.OPTIONS.toBuilder().labels(labels).build(),
+            null,
+            null);
     return new JobEvent.Submitted(job(number), START.plusNanos(number), spec, SELF);
   }
 
@@ -57,15 +53,7 @@ public final class StoredJobs {
     JobEvent.Submitted alone = submitted(number);
     JobSpec spec =
         new JobSpec(
-            job(number),
-            ECHO,
-            alone.spec().payload(),
-            Duration.ofMinutes(1),
-            new TreeMap<>(),
-            3,
-            Delivery.AT_LEAST_ONCE,
-            Preferences.NONE,
-            job(batch));
+            job(number), ECHO, alone.spec().payload(), JobSamples.OPTIONS, job(batch), null);
     return new JobEvent.Submitted(job(number), alone.at(), spec, SELF);
   }
 

@@ -1,38 +1,33 @@
-package io.grapevine.rest.jobs;
+package io.grapevine.rest.model;
 
-import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
-import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.DurationText;
-import io.grapevine.job.Preferences;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.SelectionPolicy;
-import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.rest.Labels;
-import io.grapevine.rest.model.RequirementsView;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonPointer;
 
 /**
- * The options of a job or batch. The schema of submissions has checked them; missing ones are null.
+ * The JSON form of {@link JobOptions}, in submissions and in answers. An option that a submission
+ * leaves out is null.
  */
-record JobOptions(
-    @Nullable String type,
+public record OptionsView(
+    @Nullable Map<String, String> labels,
     @Nullable String timeout,
-    @Nullable SortedMap<String, String> labels,
     @Nullable Integer maxAttempts,
     @Nullable Delivery delivery,
     @Nullable RequirementsView requirements,
@@ -41,52 +36,64 @@ record JobOptions(
     @Nullable Boolean hedged,
     @Nullable String attemptTimeout,
     @Nullable List<String> workers) {
+  /** The options that a batch has in its query as plain text. */
+  public static final List<String> IN_QUERY = List.of("timeout", "delivery", "policy", "priority");
+
+  /** For a job of which only the outcome is known. */
+  static final OptionsView UNKNOWN =
+      new OptionsView(Map.of(), null, null, null, null, null, null, false, null, List.of());
+
+  static OptionsView of(JobOptions options) {
+    return new OptionsView(
+        options.labels(),
+        Views.text(options.timeout()),
+        options.maxAttempts(),
+        options.delivery(),
+        RequirementsView.of(options.requirements()),
+        options.policy(),
+        options.priority(),
+        options.hedged(),
+        Views.text(options.attemptTimeout()),
+        options.workers().stream().map(PeerId::toString).toList());
+  }
 
   /**
-   * The request as the scheduler knows it.
+   * Reads options that the schema of submissions has accepted.
    *
-   * @param errors what is wrong so far; gets what a schema cannot check
-   * @return null if there are errors
+   * @param errors gets what a schema cannot check
    */
-  @Nullable JobRequest toRequest(
-      Content payload, String client, @Nullable String idempotencyKey, List<PayloadError> errors) {
-    Duration limit = duration("/timeout", timeout, errors);
-    Duration attemptLimit = duration("/attemptTimeout", attemptTimeout, errors);
-    Set<PeerId> onlyWorkers = peers(errors);
-    Requirements required = requirements(errors);
-    SortedMap<String, String> jobLabels = labels == null ? Collections.emptySortedMap() : labels;
-    jobLabels.forEach(
+  public JobOptions read(List<PayloadError> errors) {
+    JobOptions options =
+        JobOptions.builder()
+            .timeout(duration("/timeout", timeout, errors))
+            .attemptTimeout(duration("/attemptTimeout", attemptTimeout, errors))
+            .workers(peers(errors))
+            .requirements(requirements(errors))
+            .labels(labels(errors))
+            .maxAttempts(maxAttempts)
+            .delivery(delivery == Delivery.AT_MOST_ONCE ? delivery : Delivery.AT_LEAST_ONCE)
+            .policy(policy)
+            .priority(priority == null ? Priority.NORMAL : priority)
+            .hedged(hedged != null && hedged)
+            .build();
+    if (options.hedged() && delivery == Delivery.AT_MOST_ONCE) {
+      errors.add(
+          new PayloadError(
+              "/hedged", "must be false with AT_MOST_ONCE: a hedged job may run twice"));
+    }
+    return options;
+  }
+
+  private Map<String, String> labels(List<PayloadError> errors) {
+    Map<String, String> all = labels == null ? Map.of() : new TreeMap<>(labels);
+    all.forEach(
         (name, value) -> {
           if (!Labels.isValid(name, value)) {
             JsonPointer place = JsonPointer.empty().appendProperty("labels").appendProperty(name);
             errors.add(new PayloadError(place.toString(), Labels.RULE));
           }
         });
-    boolean isHedged = hedged != null && hedged;
-    if (isHedged && delivery == Delivery.AT_MOST_ONCE) {
-      errors.add(
-          new PayloadError(
-              "/hedged", "must be false with AT_MOST_ONCE: a hedged job may run twice"));
-    }
-    if (type == null || !errors.isEmpty()) {
-      return null;
-    }
-    return new JobRequest(
-        new WorkType(type),
-        payload,
-        limit,
-        jobLabels,
-        maxAttempts,
-        delivery == Delivery.AT_MOST_ONCE ? delivery : Delivery.AT_LEAST_ONCE,
-        new Preferences(
-            required,
-            policy,
-            priority == null ? Priority.NORMAL : priority,
-            attemptLimit,
-            isHedged,
-            onlyWorkers),
-        client,
-        idempotencyKey);
+    return all;
   }
 
   private static @Nullable Duration duration(

@@ -1,4 +1,4 @@
-package io.grapevine.coordination.admission;
+package io.grapevine.coordination.peer;
 
 import static io.grapevine.testing.CoordinationSamples.T0;
 import static io.grapevine.testing.CoordinationSamples.peer;

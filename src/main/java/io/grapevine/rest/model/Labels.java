@@ -1,4 +1,4 @@
-package io.grapevine.rest;
+package io.grapevine.rest.model;
 
 import io.grapevine.job.WellFormedText;
 

@@ -1,4 +1,4 @@
-package io.grapevine.coordination.admission;
+package io.grapevine.coordination.peer;
 
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
@@ -9,7 +9,7 @@ import java.util.random.RandomGenerator;
  * Creates job ids that sort in the order of their creation, also within one millisecond: the first
  * 12 random bits of the UUID are a counter then (RFC 9562 section 6.2, method 1).
  */
-public final class JobIds {
+final class JobIds {
   private static final int COUNTER_LIMIT = 1 << 12;
 
   /** The counter starts in its lower half, so that there is room to count. */
@@ -21,13 +21,13 @@ public final class JobIds {
   private long millis = -1;
   private int counter;
 
-  public JobIds(PeerId requester, InstantSource clock, RandomGenerator random) {
+  JobIds(PeerId requester, InstantSource clock, RandomGenerator random) {
     this.requester = requester;
     this.clock = clock;
     this.random = random;
   }
 
-  public synchronized JobId next() {
+  synchronized JobId next() {
     long now = clock.millis();
     if (now > millis || counter == COUNTER_LIMIT - 1) {
       millis = Math.max(now, millis + 1);

@@ -1,39 +1,35 @@
-package io.grapevine.coordination.admission;
+package io.grapevine.coordination.peer;
 
 import static io.grapevine.testing.CoordinationSamples.SELF;
 import static io.grapevine.testing.CoordinationSamples.T0;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
-import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
-import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.Preferences;
-import io.grapevine.job.Priority;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.ShareFormat;
-import io.grapevine.testing.Randomised;
+import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.models.InferenceHandler;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class RequestAdmissionTest {
@@ -42,6 +38,8 @@ class RequestAdmissionTest {
   private static final Requirement TINY = new Requirement("model", Comparison.EQUALS, "tiny");
   private static final Requirement NEAR = new Requirement("region", Comparison.EQUALS, "eu");
 
+  private static final CoordinationConfig CONFIG = Settings.coordination();
+
   private final RequestAdmission admission;
 
   RequestAdmissionTest() throws NoSuchAlgorithmException {
@@ -49,38 +47,23 @@ class RequestAdmissionTest {
         new BoundedHttpClient(SSLContext.getDefault(), Duration.ofSeconds(1), 1);
     admission =
         new RequestAdmission(
-            Settings.coordination(),
-            new InMemoryJobJournal(1, 1),
-            new HandlerCatalog(List.of(new InferenceHandler(client, List.of(), null, 1, 1))),
-            () -> T0,
-            SELF,
-            new JobIds(SELF, () -> T0, Randomised.ofSeed(1)),
-            new Accepting());
+            CONFIG,
+            new HandlerCatalog(List.of(new InferenceHandler(client, List.of(), null, 1, 1))));
   }
 
   private Submission submit(String mediaType, String payload, Requirement... own) {
-    return admission.admit(
+    return admit(
         new JobRequest(
             InferenceHandler.TYPE,
             Content.of(mediaType, payload.getBytes(UTF_8)),
-            null,
-            Collections.emptySortedMap(),
-            null,
-            Delivery.AT_LEAST_ONCE,
-            new Preferences(
-                new Requirements(List.of(own), List.of()),
-                null,
-                Priority.NORMAL,
-                null,
-                false,
-                Set.of()),
+            JobOptions.builder().requirements(new Requirements(List.of(own), List.of())).build(),
             "",
             null));
   }
 
   private static List<Requirement> hard(Submission answer) {
     assertThat(answer).isInstanceOf(Submission.Accepted.class);
-    return ((Submission.Accepted) answer).job().spec().preferences().requirements().hard();
+    return ((Submission.Accepted) answer).job().spec().options().requirements().hard();
   }
 
   @Test
@@ -122,14 +105,50 @@ class RequestAdmissionTest {
     assertThat(hard(submit(ShareFormat.ITEMS_MEDIA_TYPE, items, TINY))).containsExactly(TINY);
   }
 
-  private static final class Accepting implements RequestAdmission.Scheduling {
-    @Override
-    public Submission submit(
-        JobEvent.Submitted entry, String client, JobJournal.@Nullable Key key) {
-      return new Submission.Accepted(Job.submitted(entry));
-    }
+  @Test
+  void missingOptionsGetTheirDefaults() {
+    JobSpec spec = admission.spec(CoordinationSamples.request("x"), JobSamples.job(1));
 
-    @Override
-    public void found(JobId job) {}
+    assertThat(spec.timeout()).isEqualTo(CONFIG.defaultTimeout());
+    assertThat(spec.maxAttempts()).isEqualTo(CONFIG.defaultAttempts());
+  }
+
+  @Test
+  void valuesAtTheLimitAreAcceptedAndAboveItRefused() {
+    Duration time = CONFIG.maxTimeout();
+    int size = CONFIG.payloadSizeMax();
+    JobOptions most =
+        JobOptions.builder()
+            .timeout(time)
+            .attemptTimeout(time)
+            .maxAttempts(CONFIG.maxAttempts())
+            .build();
+
+    assertThat(error(most.toBuilder(), size)).isEmpty();
+    assertThat(error(most.toBuilder(), size + 1)).startsWith("payload must ");
+    assertThat(error(most.toBuilder().timeout(time.plusNanos(1)), 1)).startsWith("timeout must ");
+    assertThat(error(most.toBuilder().attemptTimeout(time.plusNanos(1)), 1))
+        .startsWith("attemptTimeout must ");
+    assertThat(error(most.toBuilder().maxAttempts(CONFIG.maxAttempts() + 1), 1))
+        .startsWith("maxAttempts must ");
+  }
+
+  private String error(JobOptions.Builder options, int size) {
+    Content payload = Content.of("a/b", new byte[size]);
+    Submission answer = admit(new JobRequest(JobSamples.ECHO, payload, options.build(), "", null));
+    return answer instanceof Submission.OutOfRange(String field, String detail)
+        ? field + " " + detail
+        : "";
+  }
+
+  private Submission admit(JobRequest request) {
+    JobId id = JobSamples.job(1);
+    return admission
+        .check(request)
+        .orElseGet(
+            () ->
+                new Submission.Accepted(
+                    Job.submitted(
+                        new JobEvent.Submitted(id, T0, admission.spec(request, id), SELF))));
   }
 }

@@ -1,0 +1,171 @@
+package io.grapevine.job;
+
+import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a client chooses for a job besides its type and payload. The value is read once and carried
+ * whole, from the request to the journal.
+ *
+ * @param timeout for the whole job, from submission to outcome; absent in a request for the default
+ *     of the requester
+ * @param labels the client's own names and values, for lists; in the order of the names
+ * @param maxAttempts how many workers may be tried; absent in a request for the default of the
+ *     requester
+ * @param delivery whether a started attempt may be followed by another
+ * @param requirements asked of the worker
+ * @param policy how to choose the worker; absent for the policy of the requester
+ * @param priority among the jobs of its requester
+ * @param attemptTimeout longest time for one attempt; absent for no limit but the job's own
+ * @param hedged whether a second attempt may start if the first one takes unusually long; the first
+ *     result wins
+ * @param workers the only ones that may have the job, in the order of their ids; empty for any
+ */
+public record JobOptions(
+    @Nullable Duration timeout,
+    Map<String, String> labels,
+    @Nullable Integer maxAttempts,
+    Delivery delivery,
+    Requirements requirements,
+    @Nullable SelectionPolicy policy,
+    Priority priority,
+    @Nullable Duration attemptTimeout,
+    boolean hedged,
+    Set<PeerId> workers) {
+  /** Most workers that can be named. */
+  public static final int WORKERS_MAX = 64;
+
+  /** The options of a client that chooses nothing. */
+  public static final JobOptions DEFAULTS = builder().build();
+
+  /**
+   * @throws IllegalArgumentException if a time or the number of attempts is not positive, or too
+   *     many workers are named
+   */
+  public JobOptions {
+    if ((timeout != null && !timeout.isPositive())
+        || (attemptTimeout != null && !attemptTimeout.isPositive())) {
+      throw new IllegalArgumentException("a timeout must be positive");
+    }
+    if (maxAttempts != null && maxAttempts < 1) {
+      throw new IllegalArgumentException("a job needs at least one attempt");
+    }
+    if (workers.size() > WORKERS_MAX) {
+      throw new IllegalArgumentException("at most " + WORKERS_MAX + " workers can be named");
+    }
+    labels = labels.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(labels));
+    workers = workers.isEmpty() ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(workers));
+  }
+
+  /** Whether this worker may have the job. */
+  public boolean accepts(PeerId worker) {
+    return workers.isEmpty() || workers.contains(worker);
+  }
+
+  /** A builder that begins with the defaults. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /** A builder that begins with these options. */
+  public Builder toBuilder() {
+    return builder()
+        .timeout(timeout)
+        .labels(labels)
+        .maxAttempts(maxAttempts)
+        .delivery(delivery)
+        .requirements(requirements)
+        .policy(policy)
+        .priority(priority)
+        .attemptTimeout(attemptTimeout)
+        .hedged(hedged)
+        .workers(workers);
+  }
+
+  /** Sets options by name, so that a caller names only those that it cares about. */
+  public static final class Builder {
+    private @Nullable Duration timeout;
+    private Map<String, String> labels = Map.of();
+    private @Nullable Integer maxAttempts;
+    private Delivery delivery = Delivery.AT_LEAST_ONCE;
+    private Requirements requirements = Requirements.NONE;
+    private @Nullable SelectionPolicy policy;
+    private Priority priority = Priority.NORMAL;
+    private @Nullable Duration attemptTimeout;
+    private boolean hedged;
+    private Set<PeerId> workers = Set.of();
+
+    private Builder() {}
+
+    public Builder timeout(@Nullable Duration timeout) {
+      this.timeout = timeout;
+      return this;
+    }
+
+    public Builder labels(Map<String, String> labels) {
+      this.labels = labels;
+      return this;
+    }
+
+    public Builder maxAttempts(@Nullable Integer maxAttempts) {
+      this.maxAttempts = maxAttempts;
+      return this;
+    }
+
+    public Builder delivery(Delivery delivery) {
+      this.delivery = delivery;
+      return this;
+    }
+
+    public Builder requirements(Requirements requirements) {
+      this.requirements = requirements;
+      return this;
+    }
+
+    public Builder policy(@Nullable SelectionPolicy policy) {
+      this.policy = policy;
+      return this;
+    }
+
+    public Builder priority(Priority priority) {
+      this.priority = priority;
+      return this;
+    }
+
+    public Builder attemptTimeout(@Nullable Duration attemptTimeout) {
+      this.attemptTimeout = attemptTimeout;
+      return this;
+    }
+
+    public Builder hedged(boolean hedged) {
+      this.hedged = hedged;
+      return this;
+    }
+
+    public Builder workers(Set<PeerId> workers) {
+      this.workers = workers;
+      return this;
+    }
+
+    /** The options; throws as their constructor does. */
+    public JobOptions build() {
+      return new JobOptions(
+          timeout,
+          labels,
+          maxAttempts,
+          delivery,
+          requirements,
+          policy,
+          priority,
+          attemptTimeout,
+          hedged,
+          workers);
+    }
+  }
+}
