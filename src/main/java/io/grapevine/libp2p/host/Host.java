@@ -69,12 +69,7 @@ public final class Host implements AutoCloseable {
             new PeerStore(config.knownPeers(), System::nanoTime, table::isConnected),
             new Protocols());
     listenAddresses = builder.listenAddresses;
-    own =
-        new OwnAddresses(
-            keyPair,
-            InstantSource.system(),
-            new ObservedAddresses(table::isConnected),
-            builder.announceObserved);
+    own = new OwnAddresses(keyPair, InstantSource.system());
     SecureRandom random = new SecureRandom();
     Incarnation incarnation = new Incarnation(System.currentTimeMillis(), random.nextLong());
     duplicate = new DuplicateIdentity(host, incarnation);
@@ -165,14 +160,6 @@ public final class Host implements AutoCloseable {
   public void announceAddresses(List<Multiaddr> addresses) {
     own.announce(addresses);
     identify.changed();
-  }
-
-  /**
-   * The addresses at which several other peers agree to see this host. They are announced only if
-   * {@link HostBuilder#announceObserved} says so.
-   */
-  public List<Multiaddr> observedAddresses() {
-    return own.believed();
   }
 
   /**

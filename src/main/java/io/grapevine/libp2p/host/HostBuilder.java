@@ -17,7 +17,6 @@ public final class HostBuilder {
   HostObserver observer = HostObserver.NOOP;
   AccessList access = AccessList.ALL;
   PrivateNetwork network = PrivateNetwork.NONE;
-  boolean announceObserved;
 
   HostBuilder() {}
 
@@ -70,15 +69,6 @@ public final class HostBuilder {
   /** The private network that the host belongs to; none by default. */
   public HostBuilder network(PrivateNetwork members) {
     this.network = members;
-    return this;
-  }
-
-  /**
-   * Whether to announce the addresses at which other peers agree to see this host, in addition to
-   * those at which it listens. Off by default, since enough lying peers can make up any address.
-   */
-  public HostBuilder announceObserved(boolean trust) {
-    this.announceObserved = trust;
     return this;
   }
 

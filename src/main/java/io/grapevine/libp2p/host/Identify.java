@@ -78,7 +78,6 @@ final class Identify {
         stream.closeWrite();
         IdentifyMessage message = IdentifyMessage.read(deadline.limit(stream));
         learn(link.peer(), message);
-        message.observedAddress().ifPresent(place -> own.seen(link, place, System.nanoTime()));
         return;
       } catch (IOException e) {
         LOG.debug("Identify with {} failed, attempt {}", link.peer(), attempt, e);

@@ -5,19 +5,16 @@ import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The addresses that this host announces, and the signed record of them: the configured ones, else
- * those at which it listens and, if so configured, those at which other peers see it.
+ * those at which it listens.
  */
 final class OwnAddresses {
   private static final Logger LOG = LoggerFactory.getLogger(OwnAddresses.class);
@@ -30,13 +27,10 @@ final class OwnAddresses {
 
   private final KeyPair keyPair;
   private final InstantSource clock;
-  private final ObservedAddresses observed;
-  private final boolean announceObserved;
   private Interfaces interfaces = List::of;
   private long readAt;
   private List<Multiaddr> listening = List.of();
   private List<Multiaddr> configured = List.of();
-  private List<Multiaddr> believed = List.of();
   private volatile Published published;
 
   /** Reads at which addresses this host listens now. */
@@ -51,12 +45,9 @@ final class OwnAddresses {
   /**
    * @param clock numbers the records, so that the numbers grow across restarts
    */
-  OwnAddresses(
-      KeyPair keyPair, InstantSource clock, ObservedAddresses observed, boolean announceObserved) {
+  OwnAddresses(KeyPair keyPair, InstantSource clock) {
     this.keyPair = keyPair;
     this.clock = clock;
-    this.observed = observed;
-    this.announceObserved = announceObserved;
     this.published = sign(List.of(), 0);
   }
 
@@ -81,36 +72,9 @@ final class OwnAddresses {
     publish();
   }
 
-  /** The addresses at which enough other peers see this host. */
-  synchronized List<Multiaddr> believed() {
-    return believed;
-  }
-
   /**
-   * Records at which address the other end of a connection sees this host. A peer that dialled this
-   * host names the address that it dialled. A peer that this host dialled sees an ephemeral port;
-   * its answer counts for the port at which this host listens, if there is only one.
-   */
-  void seen(PeerLink link, Multiaddr address, long now) {
-    Optional<InetAddress> source = link.address().ip();
-    Optional<Multiaddr> place =
-        link.connection().outbound() ? listeningAt(address) : Optional.of(address.withoutPeer());
-    if (source.isPresent() && place.isPresent()) {
-      observed.seen(link.peer(), source.get(), place.get(), now);
-    }
-  }
-
-  private synchronized Optional<Multiaddr> listeningAt(Multiaddr address) {
-    List<Integer> ports =
-        listening.stream().flatMap(place -> place.tcpPort().stream().boxed()).distinct().toList();
-    return ports.size() == 1
-        ? address.ip().map(ip -> Multiaddr.ofTcp(ip, ports.getFirst()))
-        : Optional.empty();
-  }
-
-  /**
-   * Evaluates the addresses of this machine and what other peers see; true if that changes what
-   * this host announces.
+   * Reads the addresses of this machine when that is due; true if that changes what this host
+   * announces.
    */
   synchronized boolean tick(long now) {
     if (now - readAt >= READ_INTERVAL.toNanos()) {
@@ -120,25 +84,11 @@ final class OwnAddresses {
         LOG.debug("The addresses of this machine cannot be read; the former ones stay", unknown);
       }
     }
-    List<Multiaddr> before = believed;
-    believed = observed.believed(now);
-    List<Multiaddr> added = new ArrayList<>(believed);
-    added.removeAll(published.addresses());
-    added.removeAll(before);
-    if (!added.isEmpty()) {
-      LOG.info(
-          "Other peers see this peer at {}. It {} these addresses.",
-          added,
-          announceObserved && configured.isEmpty() ? "now announces" : "does not announce");
-    }
     return publish();
   }
 
   private boolean publish() {
-    List<Multiaddr> all = new ArrayList<>(configured.isEmpty() ? listening : configured);
-    if (announceObserved && configured.isEmpty()) {
-      believed.stream().filter(address -> !all.contains(address)).forEach(all::add);
-    }
+    List<Multiaddr> all = configured.isEmpty() ? listening : configured;
     List<Multiaddr> kept = List.copyOf(all.subList(0, Math.min(all.size(), MAX_ADDRESSES)));
     if (kept.equals(published.addresses())) {
       return false;
