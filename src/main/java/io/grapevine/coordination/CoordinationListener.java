@@ -22,9 +22,6 @@ public interface CoordinationListener {
   /** A job is not accepted. Called on the thread of the request. */
   default void jobRejected(JobId job) {}
 
-  /** A batch with this number of items is accepted. */
-  default void batchAdmitted(JobId batch, int items) {}
-
   /** A submission is about to get this answer. Called on the thread of the request. */
   default void requestAnswered(Submission answer) {}
 

@@ -4,18 +4,12 @@ import io.grapevine.job.JobEvent;
 
 /** A batch is cut into shares, and the batch and its shares are jobs too. */
 enum JobKind {
-  SINGLE("job"),
-  BATCH("batch"),
-  SHARE("share"),
+  SINGLE,
+  BATCH,
+  SHARE,
 
   /** The first event of the job is not known. */
-  UNKNOWN("job");
-
-  private final String word;
-
-  JobKind(String word) {
-    this.word = word;
-  }
+  UNKNOWN;
 
   /** By the first entry of the history. */
   static JobKind of(JobEvent first) {
@@ -30,6 +24,6 @@ enum JobKind {
 
   /** In a line of the log. */
   String word() {
-    return word;
+    return this == BATCH || this == SHARE ? GrapevineMeter.tag(this) : "job";
   }
 }

@@ -51,20 +51,11 @@ public final class JobLog implements CoordinationListener {
 
   @Override
   public void jobEvent(JobEvent event) {
+    Optional<LoggedJob> job = Optional.ofNullable(jobs.get(event.job()));
     switch (event) {
       case JobEvent.Submitted submitted -> submitted(submitted);
-      case JobEvent.Awarded awarded -> {
-        LoggedJob job = jobs.get(event.job());
-        if (job != null) {
-          job.awarded(awarded);
-        }
-      }
-      case JobEvent.AttemptEnded ended -> {
-        LoggedJob job = jobs.get(event.job());
-        if (job != null) {
-          job.lastEnd = ended;
-        }
-      }
+      case JobEvent.Awarded awarded -> job.ifPresent(known -> known.awarded(awarded));
+      case JobEvent.AttemptEnded ended -> job.ifPresent(known -> known.lastEnd = ended);
       case JobEvent.Concluded concluded -> concluded(concluded);
       case JobEvent.Resumed _,
           JobEvent.OfferAnnounced _,

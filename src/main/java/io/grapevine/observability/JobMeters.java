@@ -1,10 +1,6 @@
 package io.grapevine.observability;
 
 import static io.grapevine.observability.GrapevineMeter.ATTEMPTS;
-import static io.grapevine.observability.GrapevineMeter.BATCHES_ACTIVE;
-import static io.grapevine.observability.GrapevineMeter.BATCHES_FINISHED;
-import static io.grapevine.observability.GrapevineMeter.BATCHES_SUBMITTED;
-import static io.grapevine.observability.GrapevineMeter.BATCH_ITEMS;
 import static io.grapevine.observability.GrapevineMeter.EVENTS_DROPPED;
 import static io.grapevine.observability.GrapevineMeter.FAILOVERS;
 import static io.grapevine.observability.GrapevineMeter.HEDGES;
@@ -43,8 +39,8 @@ import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Meters of a peer's jobs, as requester and as worker. Times are those of the histories. */
@@ -63,7 +59,6 @@ public final class JobMeters implements CoordinationListener {
   private final Set<WorkType> tagged;
   private final int taggedMax;
   private final Map<JobId, MeteredJob> jobs = new BoundedMap<>(JOBS_MAX);
-  private final Set<JobId> batches = ConcurrentHashMap.newKeySet();
 
   /**
    * @param known work types that always have a tag value of their own; of all others the first
@@ -74,7 +69,6 @@ public final class JobMeters implements CoordinationListener {
     this.self = self;
     this.tagged = new HashSet<>(known);
     this.taggedMax = known.size() + OTHER_TYPES_MAX;
-    BATCHES_ACTIVE.gauge(registry, batches::size);
   }
 
   @Override
@@ -93,19 +87,6 @@ public final class JobMeters implements CoordinationListener {
     }
   }
 
-  @Override
-  public void batchAdmitted(JobId batch, int items) {
-    BATCHES_SUBMITTED.increment(registry);
-    BATCH_ITEMS.add(registry, items);
-    rememberBatch(batch);
-  }
-
-  private void rememberBatch(JobId batch) {
-    if (batches.size() < JOBS_MAX) {
-      batches.add(batch);
-    }
-  }
-
   /** Measures no phases of a resumed job, since the peer may have been off in between. */
   @Override
   public void jobResumed(List<JobEvent> history) {
@@ -117,29 +98,24 @@ public final class JobMeters implements CoordinationListener {
         owner = event instanceof JobEvent.Resumed resumed ? resumed.requester() : owner;
       }
       JOBS_RESUMED.increment(registry, owner.equals(self) ? "own" : "other");
-      if (submitted.spec().isBatch()) {
-        rememberBatch(submitted.job());
-      }
     }
   }
 
   @Override
   public void jobEvent(JobEvent event) {
+    Optional<MeteredJob> job = Optional.ofNullable(jobs.get(event.job()));
     switch (event) {
       case JobEvent.Submitted submitted -> submitted(submitted);
       case JobEvent.BidRefused refused ->
           REFUSALS.increment(registry, tag(refused.refusal().reason()));
-      case JobEvent.AttemptEnded ended -> ATTEMPTS.increment(registry, tag(ended.end()));
+      case JobEvent.Awarded award -> job.ifPresent(known -> known.awarded(award));
+      case JobEvent.AttemptStarted start -> job.ifPresent(known -> known.started(start));
+      case JobEvent.AttemptEnded ended -> {
+        ATTEMPTS.increment(registry, tag(ended.end()));
+        job.ifPresent(known -> known.ended(ended));
+      }
       case JobEvent.Concluded concluded -> concluded(concluded);
-      case JobEvent.Resumed _,
-          JobEvent.OfferAnnounced _,
-          JobEvent.Awarded _,
-          JobEvent.AttemptStarted _,
-          JobEvent.ProgressReported _ -> {}
-    }
-    MeteredJob job = jobs.get(event.job());
-    if (job != null) {
-      job.follow(event);
+      case JobEvent.Resumed _, JobEvent.OfferAnnounced _, JobEvent.ProgressReported _ -> {}
     }
   }
 
@@ -160,9 +136,6 @@ public final class JobMeters implements CoordinationListener {
       Duration duration = Duration.between(job.submittedAt, event.at());
       JOB_DURATION.record(registry, duration, type, kind, status);
     }
-    if (batches.remove(event.job())) {
-      BATCHES_FINISHED.increment(registry, status);
-    }
   }
 
   private String typeTag(WorkType type) {
@@ -180,7 +153,6 @@ public final class JobMeters implements CoordinationListener {
       case WorkerReport.Skipped skipped -> WORKER_SKIPS.increment(registry, tag(skipped.why()));
       case WorkerReport.Declined declined ->
           WORKER_DECLINES.increment(registry, tag(declined.reason()));
-      case WorkerReport.RunStarted _ -> {}
       case WorkerReport.RunEnded ended ->
           WORKER_RUNS.increment(registry, ended.succeeded() ? "succeeded" : "failed");
       case WorkerReport.ResultExpired _ -> WORKER_RESULTS_EXPIRED.increment(registry);
@@ -221,20 +193,6 @@ public final class JobMeters implements CoordinationListener {
       this.submittedAt = submittedAt;
       this.kind = kind;
       this.resumed = resumed;
-    }
-
-    void follow(JobEvent event) {
-      switch (event) {
-        case JobEvent.Awarded award -> awarded(award);
-        case JobEvent.AttemptStarted start -> started(start);
-        case JobEvent.AttemptEnded end -> ended(end);
-        case JobEvent.Submitted _,
-            JobEvent.Resumed _,
-            JobEvent.OfferAnnounced _,
-            JobEvent.BidRefused _,
-            JobEvent.ProgressReported _,
-            JobEvent.Concluded _ -> {}
-      }
     }
 
     private void awarded(JobEvent.Awarded award) {

@@ -119,11 +119,7 @@ public final class JobTraces implements CoordinationListener, JobTracing {
 
   private void inside(JobId id, Runnable notice) {
     JobSpans job = jobs.get(id);
-    if (job == null) {
-      notice.run();
-      return;
-    }
-    try (Tracer.SpanInScope _ = spans.enter(job.job())) {
+    try (Tracer.SpanInScope _ = job == null ? null : spans.enter(job.job())) {
       notice.run();
     }
   }

@@ -2,14 +2,8 @@ package io.grapevine.observability;
 
 import static io.grapevine.observability.GrapevineMeter.ANSWERS_DROPPED;
 import static io.grapevine.observability.GrapevineMeter.CONNECTIONS_OPENED;
-import static io.grapevine.observability.GrapevineMeter.GOSSIP_ACCEPTED;
-import static io.grapevine.observability.GrapevineMeter.GOSSIP_DROPPED;
-import static io.grapevine.observability.GrapevineMeter.GOSSIP_DUPLICATES;
-import static io.grapevine.observability.GrapevineMeter.GOSSIP_IGNORED;
+import static io.grapevine.observability.GrapevineMeter.GOSSIP;
 import static io.grapevine.observability.GrapevineMeter.GOSSIP_MESH_SIZE;
-import static io.grapevine.observability.GrapevineMeter.GOSSIP_RECEIVED;
-import static io.grapevine.observability.GrapevineMeter.GOSSIP_REJECTED;
-import static io.grapevine.observability.GrapevineMeter.GOSSIP_SENT;
 import static io.grapevine.observability.GrapevineMeter.INTRODUCTIONS;
 import static io.grapevine.observability.GrapevineMeter.NETWORK;
 import static io.grapevine.observability.GrapevineMeter.NETWORK_REFUSALS;
@@ -94,15 +88,7 @@ public final class NetworkMeters implements NetworkObserver {
 
   @Override
   public void count(GossipCounter counter, String topic, int times) {
-    switch (counter) {
-      case RECEIVED -> GOSSIP_RECEIVED.add(registry, times, kind(topic));
-      case ACCEPTED -> GOSSIP_ACCEPTED.add(registry, times, kind(topic));
-      case DUPLICATE -> GOSSIP_DUPLICATES.add(registry, times, kind(topic));
-      case IGNORED -> GOSSIP_IGNORED.add(registry, times, kind(topic));
-      case REJECTED, FORGED, REFUSED -> GOSSIP_REJECTED.add(registry, times, kind(topic));
-      case SENT -> GOSSIP_SENT.add(registry, times, kind(topic));
-      default -> GOSSIP_DROPPED.add(registry, times, tag(counter));
-    }
+    GOSSIP.add(registry, times, kind(topic), tag(counter));
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.grapevine.observability;
 import static io.grapevine.observability.GrapevineMeter.BUFFERS;
 import static io.grapevine.observability.GrapevineMeter.BUFFERS_LIMIT;
 import static io.grapevine.observability.GrapevineMeter.CONNECTIONS;
-import static io.grapevine.observability.GrapevineMeter.CONNECTIONS_LIMIT;
 import static io.grapevine.observability.GrapevineMeter.DIALS;
 import static io.grapevine.observability.GrapevineMeter.EVENTS_WAITING;
 import static io.grapevine.observability.GrapevineMeter.GOSSIP_QUEUED;
@@ -84,7 +83,6 @@ public final class PeerGauges implements MeterBinder {
     DIALS.gauge(registry, () -> resources.get().dials());
     BUFFERS.gauge(registry, () -> resources.get().bufferedBytes());
     GOSSIP_QUEUED.gauge(registry, () -> resources.get().gossipBytes());
-    CONNECTIONS_LIMIT.gauge(registry, () -> limits.connections().total());
     BUFFERS_LIMIT.gauge(registry, () -> limits.memory().buffered());
     GOSSIP_QUEUED_LIMIT.gauge(registry, () -> limits.memory().gossip());
   }

@@ -116,7 +116,6 @@ final class Attempts {
     live.put(assignment, new Running(award, now, items, true, heartbeatAt, progressAt, null));
     Duration limit = Duration.between(now, award.endsAt());
     context.emit(new WorkerEffect.StartRun(assignment, award.type(), payload, limit));
-    context.report(new WorkerReport.RunStarted(assignment));
   }
 
   // Handler

@@ -28,9 +28,6 @@ public sealed interface WorkerReport {
   /** An award was declined. */
   record Declined(Assignment assignment, DeclineReason reason) implements WorkerReport {}
 
-  /** A handler was started. */
-  record RunStarted(Assignment assignment) implements WorkerReport {}
-
   /** A handler ended. */
   record RunEnded(Assignment assignment, boolean succeeded) implements WorkerReport {}
 

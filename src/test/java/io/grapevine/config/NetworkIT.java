@@ -100,7 +100,6 @@ class NetworkIT {
     assertThat(meters)
         .contains(
             "grapevine_jobs_finished_total{kind=\"single\",outcome=\"succeeded\",type=\"echo\"}",
-            "grapevine_batches_active 0.0",
             "grapevine_outcomes_kept ",
             "grapevine_store_commits_seconds_sum ",
             "grapevine_store_writes_waiting ");

@@ -37,7 +37,6 @@ class OtherMetersTest {
     meters.workerReport(new WorkerReport.Refused(offer, RefusalReason.BUSY));
     meters.workerReport(new WorkerReport.Skipped(offer, WorkerReport.SkipReason.NOT_SAMPLED));
     meters.workerReport(new WorkerReport.Declined(assignment, DeclineReason.NO_BID));
-    meters.workerReport(new WorkerReport.RunStarted(assignment));
     meters.workerReport(new WorkerReport.RunEnded(assignment, true));
     meters.workerReport(new WorkerReport.RunEnded(assignment, false));
     meters.workerReport(new WorkerReport.ResultExpired(assignment));
@@ -100,7 +99,6 @@ class OtherMetersTest {
     assertThat(gauge("grapevine.dials")).isEqualTo(4);
     assertThat(gauge("grapevine.buffers")).isEqualTo(7);
     assertThat(gauge("grapevine.gossip.queued")).isEqualTo(8);
-    assertThat(gauge("grapevine.connections.limit")).isEqualTo(512);
     assertThat(gauge("grapevine.buffers.limit")).isEqualTo(1 << 20);
     assertThat(gauge("grapevine.gossip.queued.limit")).isEqualTo(1 << 21);
   }
@@ -117,13 +115,13 @@ class OtherMetersTest {
     meters.count(GossipCounter.SENT, "/grapevine/1/offers/echo", 3);
     meters.count(GossipCounter.MAILBOX_FULL, "", 4);
 
-    assertThat(count("grapevine.gossip.received", "topic", "offers")).isEqualTo(2);
-    assertThat(count("grapevine.gossip.accepted", "topic", "outcomes")).isEqualTo(1);
-    assertThat(count("grapevine.gossip.duplicates", "topic", "peers")).isEqualTo(1);
-    assertThat(count("grapevine.gossip.ignored", "topic", "other")).isEqualTo(1);
-    assertThat(count("grapevine.gossip.rejected", "topic", "other")).isEqualTo(1);
-    assertThat(count("grapevine.gossip.sent", "topic", "offers")).isEqualTo(3);
-    assertThat(count("grapevine.gossip.dropped", "reason", "mailbox_full")).isEqualTo(4);
+    assertThat(count("grapevine.gossip", "kind", "received", "topic", "offers")).isEqualTo(2);
+    assertThat(count("grapevine.gossip", "kind", "accepted", "topic", "outcomes")).isEqualTo(1);
+    assertThat(count("grapevine.gossip", "kind", "duplicate", "topic", "peers")).isEqualTo(1);
+    assertThat(count("grapevine.gossip", "kind", "ignored", "topic", "other")).isEqualTo(1);
+    assertThat(count("grapevine.gossip", "kind", "rejected", "topic", "other")).isEqualTo(1);
+    assertThat(count("grapevine.gossip", "kind", "sent", "topic", "offers")).isEqualTo(3);
+    assertThat(count("grapevine.gossip", "kind", "mailbox_full")).isEqualTo(4);
   }
 
   @Test

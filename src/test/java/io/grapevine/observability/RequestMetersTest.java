@@ -35,20 +35,6 @@ class RequestMetersTest {
   }
 
   @Test
-  void batchesAreCountedFromTheirAdmissionToTheirEnd() {
-    Job batch = service.given("echo", "1", Map.of());
-    JobStories.succeed(service, batch, "application/json", "{}");
-    meters.batchAdmitted(batch.id(), 40);
-    assertThat(registry.get("grapevine.batches.active").gauge().value()).isEqualTo(1);
-
-    service.history(batch.id()).forEach(meters::jobEvent);
-
-    assertThat(registry.get("grapevine.batches.active").gauge().value()).isZero();
-    assertThat(count("grapevine.batches.finished", "outcome", "succeeded")).isEqualTo(1);
-    assertThat(count("grapevine.batch.items")).isEqualTo(40);
-  }
-
-  @Test
   void resumedJobsAreCountedByTheirFormerRequester() {
     Job job = service.given("echo", "1", Map.of());
     List<JobEvent> history = new ArrayList<>(service.history(job.id()));

@@ -43,11 +43,6 @@ final class Listeners implements CoordinationListener {
   }
 
   @Override
-  public void batchAdmitted(JobId batch, int items) {
-    notifyEach(listener -> listener.batchAdmitted(batch, items));
-  }
-
-  @Override
   public void requestAnswered(Submission answer) {
     notifyEach(listener -> listener.requestAnswered(answer));
   }

@@ -324,11 +324,6 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   }
 
   private void notify(JobEvent event) {
-    if (event instanceof JobEvent.Submitted entry && entry.spec().isBatch()) {
-      batches
-          .progress(entry.job())
-          .ifPresent(progress -> listener.batchAdmitted(entry.job(), progress.items()));
-    }
     watches.tell(event);
     listener.jobEvent(event);
   }
