@@ -2,11 +2,9 @@ package io.grapevine.cli;
 
 import java.io.InputStream;
 import java.io.PrintStream;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.SequencedMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -34,40 +32,25 @@ public final class CommandLine {
   /** A name with a dot, which the peer checks at its start, or a switch of Spring Boot. */
   private static final Pattern SETTING = Pattern.compile("(?s)--([^=]+\\.[^=]+|debug|trace)(=.*)?");
 
-  /** The settings for options that other programs have. */
-  private static final Map<String, String> MEANT =
-      Map.of(
-          "--port",
-          "--server.port",
-          "-p",
-          "--server.port",
-          "--host",
-          "--server.address",
-          "--name",
-          "--grapevine.name");
+  private static final String USAGE =
+      """
+      Usage: java -jar grapevine.jar [COMMAND] [--SETTING=VALUE ...]
 
-  /** By name, in the order of the help. */
-  private final SequencedMap<String, Entry> commands = new LinkedHashMap<>();
+        (no command)  starts a peer
+        invite        prints the line that lets a new machine join
+        join          reads that line from standard input, joins its network and starts a peer
+        members       lists the machines of the network
+        remove NAME   removes a machine from the network
+        doctor        finds out what is wrong with the peer, and what to do
+        --version     prints the version
+
+      Commands ask the peer on this machine at port 8080; another one: --server.port=9090
+      """;
 
   private final Map<String, String> environment;
+  private final InputStream in;
   private final PrintStream out;
   private final PrintStream errors;
-
-  @FunctionalInterface
-  private interface Command {
-    /**
-     * @param arguments without the name of the command and without settings
-     * @param out gets the answer
-     * @throws CommandException with a sentence for the operator
-     */
-    void run(List<String> arguments, Settings settings, PrintStream out) throws CommandException;
-  }
-
-  /**
-   * @param usage the arguments, for the help
-   * @param summary one line for the help
-   */
-  private record Entry(String usage, String summary, Command command) {}
 
   /**
    * @param environment the variables of this process
@@ -78,21 +61,9 @@ public final class CommandLine {
   public CommandLine(
       Map<String, String> environment, InputStream in, PrintStream out, PrintStream errors) {
     this.environment = environment;
+    this.in = in;
     this.out = out;
     this.errors = errors;
-    add("invite", "", "prints the line that lets a new machine join", Commands::invite);
-    add(
-        JOIN,
-        "",
-        "reads that line from standard input, joins its network and starts a peer",
-        (arguments, settings, answers) -> Commands.join(arguments, settings, in, answers));
-    add("members", "", "lists the machines of the network", Commands::members);
-    add("remove", "NAME", "removes a machine from the network", Commands::remove);
-    add("doctor", "", "finds out what is wrong with the peer, and what to do", Commands::doctor);
-  }
-
-  private void add(String name, String usage, String summary, Command command) {
-    commands.put(name, new Entry(usage, summary, command));
   }
 
   /** Whether the arguments have anything but settings, so that {@link #run} has to read them. */
@@ -121,7 +92,7 @@ public final class CommandLine {
     List<String> all = List.of(arguments);
     List<String> words = all.stream().filter(argument -> !argument.startsWith("-")).toList();
     if (!isCommand(arguments) || all.stream().anyMatch(HELP::contains)) {
-      help();
+      out.print(USAGE);
       return DONE;
     }
     if (all.stream().anyMatch(VERSION::contains)) {
@@ -135,14 +106,20 @@ public final class CommandLine {
       unknown.forEach(option -> errors.println(unknownOption(option)));
       return UNKNOWN;
     }
-    Entry entry = commands.get(words.getFirst());
-    if (entry == null) {
-      errors.println(unknown(words.getFirst()));
-      return UNKNOWN;
-    }
+    Settings settings = new Settings(List.of(settings(arguments)), environment);
+    List<String> rest = words.subList(1, words.size());
     try {
-      Settings settings = new Settings(List.of(settings(arguments)), environment);
-      entry.command().run(words.subList(1, words.size()), settings, out);
+      switch (words.getFirst()) {
+        case "invite" -> Commands.invite(settings, out);
+        case JOIN -> Commands.join(rest, settings, in, out);
+        case "members" -> Commands.members(settings, out);
+        case "remove" -> Commands.remove(String.join(" ", rest), settings, out);
+        case "doctor" -> Commands.doctor(settings, out);
+        default -> {
+          errors.println(unknown(words.getFirst()));
+          return UNKNOWN;
+        }
+      }
       return words.getFirst().equals(JOIN) ? START : DONE;
     } catch (CommandException failed) {
       errors.println(failed.getMessage());
@@ -152,32 +129,22 @@ public final class CommandLine {
 
   private static String unknown(String word) {
     return word.contains("=")
-        ? "%s is no command. A setting begins with two dashes: --%s".formatted(word, word)
+        ? "A setting begins with two dashes: --%s=VALUE".formatted(word.split("=", 2)[0])
         : "There is no command %s. The commands are listed by: java -jar grapevine.jar help"
             .formatted(word);
   }
 
+  /** Names the setting for an option that other programs have. */
   private static String unknownOption(String option) {
     String[] parts = option.split("=", 2);
-    String meant = MEANT.get(parts[0]);
+    String value = parts.length > 1 ? parts[1] : "VALUE";
     String advice =
-        meant == null
-            ? "A setting has two dashes and its full name, as --grapevine.roles=worker"
-            : "Write %s=%s".formatted(meant, parts.length > 1 ? parts[1] : "VALUE");
+        switch (parts[0]) {
+          case "--port", "-p" -> "Write --server.port=" + value;
+          case "--host" -> "Write --server.address=" + value;
+          case "--name" -> "Write --grapevine.name=" + value;
+          default -> "A setting has two dashes and its full name, as --grapevine.roles=worker";
+        };
     return "There is no option %s. %s".formatted(parts[0], advice);
-  }
-
-  private void help() {
-    out.println("java -jar grapevine.jar [--SETTING=VALUE ...]");
-    out.println("    starts a peer");
-    commands.forEach(
-        (name, entry) -> {
-          out.printf("java -jar grapevine.jar %s%n", (name + " " + entry.usage()).strip());
-          out.printf("    %s%n", entry.summary());
-        });
-    out.println("java -jar grapevine.jar --version");
-    out.println("    prints the version");
-    out.println(
-        "Commands ask the peer on this machine at port 8080; another one: --server.port=9090");
   }
 }

@@ -21,8 +21,7 @@ final class Commands {
 
   private Commands() {}
 
-  static void invite(List<String> arguments, Settings settings, PrintStream out)
-      throws CommandException {
+  static void invite(Settings settings, PrintStream out) throws CommandException {
     JsonNode invitation = new PeerClient(settings).call("POST", "/api/v1/network/invitations");
     out.println("On the new machine, run:");
     out.println();
@@ -71,8 +70,7 @@ final class Commands {
     }
   }
 
-  static void members(List<String> arguments, Settings settings, PrintStream out)
-      throws CommandException {
+  static void members(Settings settings, PrintStream out) throws CommandException {
     for (JsonNode member : new PeerClient(settings).call("GET", MEMBERS).path("items")) {
       out.printf("%-24s %-14s %s%n", name(member), state(member), member.path("peerId").asString());
     }
@@ -89,17 +87,16 @@ final class Commands {
     return member.path("connected").asBoolean() ? "connected" : "not connected";
   }
 
-  static void remove(List<String> arguments, Settings settings, PrintStream out)
-      throws CommandException {
-    String wanted = String.join(" ", arguments);
+  static void remove(String wanted, Settings settings, PrintStream out) throws CommandException {
     PeerClient peer = new PeerClient(settings);
-    List<JsonNode> found =
+    List<String> found =
         peer.call("GET", MEMBERS)
             .path("items")
             .valueStream()
             .filter(
                 member ->
                     name(member).equals(wanted) || member.path("peerId").asString().equals(wanted))
+            .map(member -> member.path("peerId").asString())
             .toList();
     if (found.isEmpty()) {
       throw new CommandException(
@@ -109,21 +106,16 @@ final class Commands {
     if (found.size() > 1) {
       throw new CommandException(
           "Several members have the name %s. Give the peer id instead, one of: %s"
-              .formatted(
-                  wanted,
-                  String.join(
-                      ", ",
-                      found.stream().map(member -> member.path("peerId").asString()).toList())));
+              .formatted(wanted, String.join(", ", found)));
     }
-    peer.call("DELETE", MEMBERS + "/" + found.getFirst().path("peerId").asString());
+    peer.call("DELETE", MEMBERS + "/" + found.getFirst());
     out.printf(
         "%s is removed. The others close their connections with it, and machines that are off do so"
             + " when they are back.%n",
         wanted);
   }
 
-  static void doctor(List<String> arguments, Settings settings, PrintStream out)
-      throws CommandException {
+  static void doctor(Settings settings, PrintStream out) throws CommandException {
     JsonNode findings = new PeerClient(settings).call("GET", "/api/v1/doctor").path("findings");
     int wrong = 0;
     for (JsonNode finding : findings) {

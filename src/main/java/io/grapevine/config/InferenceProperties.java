@@ -2,6 +2,7 @@ package io.grapevine.config;
 
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.HttpUrl;
+import jakarta.validation.constraints.Min;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -23,7 +24,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 public record InferenceProperties(
     @DefaultValue({OLLAMA, LLAMA_CPP, LM_STUDIO, VLLM}) List<String> servers,
     @Nullable String key,
-    @Nullable Integer slots) {
+    @Min(1) @Nullable Integer slots) {
   private static final String OLLAMA = "http://127.0.0.1:11434";
   private static final String LLAMA_CPP = "http://127.0.0.1:8080";
   private static final String LM_STUDIO = "http://127.0.0.1:1234";
@@ -79,14 +80,10 @@ public record InferenceProperties(
    *
    * @param parallel the value of OLLAMA_NUM_PARALLEL. It belongs to another program, so a value
    *     that is no count is ignored
-   * @throws StartupException if the setting is below 1
    */
   int slotsOr(String parallel) {
     if (slots == null) {
       return COUNT.matcher(parallel).matches() ? Integer.parseInt(parallel) : 1;
-    }
-    if (slots < 1) {
-      throw new StartupException("grapevine.inference.slots is " + slots + "; set it to 1 or more");
     }
     return slots;
   }

@@ -31,11 +31,10 @@ final class MembershipLoader {
   /**
    * The network of the peer.
    *
-   * @param listen where the peer listens
    * @param identity the peer's key file, beside which it keeps the keys of its network
    * @throws StartupException if the peer has peers to dial and no key, or a key cannot be read
    */
-  static Membership of(NetworkProperties properties, List<Multiaddr> listen, Path identity) {
+  static Membership of(NetworkProperties properties, Path identity) {
     try {
       if (properties.open()) {
         return Membership.open();
@@ -49,7 +48,7 @@ final class MembershipLoader {
       if (kept.isPresent()) {
         return Membership.kept(file, kept.get());
       }
-      return isReachable(listen) ? found(properties, file) : Membership.open();
+      return isReachable(properties.listen()) ? found(properties, file) : Membership.open();
     } catch (IOException unusable) {
       throw new StartupException(String.valueOf(unusable.getMessage()), unusable);
     }

@@ -34,7 +34,7 @@ class PeerConfiguration {
 
   @Bean
   Membership membership(NetworkProperties network, IdentityProperties identity) {
-    return MembershipLoader.of(network, network.listen(), identity.keyFile());
+    return MembershipLoader.of(network, identity.keyFile());
   }
 
   /** Not named {@code store}, which is the name of its health. */

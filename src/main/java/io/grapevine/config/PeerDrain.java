@@ -9,8 +9,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Drains the peers of this process before anything else stops. HTTP still answers, so that clients
- * can read their jobs; new jobs get a 503. All peers drain at the same time.
+ * Drains the peers of this process before anything else stops, which is the default phase. HTTP
+ * still answers, so that clients can read their jobs; new jobs get a 503. All peers drain at the
+ * same time.
  */
 final class PeerDrain implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(PeerDrain.class);
@@ -45,11 +46,5 @@ final class PeerDrain implements SmartLifecycle {
   @Override
   public boolean isRunning() {
     return running;
-  }
-
-  /** Highest stops first; the web server comes later. */
-  @Override
-  public int getPhase() {
-    return DEFAULT_PHASE;
   }
 }

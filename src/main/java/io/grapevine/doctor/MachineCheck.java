@@ -23,7 +23,7 @@ public final class MachineCheck implements Supplier<List<Finding>> {
   private final Supplier<Map<WorkType, String>> obstacles;
 
   /**
-   * @param data directory in which the peer keeps its files
+   * @param data existing directory in which the peer keeps its files
    * @param offDuty why the settings of the machine allow no work at the moment
    * @param obstacles work types that cannot be done at the moment, and why
    */
@@ -31,11 +31,11 @@ public final class MachineCheck implements Supplier<List<Finding>> {
       Supplier<JobJournal.Health> store,
       Path data,
       Supplier<Optional<String>> offDuty,
-      Supplier<? extends Map<WorkType, String>> obstacles) {
+      Supplier<Map<WorkType, String>> obstacles) {
     this.store = store;
     this.data = data;
     this.offDuty = offDuty;
-    this.obstacles = obstacles::get;
+    this.obstacles = obstacles;
   }
 
   @Override
@@ -72,13 +72,9 @@ public final class MachineCheck implements Supplier<List<Finding>> {
   }
 
   private Finding disk() {
-    Path existing = data.toAbsolutePath();
-    while (existing.getParent() != null && !Files.isDirectory(existing)) {
-      existing = existing.getParent();
-    }
     try {
-      long free = Files.getFileStore(existing).getUsableSpace();
-      String message = "%s has %.1f GB of free disk space.".formatted(existing, free / 1e9);
+      long free = Files.getFileStore(data).getUsableSpace();
+      String message = "%s has %.1f GB of free disk space.".formatted(data, free / 1e9);
       return free < FREE_BYTES_MIN
           ? Finding.warning(
               "disk",
@@ -88,7 +84,7 @@ public final class MachineCheck implements Supplier<List<Finding>> {
     } catch (IOException unreadable) {
       return Finding.warning(
           "disk",
-          "The free space of %s cannot be read: %s.".formatted(existing, unreadable.getMessage()),
+          "The free space of %s cannot be read: %s.".formatted(data, unreadable.getMessage()),
           "Check that the directory of grapevine.identity.key-file can be read.");
     }
   }

@@ -4,7 +4,6 @@ import io.grapevine.coordination.Finding;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Supplier;
@@ -34,10 +33,11 @@ public final class PeerDoctor implements Finding.Doctor {
     if (clock.instant().isBefore(examinedAt.plus(FRESH))) {
       return latest;
     }
-    List<Finding> found = new ArrayList<>();
-    checks.forEach(check -> found.addAll(check.get()));
-    found.sort(Comparator.comparing(Finding::severity));
-    latest = List.copyOf(found);
+    latest =
+        checks.stream()
+            .flatMap(check -> check.get().stream())
+            .sorted(Comparator.comparing(Finding::severity))
+            .toList();
     examinedAt = clock.instant();
     return latest;
   }

@@ -56,7 +56,7 @@ class CommandLineTest {
   void settingWithoutDashesIsRecognised() {
     assertThat(commands.run("server.port=9090")).isEqualTo(CommandLine.UNKNOWN);
 
-    assertThat(errors.toString(UTF_8)).contains("--server.port=9090");
+    assertThat(errors.toString(UTF_8)).contains("--server.port=").doesNotContain("9090");
   }
 
   @Test

@@ -46,8 +46,6 @@ class InferencePropertiesTest {
     assertThat(bound(Map.of()).slotsOr("0")).isEqualTo(1);
     assertThat(bound(Map.of()).slotsOr("4")).isEqualTo(4);
     assertThat(bound(Map.of("GRAPEVINE_INFERENCE_SLOTS", "2")).slotsOr("4")).isEqualTo(2);
-    assertThatThrownBy(() -> bound(Map.of("GRAPEVINE_INFERENCE_SLOTS", "0")).slotsOr(""))
-        .isInstanceOf(StartupException.class);
   }
 
   @Test

@@ -142,6 +142,7 @@ class SettingsCheckTest {
         "worker.processors | many | not a whole number",
         "worker.processors | -1 | must be greater than or equal to 0",
         "worker.work-types | echo,Re_Size | Re_Size",
+        "inference.slots | 0 | must be greater than or equal to 1",
         "roles | boss | REQUESTER",
         "roles | '' | must be requester, worker, or both",
         "http.endpoints.resize.concurrency | many | not a whole number",
