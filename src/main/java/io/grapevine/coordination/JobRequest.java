@@ -1,6 +1,5 @@
 package io.grapevine.coordination;
 
-import io.grapevine.crawl.CrawlLimits;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JobOptions;
@@ -30,9 +29,9 @@ public record JobRequest(
     JobOptions options,
     String client,
     @Nullable String idempotencyKey) {
-  /** Whether the request is for a batch or a crawl: its payload has one item per line. */
+  /** Whether the request is for a batch: its payload has one item per line. */
   public boolean isBatch() {
-    return payload.mediaType().equals(ShareFormat.ITEMS_MEDIA_TYPE) || CrawlLimits.isCrawl(payload);
+    return ShareFormat.isBatch(payload);
   }
 
   /** The idempotency key as the journal knows it, with a digest of the request. */

@@ -1,5 +1,6 @@
 package io.grapevine.coordination;
 
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
@@ -16,5 +17,10 @@ public interface WorkCatalog {
   /** The requirements for a worker that follow from a payload. */
   default Requirements requirements(WorkType type, Content payload) {
     return Requirements.NONE;
+  }
+
+  /** The plan for a batch with these items. Its methods do not throw. */
+  default BatchPlan plan(WorkType type, Content items) {
+    return BatchPlan.FIXED;
   }
 }

@@ -8,7 +8,7 @@ package io.grapevine.job;
  * @param payload for the handler: one JSON value without line breaks
  */
 public record BatchItem(int number, int attempt, Bytes payload) {
-  /** Most items of a batch, those included that a crawl adds to it. */
+  /** Most items of a batch, further ones included. */
   public static final int NUMBER_MAX = 400_000;
 
   /** Most attempts that are counted. */

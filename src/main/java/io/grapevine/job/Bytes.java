@@ -1,5 +1,7 @@
 package io.grapevine.job;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.util.Arrays;
 import java.util.HexFormat;
 
@@ -27,6 +29,11 @@ public final class Bytes {
    */
   public byte[] array() {
     return content;
+  }
+
+  /** The bytes as a text in UTF-8. */
+  public String text() {
+    return new String(array(), UTF_8);
   }
 
   @Override

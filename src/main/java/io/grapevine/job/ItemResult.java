@@ -7,6 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -149,6 +150,23 @@ public record ItemResult(int item, Kind kind, Bytes text) {
 
   private boolean isTriedAgain() {
     return kind == Kind.RETRYABLE || kind == Kind.DEFERRED;
+  }
+
+  /** The result, if the item has succeeded with JSON. */
+  public Optional<String> json() {
+    Matcher head = head(text.array());
+    if (!"\"result\":".equals(head.group(2))) {
+      return Optional.empty();
+    }
+    String line = text.text();
+    return Optional.of(line.substring(head.end(), line.lastIndexOf('}')));
+  }
+
+  /** The line with one more member after the number of the item. */
+  public byte[] lineWith(String name, String value) {
+    String line = text.text();
+    String member = "," + JsonText.quoted(name) + ":" + JsonText.quoted(value);
+    return new StringBuilder(line).insert(line.indexOf(','), member).toString().getBytes(UTF_8);
   }
 
   /** The same without the content of the result. */

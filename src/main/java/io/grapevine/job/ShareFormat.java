@@ -30,7 +30,16 @@ public final class ShareFormat {
   private static final Pattern HEAD =
       Pattern.compile("\\{\"item\":([0-9]{1,9}),\"attempt\":([0-9]{1,9}),\"payload\":");
 
+  /** The second form has parameters for the {@link BatchPlan}. */
+  private static final Pattern ITEMS =
+      Pattern.compile(ITEMS_MEDIA_TYPE + "|application/vnd\\.grapevine\\.[a-z]+\\+x-ndjson;.+");
+
   private ShareFormat() {}
+
+  /** Whether this is the payload of a batch. */
+  public static boolean isBatch(Content payload) {
+    return ITEMS.matcher(payload.mediaType()).matches();
+  }
 
   /** Whether this is the payload of a share. */
   public static boolean isShare(Content payload) {

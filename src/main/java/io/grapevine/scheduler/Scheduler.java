@@ -1,6 +1,6 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.crawl.CrawlLimits;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
@@ -49,6 +50,7 @@ import org.jspecify.annotations.Nullable;
 public final class Scheduler {
   private final SchedulerConfig config;
   private final Supplier<JobId> ids;
+  private final Function<JobSpec, BatchPlan> plans;
   private final Effects effects;
   private final JobQueue queue;
   private final Dispatcher dispatcher;
@@ -84,14 +86,17 @@ public final class Scheduler {
    * @param ids creates ids for the shares of batches, each later than all before
    * @param workDone seconds of work that each worker has done for any requester
    * @param capable number of peers that announce a work type; 0 if none is known
+   * @param plans the plan of each batch
    */
   public Scheduler(
       SchedulerConfig config,
       Supplier<JobId> ids,
       ToDoubleFunction<PeerId> workDone,
-      ToIntFunction<WorkType> capable) {
+      ToIntFunction<WorkType> capable,
+      Function<JobSpec, BatchPlan> plans) {
     this.config = config;
     this.ids = ids;
+    this.plans = plans;
     this.effects = new Effects(config.writesMax());
     this.queue = new JobQueue(config.queue());
     this.dispatcher = new Dispatcher(config, queue, new Jobs(), workDone, capable);
@@ -134,10 +139,10 @@ public final class Scheduler {
       }
       case SchedulerEvent.HistoriesRead(var read, var histories) -> recover(read, histories);
       case SchedulerEvent.HistoriesUnreadable() -> recovery.retry(now);
-      case SchedulerEvent.ShareRead(var result, var links) -> batches.shareRead(result, links);
+      case SchedulerEvent.ShareRead(var result, var found) -> batches.shareRead(result, found);
       case SchedulerEvent.ShareUnfinished(var share) -> batches.shareUnfinished(share);
-      case SchedulerEvent.SharesRead(var batch, var ended, var open, var links) ->
-          batches.sharesRead(batch, ended, open, links);
+      case SchedulerEvent.SharesRead(var batch, var ended, var open, var found) ->
+          batches.sharesRead(batch, ended, open, found);
       case SchedulerEvent.SharesUnreadable(var batch) -> batches.sharesUnreadable(batch);
       case SchedulerEvent.EffectFailed(var job, var effect, var fault) -> fault(job, effect, fault);
       case SchedulerEvent.OwnershipLost() -> loseOwnership();
@@ -671,13 +676,18 @@ public final class Scheduler {
     }
 
     @Override
-    public void readShare(JobId share, CrawlLimits limits) {
-      effects.add(new SchedulerEffect.ReadShare(share, limits));
+    public BatchPlan plan(JobSpec batch) {
+      return plans.apply(batch);
     }
 
     @Override
-    public void readShares(JobId batch, CrawlLimits limits) {
-      effects.add(new SchedulerEffect.ReadShares(batch, limits));
+    public void readShare(JobId share, BatchPlan plan) {
+      effects.add(new SchedulerEffect.ReadShare(share, plan));
+    }
+
+    @Override
+    public void readShares(JobId batch, BatchPlan plan) {
+      effects.add(new SchedulerEffect.ReadShares(batch, plan));
     }
 
     @Override

@@ -1,8 +1,8 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.crawl.CrawlLimits;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
@@ -108,16 +108,16 @@ public sealed interface SchedulerEffect {
   /**
    * Read how a share ended.
    *
-   * @param limits for the links in its results
+   * @param plan finds further items in its results
    */
-  record ReadShare(JobId share, CrawlLimits limits) implements SchedulerEffect {}
+  record ReadShare(JobId share, BatchPlan plan) implements SchedulerEffect {}
 
   /**
    * Read all shares of a batch.
    *
-   * @param limits for the links in their results
+   * @param plan finds further items in their results
    */
-  record ReadShares(JobId batch, CrawlLimits limits) implements SchedulerEffect {}
+  record ReadShares(JobId batch, BatchPlan plan) implements SchedulerEffect {}
 
   /** The progress of a batch has changed. */
   record BatchProgressed(JobId batch, BatchProgress progress) implements SchedulerEffect {}

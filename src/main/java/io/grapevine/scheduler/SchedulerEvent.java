@@ -1,12 +1,12 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.crawl.FoundLinks;
 import io.grapevine.job.Bid;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Refusal;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.batch.FoundItems;
 import io.grapevine.scheduler.batch.ShareResult;
 import java.util.List;
 import java.util.Map;
@@ -78,9 +78,9 @@ public sealed interface SchedulerEvent {
    * The answer to {@link SchedulerEffect.ReadShare} for a share that is over.
    *
    * @param result without the contents
-   * @param links in the contents
+   * @param found further items in the contents
    */
-  record ShareRead(ShareResult result, FoundLinks links) implements SchedulerEvent {}
+  record ShareRead(ShareResult result, FoundItems found) implements SchedulerEvent {}
 
   /** The answer to {@link SchedulerEffect.ReadShare} if the share is not over, or unreadable. */
   record ShareUnfinished(JobId share) implements SchedulerEvent {}
@@ -90,9 +90,9 @@ public sealed interface SchedulerEvent {
    *
    * @param ended shares that are over, in the order in which they were begun
    * @param open shares without an outcome
-   * @param links in the contents of the results
+   * @param found further items in the contents of the results
    */
-  record SharesRead(JobId batch, List<ShareResult> ended, List<JobSpec> open, FoundLinks links)
+  record SharesRead(JobId batch, List<ShareResult> ended, List<JobSpec> open, FoundItems found)
       implements SchedulerEvent {}
 
   /** The shares of a batch cannot be read now. */

@@ -1,5 +1,6 @@
 package io.grapevine.work;
 
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
 import io.grapevine.job.Model;
 import io.grapevine.job.Readiness;
@@ -57,6 +58,17 @@ public interface WorkHandler {
    */
   default Requirements requirements(Content payload) {
     return Requirements.NONE;
+  }
+
+  /**
+   * The plan for a batch of this type. With it, results can add further items to their batch.
+   * Called at the peer that has accepted the batch; it must return at once.
+   *
+   * @param items as they were submitted, one per line; empty if the batch is over and they were
+   *     deleted
+   */
+  default BatchPlan plan(Content items) {
+    return BatchPlan.FIXED;
   }
 
   /** The language models that this handler has at the moment; called once a second. */

@@ -97,10 +97,7 @@ class PackageArrowsArchTest {
 
   @ArchTest static final ArchRule ledgerSeesJob = only("ledger", "job", "libp2p.peer", "org.slf4j");
 
-  @ArchTest
-  static final ArchRule schedulerSeesJob = only("scheduler", "crawl", "job", "libp2p.peer");
-
-  @ArchTest static final ArchRule crawlSeesJob = only("crawl", "job", "tools.jackson.core");
+  @ArchTest static final ArchRule schedulerSeesJob = only("scheduler", "job", "libp2p.peer");
 
   @ArchTest static final ArchRule workerSeesJob = only("worker", "job", "libp2p.peer");
 
@@ -109,7 +106,6 @@ class PackageArrowsArchTest {
       only(
           "coordination",
           "job",
-          "crawl",
           "scheduler",
           "worker",
           "ledger",

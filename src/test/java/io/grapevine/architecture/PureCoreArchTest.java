@@ -31,7 +31,6 @@ import java.util.concurrent.ThreadLocalRandom;
 class PureCoreArchTest {
   private static final String[] CORES = {
     "io.grapevine.scheduler..",
-    "io.grapevine.crawl..",
     "io.grapevine.worker..",
     "io.grapevine.job..",
     "io.grapevine.limits..",

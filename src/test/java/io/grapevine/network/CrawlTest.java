@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
-import io.grapevine.crawl.CrawlLimits;
-import io.grapevine.crawl.Scope;
+import io.grapevine.job.BatchPlan;
+import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
@@ -27,6 +27,8 @@ import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
 import io.grapevine.work.runner.RunnerConfig;
+import io.grapevine.work.web.CrawlPlan;
+import io.grapevine.work.web.Scope;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -38,6 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,6 +59,7 @@ class CrawlTest {
   private static final WorkType PAGE = new WorkType("page");
   private static final String SITE = "https://example.com/";
   private static final int SLOTS = 4;
+  private static final int PAGES_BEFORE_GATE = 900;
   private static final Duration PATIENCE = Duration.ofSeconds(40);
 
   private static final JournalConfig KEPT =
@@ -65,6 +69,10 @@ class CrawlTest {
   private final Map<String, Integer> fetched = new ConcurrentHashMap<>();
   private final List<AutoCloseable> open = new ArrayList<>();
   private final List<TestPeer> workers = new ArrayList<>();
+
+  /** Keeps a crawl from ending before the test has interrupted it. */
+  private final CountDownLatch gate = new CountDownLatch(1);
+
   @TempDir private Path directory;
 
   /**
@@ -98,10 +106,17 @@ class CrawlTest {
     }
 
     @Override
+    public BatchPlan plan(Content pages) {
+      return CrawlPlan.of(pages);
+    }
+
+    @Override
     public WorkResult run(JobContext job) throws WorkException, InterruptedException {
       String url = job.payloadAs(Payload.class).url();
       fetched.merge(url, 1, Integer::sum);
-      Thread.sleep(5);
+      if (fetched.size() > PAGES_BEFORE_GATE) {
+        gate.await();
+      }
       int page = Integer.parseInt(url.substring(SITE.length()));
       if (page % 7 == 6) {
         throw WorkException.permanent("there is no such page");
@@ -134,6 +149,7 @@ class CrawlTest {
 
   @AfterEach
   void stop() throws Exception {
+    gate.countDown();
     for (AutoCloseable one : open.reversed()) {
       one.close();
     }
@@ -143,7 +159,7 @@ class CrawlTest {
   @Test
   void crawlFetchesEachPageOnce() throws Exception {
     TestPeer requester = requester(database());
-    JobId crawl = submit(requester, CrawlLimits.PAGES_MAX, 300);
+    JobId crawl = submit(requester, CrawlPlan.PAGES_MAX, 300);
     Job job = requester.coordination.await(crawl, PATIENCE).orElseThrow();
     assertThat(job.status()).as("although pages are missing").isEqualTo(JobStatus.SUCCEEDED);
     Map<String, JsonNode> pages = results(requester, crawl);
@@ -161,13 +177,14 @@ class CrawlTest {
   void restartedRequesterContinuesTheCrawl() throws Exception {
     Database database = database();
     TestPeer before = requester(database);
-    JobId crawl = submit(before, CrawlLimits.PAGES_MAX, 1_000);
+    JobId crawl = submit(before, CrawlPlan.PAGES_MAX, 1_000);
     await()
         .atMost(PATIENCE)
         .until(() -> before.coordination.batches().progress(crawl).orElseThrow().succeeded() > 200);
     Map<String, JsonNode> delivered = results(before, crawl);
     database.close();
     before.kill();
+    gate.countDown();
 
     TestPeer again = requester(database());
     assertThat(again.coordination.await(crawl, PATIENCE).orElseThrow().status())
@@ -180,7 +197,7 @@ class CrawlTest {
   @Test
   void cancelledCrawlKeepsItsPages() throws Exception {
     TestPeer requester = requester(database());
-    JobId crawl = submit(requester, CrawlLimits.PAGES_MAX, CrawlLimits.PAGES_MAX);
+    JobId crawl = submit(requester, CrawlPlan.PAGES_MAX, CrawlPlan.PAGES_MAX);
     await()
         .atMost(PATIENCE)
         .until(
@@ -196,7 +213,7 @@ class CrawlTest {
         requester.coordination.submit(
             new JobRequest(
                 PAGE,
-                CrawlLimits.payload(depth, pagesMax, Scope.HOST, List.of(SITE + 0), ""),
+                CrawlPlan.payload(depth, pagesMax, Scope.HOST, List.of(SITE + 0), ""),
                 JobOptions.DEFAULTS,
                 "",
                 null));
@@ -224,10 +241,11 @@ class CrawlTest {
   }
 
   private TestPeer requester(Database database) throws IOException {
+    SqlJobJournal journal =
+        SqlJobJournal.open(database, identity.peerId(), KEPT, InstantSource.system());
+    HandlerCatalog catalog = new HandlerCatalog(List.of(new Site()));
     TestPeer requester =
-        TestPeer.requester(
-            identity,
-            SqlJobJournal.open(database, identity.peerId(), KEPT, InstantSource.system()));
+        TestPeer.of(() -> Networks.own(identity), setup -> setup.journal(journal).catalog(catalog));
     open.add(requester);
     for (TestPeer worker : workers) {
       worker.connect(requester);

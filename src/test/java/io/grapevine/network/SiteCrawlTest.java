@@ -7,9 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
-import io.grapevine.crawl.CrawlLimits;
-import io.grapevine.crawl.PageUrl;
-import io.grapevine.crawl.Scope;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
@@ -23,7 +20,10 @@ import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
 import io.grapevine.work.runner.RunnerConfig;
 import io.grapevine.work.web.AllowedTarget;
+import io.grapevine.work.web.CrawlPlan;
 import io.grapevine.work.web.NameResolver;
+import io.grapevine.work.web.PageUrl;
+import io.grapevine.work.web.Scope;
 import io.grapevine.work.web.ScrapeConfig;
 import io.grapevine.work.web.WebScrapeHandler;
 import java.io.IOException;
@@ -101,8 +101,7 @@ class SiteCrawlTest {
     try (server;
         WebScrapeHandler handler = handler(Duration.ZERO, (type, site, interval) -> Duration.ZERO);
         TestPeer peer = peer(handler, 4)) {
-      JobId crawl =
-          submit(peer, CrawlLimits.payload(CrawlLimits.PAGES_MAX, 60, Scope.HOST, start, ""));
+      JobId crawl = submit(peer, CrawlPlan.payload(CrawlPlan.PAGES_MAX, 60, Scope.HOST, start, ""));
       assertThat(peer.coordination.await(crawl, PATIENCE).orElseThrow().status())
           .isEqualTo(JobStatus.SUCCEEDED);
       Map<String, JsonNode> pages = pages(peer, crawl, origin);
@@ -135,7 +134,7 @@ class SiteCrawlTest {
       try (server;
           WebScrapeHandler handler = handler(Duration.ofSeconds(1), pace);
           TestPeer peer = peer(handler, 2)) {
-        JobId crawl = submit(peer, CrawlLimits.payload(0, 20, Scope.HOST, pages, ""));
+        JobId crawl = submit(peer, CrawlPlan.payload(0, 20, Scope.HOST, pages, ""));
         await()
             .atMost(PATIENCE)
             .until(
@@ -162,13 +161,15 @@ class SiteCrawlTest {
 
   private static TestPeer peer(WebScrapeHandler handler, int slots) throws IOException {
     TreeMap<WorkType, Integer> types = new TreeMap<>(Map.of(TYPE, slots));
+    HandlerCatalog catalog = new HandlerCatalog(List.of(handler));
     return TestPeer.of(
         Networks.OWN,
         setup ->
-            setup.worker(
-                Settings.worker(types).config(),
-                new HandlerRunner(
-                    new HandlerCatalog(List.of(handler)), types, RunnerConfig.defaults())));
+            setup
+                .catalog(catalog)
+                .worker(
+                    Settings.worker(types).config(),
+                    new HandlerRunner(catalog, types, RunnerConfig.defaults())));
   }
 
   private static JobId submit(TestPeer peer, Content pages) {

@@ -9,12 +9,11 @@ import static io.grapevine.testing.JobSamples.reservation;
 import static io.grapevine.testing.JobSamples.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.crawl.CrawlLimits;
-import io.grapevine.crawl.FoundLinks;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.BatchItem;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Bid;
 import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
@@ -33,6 +32,7 @@ import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.Comparables;
+import io.grapevine.scheduler.batch.FoundItems;
 import io.grapevine.scheduler.batch.ShareResult;
 import io.grapevine.testing.Settings;
 import java.nio.charset.StandardCharsets;
@@ -112,7 +112,7 @@ final class SchedulerFixture {
   }
 
   SchedulerFixture(SchedulerConfig config) {
-    scheduler = new Scheduler(config, () -> job(shares++), _ -> 0, _ -> 0);
+    scheduler = new Scheduler(config, () -> job(shares++), _ -> 0, _ -> 0, _ -> BatchPlan.FIXED);
   }
 
   static Bid bid(long offer, int worker, int slots) {
@@ -247,8 +247,8 @@ final class SchedulerFixture {
       case SchedulerEffect.Dial dial -> dialled(dial);
       case SchedulerEffect.SendPayload payload -> later(LATENCY, () -> work(payload.attempt()));
       case SchedulerEffect.AbandonAttempt(AttemptId attempt, AttemptEnd _) -> free(attempt);
-      case SchedulerEffect.ReadShare(JobId share, CrawlLimits limits) ->
-          later(LATENCY, () -> readShare(share, limits));
+      case SchedulerEffect.ReadShare(JobId share, BatchPlan plan) ->
+          later(LATENCY, () -> readShare(share, plan));
       default -> {}
     }
   }
@@ -330,7 +330,7 @@ final class SchedulerFixture {
   }
 
   /** Each item of a share that succeeded has a result. */
-  private void readShare(JobId id, CrawlLimits limits) {
+  private void readShare(JobId id, BatchPlan plan) {
     List<JobEvent> history = journal.getOrDefault(id, List.of());
     if (history.isEmpty() || !(history.getLast() instanceof JobEvent.Concluded end)) {
       handle(new SchedulerEvent.ShareUnfinished(id));
@@ -354,7 +354,7 @@ final class SchedulerFixture {
             history.stream().anyMatch(JobEvent.AttemptStarted.class::isInstance),
             end.at(),
             null);
-    handle(new SchedulerEvent.ShareRead(result, new FoundLinks(limits)));
+    handle(new SchedulerEvent.ShareRead(result, new FoundItems(plan)));
   }
 
   // Questions

@@ -1,6 +1,7 @@
 package io.grapevine.simulation;
 
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -53,7 +54,8 @@ final class SimulatedRequester {
   }
 
   private Scheduler newScheduler() {
-    return new Scheduler(config, world::nextJob, _ -> 0, _ -> network.peers().size());
+    return new Scheduler(
+        config, world::nextJob, _ -> 0, _ -> network.peers().size(), _ -> BatchPlan.FIXED);
   }
 
   SchedulerConfig config() {

@@ -8,6 +8,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.journal.FinishedShares;
 import io.grapevine.coordination.journal.JournalBatchResults;
 import io.grapevine.coordination.journal.ShareResultReader;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.ItemResult;
@@ -407,7 +408,8 @@ final class Simulation {
         .forEach(share -> shares.add(share, true));
     shares.complete();
     Job job = journal.find(batch.job.id()).orElseThrow();
-    JournalBatchResults results = new JournalBatchResults(journal, job, items, shares, 0);
+    JournalBatchResults results =
+        new JournalBatchResults(journal, job, BatchPlan.FIXED, items, shares, 0);
     List<Integer> seen = new ArrayList<>();
     try {
       Optional<byte[]> lines = results.next(Duration.ZERO);

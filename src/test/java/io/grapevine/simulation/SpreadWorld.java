@@ -9,6 +9,7 @@ import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.BatchItem;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.ItemResult;
@@ -182,7 +183,11 @@ final class SpreadWorld {
       this.id = id;
       this.scheduler =
           new Scheduler(
-              Settings.scheduler(id), SpreadWorld.this::nextJob, _ -> 0, _ -> machines.size());
+              Settings.scheduler(id),
+              SpreadWorld.this::nextJob,
+              _ -> 0,
+              _ -> machines.size(),
+              _ -> BatchPlan.FIXED);
     }
 
     JobId submit(double seconds) {

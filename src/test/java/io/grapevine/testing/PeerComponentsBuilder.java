@@ -24,7 +24,7 @@ import java.util.random.RandomGenerator;
 /** Builds a peer that runs no work itself, unless {@link #worker} is called. */
 public final class PeerComponentsBuilder {
   private final JobNetwork network;
-  private final WorkCatalog catalog;
+  private WorkCatalog catalog;
   private final OutcomeVerifier verifier;
   private JobJournal journal;
   private WorkerConfig worker = Settings.worker(Map.of()).config();
@@ -46,6 +46,11 @@ public final class PeerComponentsBuilder {
 
   public PeerComponentsBuilder journal(JobJournal value) {
     journal = value;
+    return this;
+  }
+
+  public PeerComponentsBuilder catalog(WorkCatalog value) {
+    catalog = value;
     return this;
   }
 

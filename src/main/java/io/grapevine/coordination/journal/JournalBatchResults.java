@@ -1,12 +1,9 @@
 package io.grapevine.coordination.journal;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobJournal;
-import io.grapevine.crawl.CrawlLimits;
-import io.grapevine.crawl.Page;
 import io.grapevine.job.BatchItem;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
@@ -36,10 +33,10 @@ public final class JournalBatchResults implements BatchResults {
   private final FinishedShares shares;
   private ItemTally tally;
 
-  /** Pages of a crawl that have no line yet. */
-  private final Map<Integer, String> pages = new HashMap<>();
+  /** Keys of the items that have no line yet, if the batch grows. */
+  private final Map<Integer, String> keys = new HashMap<>();
 
-  private final boolean isCrawl;
+  private final BatchPlan plan;
   private int place;
   private boolean over;
 
@@ -49,18 +46,18 @@ public final class JournalBatchResults implements BatchResults {
   /**
    * Reads the shares from the first on, also those whose lines are left out.
    *
-   * @param items of the batch; a crawl may have more
+   * @param items that were submitted
    * @param shares the finished shares, and those that will finish
    * @param after as for {@link io.grapevine.coordination.BatchService#results}
    */
   public JournalBatchResults(
-      JobJournal journal, Job batch, int items, FinishedShares shares, int after) {
+      JobJournal journal, Job batch, BatchPlan plan, int items, FinishedShares shares, int after) {
     this.journal = journal;
     this.batch = batch;
-    this.items = items;
+    this.items = plan.growth().isAllowed() ? 0 : items;
     this.shares = shares;
-    this.isCrawl = CrawlLimits.isCrawl(batch.spec().payload());
-    this.tally = new ItemTally(batch.spec(), isCrawl ? 0 : items);
+    this.plan = plan;
+    this.tally = new ItemTally(batch.spec(), this.items);
     this.after = after;
   }
 
@@ -101,8 +98,8 @@ public final class JournalBatchResults implements BatchResults {
     after = 0;
     place = 0;
     over = false;
-    pages.clear();
-    tally = new ItemTally(batch.spec(), isCrawl ? 0 : items);
+    keys.clear();
+    tally = new ItemTally(batch.spec(), items);
   }
 
   @Override
@@ -119,12 +116,10 @@ public final class JournalBatchResults implements BatchResults {
   }
 
   private byte[] settled(ShareResult share) {
-    if (isCrawl) {
-      for (BatchItem item : share.items()) {
-        tally.grow(item.number());
-        if (!tally.isSettled(item.number())) {
-          pages.put(item.number(), Page.url(item.payload()));
-        }
+    for (BatchItem item : share.items()) {
+      tally.grow(item.number());
+      if (plan.growth().isAllowed() && !tally.isSettled(item.number())) {
+        keys.put(item.number(), plan.key(item.payload().text()));
       }
     }
     return joined(share.settle(tally), place > shares.reordered());
@@ -142,24 +137,19 @@ public final class JournalBatchResults implements BatchResults {
   private byte[] joined(List<ItemResult> lines, boolean sameOrder) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (ItemResult line : lines) {
-      byte[] text = line.text().array();
-      String page = pages.remove(line.item());
+      String key = keys.remove(line.item());
       if (after > 0) {
         after = sameOrder && line.item() == after ? 0 : after;
         continue;
       }
-      if (isCrawl && page == null) {
-        continue; // No page has this number.
+      if (plan.growth().isAllowed() && key == null) {
+        continue; // No item has this number.
       }
-      int rest = 0;
-      if (page != null && line.kind() != ItemResult.Kind.SUCCEEDED) {
-        // A result names its page itself.
-        out.writeBytes("{\"item\":%d,\"url\":\"%s\"".formatted(line.item(), page).getBytes(UTF_8));
-        while (text[rest] != ',') {
-          rest++;
-        }
-      }
-      out.write(text, rest, text.length - rest);
+      // The client does not know further items by their numbers. A result can name its item itself.
+      out.writeBytes(
+          key == null || line.kind() == ItemResult.Kind.SUCCEEDED
+              ? line.text().array()
+              : line.lineWith(plan.growth().keyName(), key));
       out.write('\n');
     }
     return out.toByteArray();

@@ -3,9 +3,7 @@ package io.grapevine.coordination.journal;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.crawl.FoundLinks;
 import io.grapevine.job.AttemptEnd;
-import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.Job;
@@ -15,13 +13,12 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.batch.FoundItems;
 import io.grapevine.scheduler.batch.ShareResult;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 
 /** Reads the results of the shares of batches from the journal. Waits for the journal. */
 public final class ShareResultReader {
@@ -62,31 +59,29 @@ public final class ShareResultReader {
 
   /** The answer to {@link SchedulerEffect.ReadShare}. */
   public SchedulerEvent answer(SchedulerEffect.ReadShare request) {
-    FoundLinks links = new FoundLinks(request.limits());
-    return read(request.share(), links)
-        .<SchedulerEvent>map(result -> new SchedulerEvent.ShareRead(result, links))
+    FoundItems found = new FoundItems(request.plan());
+    return read(request.share(), found)
+        .<SchedulerEvent>map(result -> new SchedulerEvent.ShareRead(result, found))
         .orElseGet(() -> new SchedulerEvent.ShareUnfinished(request.share()));
   }
 
   /** The answer to {@link SchedulerEffect.ReadShares}. */
   public SchedulerEvent answer(SchedulerEffect.ReadShares request) {
-    FoundLinks links = new FoundLinks(request.limits());
+    FoundItems found = new FoundItems(request.plan());
     List<ShareResult> ended = new ArrayList<>();
     List<JobSpec> open = new ArrayList<>();
     for (JobId share : sharesOf(request.batch())) {
-      read(share, links).ifPresentOrElse(ended::add, () -> spec(share).ifPresent(open::add));
+      read(share, found).ifPresentOrElse(ended::add, () -> spec(share).ifPresent(open::add));
     }
-    return new SchedulerEvent.SharesRead(request.batch(), ended, open, links);
+    return new SchedulerEvent.SharesRead(request.batch(), ended, open, found);
   }
 
-  /** Reads a share without the contents of its results, of which only the links are kept. */
-  private Optional<ShareResult> read(JobId share, FoundLinks links) {
+  /**
+   * Reads a share without the contents of its results, of which only the further items are kept.
+   */
+  private Optional<ShareResult> read(JobId share, FoundItems found) {
     Optional<ShareResult> result = read(share);
-    if (result.isPresent()) {
-      Set<Integer> own =
-          result.get().items().stream().map(BatchItem::number).collect(Collectors.toSet());
-      result.get().results().stream().filter(line -> own.contains(line.item())).forEach(links::add);
-    }
+    result.ifPresent(ended -> found.add(ended.items(), ended.results()));
     return result.map(ShareResult::withoutContents);
   }
 

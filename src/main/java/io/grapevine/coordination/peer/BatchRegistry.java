@@ -3,13 +3,16 @@ package io.grapevine.coordination.peer;
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.journal.FinishedShares;
 import io.grapevine.coordination.journal.JournalBatchResults;
 import io.grapevine.coordination.journal.ShareResultReader;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.limits.BoundedMap;
 import java.util.Collections;
@@ -26,6 +29,7 @@ final class BatchRegistry implements BatchService {
   private static final int CLOSED_MAX = 50;
 
   private final JobJournal journal;
+  private final WorkCatalog catalog;
   private final RecentActivity activity;
   private final Map<JobId, Active> active = new ConcurrentHashMap<>();
 
@@ -35,8 +39,9 @@ final class BatchRegistry implements BatchService {
 
   private record Active(BatchProgress progress, FinishedShares shares) {}
 
-  BatchRegistry(JobJournal journal, RecentActivity activity) {
+  BatchRegistry(JobJournal journal, WorkCatalog catalog, RecentActivity activity) {
     this.journal = journal;
+    this.catalog = catalog;
     this.activity = activity;
   }
 
@@ -92,6 +97,7 @@ final class BatchRegistry implements BatchService {
                 new JournalBatchResults(
                     journal,
                     job,
+                    plan(job),
                     items(job),
                     known == null ? finishedShares(id) : known.shares(),
                     after));
@@ -119,6 +125,11 @@ final class BatchRegistry implements BatchService {
         .result(batch.id())
         .flatMap(BatchProgress::of)
         .orElseGet(() -> new BatchProgress(items(batch), 0, 0, 0, 0, 0));
+  }
+
+  private BatchPlan plan(Job batch) {
+    JobSpec spec = batch.spec();
+    return catalog.plan(spec.type(), journal.payload(batch.id()).orElse(spec.payload()));
   }
 
   private int items(Job batch) {

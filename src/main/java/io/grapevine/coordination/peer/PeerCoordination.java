@@ -112,7 +112,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     this.loop =
         new EventLoop(
             "grapevine-" + self.toShortString(), bounds.mailboxCapacity(), clock, listener);
-    this.batches = new BatchRegistry(components.journal(), activity);
+    this.batches = new BatchRegistry(components.journal(), components.catalog(), activity);
     this.ids = new JobIds(self, clock, components.random());
     this.scheduler =
         new SchedulerDriver(

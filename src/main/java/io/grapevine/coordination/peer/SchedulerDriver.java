@@ -108,7 +108,11 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
             bounds.mailboxCapacity());
     this.scheduler =
         new Scheduler(
-            config, ids, workDone, type -> counts.capable(type, components.clock().instant()));
+            config,
+            ids,
+            workDone,
+            type -> counts.capable(type, components.clock().instant()),
+            batch -> components.catalog().plan(batch.type(), batch.payload()));
     this.writer = new JournalWriter(journal, this::post, this::handle);
     this.shares = new ShareResultReader(journal);
     this.watches = watches;

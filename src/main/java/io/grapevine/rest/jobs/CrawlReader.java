@@ -1,9 +1,6 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.PayloadError;
-import io.grapevine.crawl.CrawlLimits;
-import io.grapevine.crawl.PageUrl;
-import io.grapevine.crawl.Scope;
 import io.grapevine.job.Content;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.model.SubmissionSchema;
@@ -11,6 +8,9 @@ import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.runner.JsonSchema;
+import io.grapevine.work.web.CrawlPlan;
+import io.grapevine.work.web.PageUrl;
+import io.grapevine.work.web.Scope;
 import io.grapevine.work.web.WebScrapeHandler;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
@@ -88,8 +88,8 @@ final class CrawlReader {
     if (!errors.isEmpty()) {
       throw ValidationErrors.invalidJob("", errors);
     }
-    return CrawlLimits.payload(
-        crawl.path("depth").asInt(CrawlLimits.PAGES_MAX),
+    return CrawlPlan.payload(
+        crawl.path("depth").asInt(CrawlPlan.PAGES_MAX),
         pagesMax,
         Scope.valueOf(crawl.path("scope").asString(Scope.HOST.name())),
         List.copyOf(pages),

@@ -6,7 +6,6 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
-import io.grapevine.crawl.CrawlLimits;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
@@ -15,6 +14,7 @@ import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.work.web.CrawlPlan;
 import jakarta.servlet.http.HttpServletRequest;
 import java.net.URI;
 import java.time.Duration;
@@ -113,7 +113,7 @@ public final class Submissions {
               "Job %s has this key and was a different request. Use a new key."
                   .formatted(conflict.existing()));
       case Submission.InvalidPayload(List<PayloadError> errors) ->
-          throw CrawlLimits.isCrawl(request.payload())
+          throw CrawlPlan.isCrawl(request.payload())
               ? ValidationErrors.invalidJob("", CrawlReader.errors(errors))
               : request.payload().mediaType().equals(ShareFormat.ITEMS_MEDIA_TYPE)
                   ? ValidationErrors.invalidItems(errors)

@@ -2,7 +2,6 @@ package io.grapevine.rest.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.crawl.CrawlLimits;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobStatus;
@@ -11,6 +10,7 @@ import io.grapevine.job.Refusal;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.model.JobView.FailureView;
 import io.grapevine.rest.model.JobView.RefusalView;
+import io.grapevine.work.web.CrawlPlan;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,7 +58,7 @@ public record BatchView(
     return new BatchView(
         batch.id().toString(),
         batch.spec().type().name(),
-        CrawlLimits.isCrawl(batch.spec().payload()),
+        CrawlPlan.isCrawl(batch.spec().payload()),
         begun ? JobStatus.RUNNING : batch.status(),
         batch.spec().options().labels(),
         batch.submittedAt(),

@@ -2,10 +2,8 @@ package io.grapevine.scheduler.batch;
 
 import static io.grapevine.limits.Comparables.max;
 
-import io.grapevine.crawl.CrawlLimits;
-import io.grapevine.crawl.FoundLinks;
-import io.grapevine.crawl.Frontier;
 import io.grapevine.job.BatchItem;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Failure;
@@ -45,7 +43,7 @@ final class ActiveBatch {
   private final JobSpec spec;
   private final Instant deadline;
   private final BatchContext context;
-  private final CrawlLimits limits;
+  private final BatchPlan plan;
   private final Frontier frontier;
   private final ItemTally tally;
   private final ItemQueue queue;
@@ -78,10 +76,10 @@ final class ActiveBatch {
     this.spec = spec;
     this.deadline = deadline;
     this.context = context;
-    this.limits = CrawlLimits.of(spec.payload());
-    this.frontier = new Frontier(limits, ShareFormat.items(spec.payload()));
+    this.plan = context.plan(spec);
+    this.frontier = new Frontier(plan, ShareFormat.items(spec.payload()));
     this.tally = new ItemTally(spec, frontier.items().size());
-    this.queue = new ItemQueue(frontier.items(), tally);
+    this.queue = new ItemQueue(frontier.items(), frontier::group, tally);
   }
 
   JobId id() {
@@ -149,11 +147,11 @@ final class ActiveBatch {
   /** The batch continues after a restart: its shares are read first. */
   void restore() {
     restoring = true;
-    context.readShares(id(), limits);
+    context.readShares(id(), plan);
   }
 
   /** Continues with the shares that the journal has. */
-  void restored(List<ShareResult> ended, List<JobSpec> running, FoundLinks links) {
+  void restored(List<ShareResult> ended, List<JobSpec> running, FoundItems found) {
     if (!restoring) {
       return;
     }
@@ -166,14 +164,14 @@ final class ActiveBatch {
     frontier.restore(sent).forEach(tally::skip);
     tally.grow(frontier.items().size());
     ended.forEach(result -> settle(result, true));
-    follow(links);
+    follow(found);
     queue.restore();
     for (JobSpec share : running) {
       List<BatchItem> cut = ShareFormat.decode(share.payload());
       queue.remove(cut);
       open.put(share.id(), new OpenShare(cut, context.now()));
       // The share may have ended since, or belong to another requester.
-      context.readShare(share.id(), limits);
+      context.readShare(share.id(), plan);
       if (ending != null) {
         context.cancelShare(share.id(), ending.detail());
       }
@@ -205,21 +203,21 @@ final class ActiveBatch {
 
   /** A share has left the scheduler. */
   void shareFinished(JobId share) {
-    context.readShare(share, limits);
+    context.readShare(share, plan);
   }
 
   /** A share is over. */
-  void shareRead(ShareResult result, FoundLinks links) {
+  void shareRead(ShareResult result, FoundItems found) {
     if (!concluded && settle(result, false)) {
-      follow(links);
+      follow(found);
       advance();
     }
   }
 
-  /** Adds the pages to which links lead, if this is a crawl. */
-  private void follow(FoundLinks links) {
+  /** Adds further items, if the batch grows. */
+  private void follow(FoundItems found) {
     if (ending == null) {
-      frontier.follow(links, tally::isSettled);
+      frontier.follow(found, tally::isSettled);
       tally.grow(frontier.items().size());
       queue.addNew();
     }
@@ -245,7 +243,7 @@ final class ActiveBatch {
     Instant now = context.now();
     if (restoring) {
       if (!now.isBefore(pausedUntil)) {
-        context.readShares(id(), limits);
+        context.readShares(id(), plan);
       }
       return;
     }
@@ -261,7 +259,7 @@ final class ActiveBatch {
       checkAt = Instant.MAX;
       List<JobId> due = unfinished.stream().filter(open::containsKey).toList();
       unfinished.clear();
-      due.forEach(share -> context.readShare(share, limits));
+      due.forEach(share -> context.readShare(share, plan));
     }
     advance();
   }
@@ -364,7 +362,7 @@ final class ActiveBatch {
       } else if (asked.isZero()) {
         untried.add(item);
       } else if (!fromHistory) {
-        queue.giveBackWithSite(item, result.endedAt().plus(asked));
+        queue.giveBackWithGroup(item, result.endedAt().plus(asked));
       }
     }
     if (!fromHistory) {
@@ -381,11 +379,11 @@ final class ActiveBatch {
     }
   }
 
-  /** A page that cannot be fetched does not make a crawl fail, since sites have dead links. */
   private void conclude() {
     concluded = true;
     boolean succeeded =
-        tally.failed() == 0 || (limits.isCrawl() && ending == null && tally.succeeded() > 0);
+        tally.failed() == 0
+            || (plan.growth().isBestEffort() && ending == null && tally.succeeded() > 0);
     Failure failure = ending;
     if (failure == null) {
       failure =

@@ -1,6 +1,6 @@
 package io.grapevine.scheduler.batch;
 
-import io.grapevine.crawl.CrawlLimits;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
@@ -18,18 +18,21 @@ public interface BatchContext {
   /** Creates an id for a new share. */
   JobId nextId();
 
+  /** What the work type of a batch says about its items. */
+  BatchPlan plan(JobSpec batch);
+
   /** Cancels a share after the current step. */
   void cancelShare(JobId share, String reason);
 
   /**
    * Reads how a share ended; answered by {@link BatchScheduler#shareRead}.
    *
-   * @param limits for the links in its results
+   * @param plan finds further items in its results
    */
-  void readShare(JobId share, CrawlLimits limits);
+  void readShare(JobId share, BatchPlan plan);
 
   /** Reads all shares of a batch; answered by {@link BatchScheduler#sharesRead}. */
-  void readShares(JobId batch, CrawlLimits limits);
+  void readShares(JobId batch, BatchPlan plan);
 
   /** Sets the time of {@link BatchScheduler#deadlineReached}; an empty one removes it. */
   void setDeadline(JobId batch, Optional<Instant> at);

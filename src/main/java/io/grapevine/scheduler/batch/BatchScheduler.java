@@ -1,6 +1,5 @@
 package io.grapevine.scheduler.batch;
 
-import io.grapevine.crawl.FoundLinks;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -122,10 +121,10 @@ public final class BatchScheduler {
   /**
    * A share is over.
    *
-   * @param links in its results
+   * @param found further items in its results
    */
-  public void shareRead(ShareResult result, FoundLinks links) {
-    change(byShare.remove(result.share()), batch -> batch.shareRead(result, links));
+  public void shareRead(ShareResult result, FoundItems found) {
+    change(byShare.remove(result.share()), batch -> batch.shareRead(result, found));
   }
 
   /** A share is not over, or cannot be read. */
@@ -136,11 +135,11 @@ public final class BatchScheduler {
   /**
    * The journal has these shares of a batch.
    *
-   * @param links in the results of those that ended
+   * @param found further items in the results of those that ended
    */
   public void sharesRead(
-      JobId batch, List<ShareResult> ended, List<JobSpec> open, FoundLinks links) {
-    change(batches.get(batch), active -> active.restored(ended, open, links));
+      JobId batch, List<ShareResult> ended, List<JobSpec> open, FoundItems found) {
+    change(batches.get(batch), active -> active.restored(ended, open, found));
   }
 
   /** The shares of a batch cannot be read now. */

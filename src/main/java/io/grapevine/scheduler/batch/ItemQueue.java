@@ -1,6 +1,5 @@
 package io.grapevine.scheduler.batch;
 
-import io.grapevine.crawl.Page;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.ShareFormat;
@@ -20,6 +19,7 @@ import java.util.Queue;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 
 /**
@@ -29,10 +29,9 @@ import java.util.function.IntPredicate;
  * the same time (guided self-scheduling, Polychronopoulos and Kuck, 1987): a share has at most half
  * of what is left, divided by the number of slots.
  *
- * <p>Pages of different sites take turns, because a site is visited slowly: a list that is sorted
- * by site would otherwise leave all workers waiting for one site. If a worker says that it is too
- * early for a page, the other pages of its site wait here, and follow one by one when others of the
- * site are over.
+ * <p>Groups take turns: a list that is sorted by group would otherwise leave all workers waiting
+ * for one slow group. If a worker says that it is too early for an item, the others of its group
+ * wait here, and follow one by one when items of the group are over.
  */
 final class ItemQueue {
   /** Most items of a share. */
@@ -48,18 +47,19 @@ final class ItemQueue {
   static final int BYTES_MAX = 1 << 20;
 
   private final List<Bytes> payloads;
+  private final IntFunction<String> groups;
   private final ItemTally tally;
 
-  /** Items that can run now, by site. The first site is the next one. */
+  /** Items that can run now, by group. The first group is the next one. */
   private final SequencedMap<String, NavigableSet<Integer>> ready = new LinkedHashMap<>();
 
   /**
-   * Items that wait for others of their site. At least one of these others is ready, in a share, or
-   * has a pause.
+   * Items that wait for others of their group. At least one of these others is ready, in a share,
+   * or has a pause.
    */
   private final Map<String, NavigableSet<Integer>> waiting = new LinkedHashMap<>();
 
-  /** Sites of which an item has a pause because it came too early. */
+  /** Groups of which an item has a pause because it came too early. */
   private final Set<String> pausing = new LinkedHashSet<>();
 
   /** Items that cannot run yet, by the time of their next attempt. */
@@ -79,8 +79,10 @@ final class ItemQueue {
 
   /**
    * @param payloads of all items; after this list has grown, call {@link #addNew}
+   * @param groups the group of each item by its number
    */
-  ItemQueue(List<Bytes> payloads, ItemTally tally) {
+  ItemQueue(List<Bytes> payloads, IntFunction<String> groups, ItemTally tally) {
+    this.groups = groups;
     this.payloads = payloads;
     this.tally = tally;
     addNew();
@@ -90,7 +92,7 @@ final class ItemQueue {
   void addNew() {
     while (added < payloads.size()) {
       added++;
-      NavigableSet<Integer> others = waiting.get(site(added));
+      NavigableSet<Integer> others = waiting.get(group(added));
       if (others == null) {
         add(added);
       } else {
@@ -100,25 +102,25 @@ final class ItemQueue {
   }
 
   private void add(int item) {
-    if (ready.computeIfAbsent(site(item), _ -> new TreeSet<>()).add(item)) {
+    if (ready.computeIfAbsent(group(item), _ -> new TreeSet<>()).add(item)) {
       size++;
     }
   }
 
   private void remove(int item) {
-    String site = site(item);
-    NavigableSet<Integer> items = ready.get(site);
+    String group = group(item);
+    NavigableSet<Integer> items = ready.get(group);
     if (items != null && items.remove(item)) {
       size--;
-      ready.remove(site);
+      ready.remove(group);
       if (!items.isEmpty()) {
-        ready.putLast(site, items);
+        ready.putLast(group, items);
       }
     }
   }
 
-  private String site(int item) {
-    return Page.site(payloads.get(item - 1));
+  private String group(int item) {
+    return groups.apply(item);
   }
 
   /** The number of items that can run now. */
@@ -140,7 +142,7 @@ final class ItemQueue {
   }
 
   /**
-   * Removes the items of the next share; the first items of each site come first. Sites with
+   * Removes the items of the next share; the first items of each group come first. Groups with
    * unwanted items only keep their turn.
    *
    * @param isUnwanted whether an item with this number is better left to another worker; such items
@@ -160,8 +162,8 @@ final class ItemQueue {
       Optional<Integer> next =
           ready.firstEntry().getValue().stream().filter(one -> !isUnwanted.test(one)).findFirst();
       if (next.isEmpty()) {
-        Map.Entry<String, NavigableSet<Integer>> site = ready.pollFirstEntry();
-        others.put(site.getKey(), site.getValue());
+        Map.Entry<String, NavigableSet<Integer>> group = ready.pollFirstEntry();
+        others.put(group.getKey(), group.getValue());
         continue;
       }
       int item = next.get();
@@ -203,34 +205,34 @@ final class ItemQueue {
     pauses.add(new Pause(item.number(), end));
   }
 
-  /** Returns an item that came too early for its site, and holds back the others of the site. */
-  void giveBackWithSite(BatchItem item, Instant end) {
-    String site = site(item.number());
-    if (site.isEmpty()) {
+  /** Returns an item that came too early for its group, and holds back the others of the group. */
+  void giveBackWithGroup(BatchItem item, Instant end) {
+    String group = group(item.number());
+    if (group.isEmpty()) {
       giveBack(item, end);
       return;
     }
-    NavigableSet<Integer> others = waiting.get(site);
+    NavigableSet<Integer> others = waiting.get(group);
     if (others == null) {
-      others = ready.getOrDefault(site, new TreeSet<>());
-      ready.remove(site);
+      others = ready.getOrDefault(group, new TreeSet<>());
+      ready.remove(group);
       size -= others.size();
-      waiting.put(site, others);
+      waiting.put(group, others);
     }
-    if (pausing.add(site)) {
+    if (pausing.add(group)) {
       giveBack(item, end);
     } else {
       others.add(item.number());
     }
   }
 
-  /** An item is over, so that the next one can run that waits for its site. */
+  /** An item is over, so that the next one can run that waits for its group. */
   void over(BatchItem item) {
-    String site = site(item.number());
-    NavigableSet<Integer> others = waiting.getOrDefault(site, new TreeSet<>());
+    String group = group(item.number());
+    NavigableSet<Integer> others = waiting.getOrDefault(group, new TreeSet<>());
     Integer next = others.pollFirst();
     if (next == null) {
-      waiting.remove(site);
+      waiting.remove(group);
     } else {
       add(next);
     }
@@ -240,7 +242,7 @@ final class ItemQueue {
   void endPauses(Instant now) {
     while (!pauses.isEmpty() && !now.isBefore(pauses.element().end())) {
       int item = pauses.remove().item();
-      pausing.remove(site(item));
+      pausing.remove(group(item));
       add(item);
     }
   }

@@ -3,6 +3,7 @@ package io.grapevine.work.runner;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
@@ -69,6 +70,12 @@ public final class HandlerCatalog implements WorkCatalog {
   @Override
   public Requirements requirements(WorkType type, Content payload) {
     return handler(type).map(handler -> handler.requirements(payload)).orElse(Requirements.NONE);
+  }
+
+  @Override
+  public BatchPlan plan(WorkType type, Content items) {
+    Entry entry = entries.get(type);
+    return entry == null ? BatchPlan.FIXED : new GuardedPlan(entry.handler, items);
   }
 
   /** The concurrency that each handler asks for. */

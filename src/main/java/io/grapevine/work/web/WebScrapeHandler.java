@@ -1,6 +1,8 @@
 package io.grapevine.work.web;
 
 import io.grapevine.job.Attributes;
+import io.grapevine.job.BatchPlan;
+import io.grapevine.job.Content;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.SharedPace;
@@ -123,6 +125,11 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
   @Override
   public Readiness readiness(Requirements wanted) {
     return readiness;
+  }
+
+  @Override
+  public BatchPlan plan(Content pages) {
+    return CrawlPlan.of(pages);
   }
 
   @Override

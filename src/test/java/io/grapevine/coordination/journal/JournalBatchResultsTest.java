@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.job.BatchItem;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -39,7 +40,8 @@ class JournalBatchResultsTest {
   @Test
   void itemThatWaitsForARetryHasAResultAfterTheBatchExpired() throws Exception {
     BatchResults lines =
-        new JournalBatchResults(journal, submit(BATCH, batchPayload()), 1, shares, 0);
+        new JournalBatchResults(
+            journal, submit(BATCH, batchPayload()), BatchPlan.FIXED, 1, shares, 0);
     submit(SHARE, sharePayload());
     conclude(CoordinationSamples.succeeded(SHARE, peer(1), retryableFailure()), retryableFailure());
     shares.add(SHARE, false);
@@ -94,7 +96,7 @@ class JournalBatchResultsTest {
 
   /** The items of the lines that can be read now. */
   private List<Integer> items(Job batch, int after) throws InterruptedException {
-    BatchResults lines = new JournalBatchResults(journal, batch, 3, shares, after);
+    BatchResults lines = new JournalBatchResults(journal, batch, BatchPlan.FIXED, 3, shares, after);
     List<Integer> items = new ArrayList<>();
     while (!lines.isCaughtUp()) {
       new String(lines.next(Duration.ZERO).orElseThrow(), UTF_8)

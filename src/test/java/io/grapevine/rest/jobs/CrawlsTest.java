@@ -6,8 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
-import io.grapevine.crawl.CrawlLimits;
-import io.grapevine.crawl.Scope;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -17,6 +16,8 @@ import io.grapevine.job.WorkType;
 import io.grapevine.rest.FakeBatchService;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.JobSamples;
+import io.grapevine.work.web.CrawlPlan;
+import io.grapevine.work.web.Scope;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -38,7 +39,7 @@ class CrawlsTest extends RestTest {
         new JobSpec(
             ID,
             new WorkType("web-scrape"),
-            CrawlLimits.payload(1, 9, Scope.HOST, List.of("https://example.com/"), ""),
+            CrawlPlan.payload(1, 9, Scope.HOST, List.of("https://example.com/"), ""),
             JobSamples.OPTIONS,
             ID,
             null);
@@ -83,10 +84,10 @@ class CrawlsTest extends RestTest {
             {"url":"https://example.com/","headers":{"Accept":"a/b"}}
             {"url":"http://a.example/x","headers":{"Accept":"a/b"}}
             """);
-    CrawlLimits limits = CrawlLimits.of(request.payload());
-    assertThat(limits.depth()).isEqualTo(2);
-    assertThat(limits.pagesMax()).isEqualTo(50);
-    assertThat(limits.scope()).isEqualTo(Scope.DOMAIN);
+    BatchPlan.Growth limits = CrawlPlan.of(request.payload()).growth();
+    assertThat(limits.depthMax()).isEqualTo(2);
+    assertThat(limits.itemsMax()).isEqualTo(50);
+    assertThat(request.payload().mediaType()).endsWith("scope=DOMAIN");
   }
 
   @Test
@@ -107,9 +108,9 @@ class CrawlsTest extends RestTest {
             {"url":"http://example.com/0"}
             """)
         .hasLineCount(5_002);
-    CrawlLimits limits = CrawlLimits.of(request.payload());
-    assertThat(limits.depth()).isZero();
-    assertThat(limits.pagesMax()).isEqualTo(6_000);
+    BatchPlan.Growth limits = CrawlPlan.of(request.payload()).growth();
+    assertThat(limits.depthMax()).isZero();
+    assertThat(limits.itemsMax()).isEqualTo(6_000);
   }
 
   @Test

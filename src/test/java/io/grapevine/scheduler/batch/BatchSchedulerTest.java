@@ -8,9 +8,8 @@ import static io.grapevine.testing.JobSamples.spec;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.crawl.CrawlLimits;
-import io.grapevine.crawl.FoundLinks;
 import io.grapevine.job.BatchItem;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
@@ -66,7 +65,7 @@ class BatchSchedulerTest {
     batches.add(batch("1\n2"));
     batches.start(BATCH);
     JobSpec lost = batches.cut(BATCH, peer(1), 1);
-    batches.shareRead(failed(lost, peer(1)), links());
+    batches.shareRead(failed(lost, peer(1)), found());
     assertThat(context.ready).isEqualTo(2);
     assertThat(itemsOf(batches.cut(BATCH, peer(1), 1))).as("not this one").containsExactly(item(2));
     assertThat(itemsOf(batches.cut(BATCH, peer(2), 1)))
@@ -79,7 +78,7 @@ class BatchSchedulerTest {
     batches.start(BATCH);
     for (int number = 1; number <= 2; number++) {
       assertThat(context.outcome).isNull();
-      batches.shareRead(delivered(batches.cut(BATCH, peer(1), 1)), links());
+      batches.shareRead(delivered(batches.cut(BATCH, peer(1), 1)), found());
     }
     assertThat(context.outcome).isEqualTo(JobStatus.SUCCEEDED);
   }
@@ -105,7 +104,7 @@ class BatchSchedulerTest {
     assertThat(context.ready).isZero();
     assertThat(context.cancelled).containsExactly(open.id());
     assertThat(context.outcome).isNull();
-    batches.shareRead(delivered(open), links());
+    batches.shareRead(delivered(open), found());
     assertThat(context.outcome).isEqualTo(JobStatus.CANCELLED);
   }
 
@@ -136,7 +135,7 @@ class BatchSchedulerTest {
             false,
             START,
             null);
-    batches.sharesRead(BATCH, List.of(first, delivered(delivered)), List.of(), links());
+    batches.sharesRead(BATCH, List.of(first, delivered(delivered)), List.of(), found());
     assertThat(context.outcome).isNull();
     assertThat(context.ready).isEqualTo(1);
     assertThat(itemsOf(batches.cut(BATCH, peer(1), 1))).containsExactly(item(3));
@@ -167,8 +166,8 @@ class BatchSchedulerTest {
     return new BatchItem(number, 1, Bytes.wrap(new byte[] {(byte) ('0' + number)}));
   }
 
-  private static FoundLinks links() {
-    return new FoundLinks(CrawlLimits.of(content("1")));
+  private static FoundItems found() {
+    return new FoundItems(BatchPlan.FIXED);
   }
 
   private static ShareResult delivered(JobSpec share) {
@@ -211,10 +210,15 @@ class BatchSchedulerTest {
     }
 
     @Override
-    public void readShare(JobId share, CrawlLimits limits) {}
+    public BatchPlan plan(JobSpec batch) {
+      return BatchPlan.FIXED;
+    }
 
     @Override
-    public void readShares(JobId batch, CrawlLimits limits) {}
+    public void readShare(JobId share, BatchPlan plan) {}
+
+    @Override
+    public void readShares(JobId batch, BatchPlan plan) {}
 
     @Override
     public void setDeadline(JobId batch, Optional<Instant> at) {

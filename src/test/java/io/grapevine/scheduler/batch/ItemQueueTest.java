@@ -2,7 +2,6 @@ package io.grapevine.scheduler.batch;
 
 import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.spec;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.BatchItem;
@@ -15,7 +14,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ItemQueueTest {
@@ -26,7 +24,9 @@ class ItemQueueTest {
 
   private ItemQueue queue(int items, int size) {
     return new ItemQueue(
-        IntStream.range(0, items).mapToObj(_ -> Bytes.wrap(new byte[size])).toList(), tally);
+        IntStream.range(0, items).mapToObj(_ -> Bytes.wrap(new byte[size])).toList(),
+        _ -> "",
+        tally);
   }
 
   private static List<BatchItem> cut(ItemQueue from, int slots) {
@@ -88,6 +88,7 @@ class ItemQueueTest {
     ItemQueue once =
         new ItemQueue(
             Collections.nCopies(100, Bytes.wrap(new byte[1])),
+            _ -> "",
             new ItemTally(spec(1, 3, Delivery.AT_MOST_ONCE), 100));
     once.learn(100, Duration.ofMillis(1));
     assertThat(cut(once, 1)).hasSize(1);
@@ -117,7 +118,7 @@ class ItemQueueTest {
     List<BatchItem> early = List.of(cut(sites, 9).getFirst(), cut(sites, 9).getFirst());
     assertThat(early).extracting(BatchItem::number).containsExactly(1, 4);
     Instant end = Instant.EPOCH.plusSeconds(30);
-    sites.giveBackWithSite(early.getFirst(), end);
+    sites.giveBackWithGroup(early.getFirst(), end);
     assertThat(sites.size()).isZero();
     assertThat(sites.nextPauseEnd()).contains(end);
     sites.endPauses(end);
@@ -132,9 +133,8 @@ class ItemQueueTest {
 
   private ItemQueue pages(String... pages) {
     return new ItemQueue(
-        Stream.of(pages)
-            .map(page -> Bytes.wrap(("{\"url\":\"https://" + page + "\"}").getBytes(UTF_8)))
-            .toList(),
+        Collections.nCopies(pages.length, Bytes.wrap(new byte[2])),
+        item -> pages[item - 1].split("/", 2)[0],
         tally);
   }
 

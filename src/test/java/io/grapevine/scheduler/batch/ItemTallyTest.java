@@ -156,7 +156,7 @@ class ItemTallyTest {
               ItemTally tally = tally(count);
               List<Bytes> payloads =
                   IntStream.range(0, count).mapToObj(_ -> Bytes.wrap(new byte[] {'1'})).toList();
-              ItemQueue queue = new ItemQueue(payloads, tally);
+              ItemQueue queue = new ItemQueue(payloads, _ -> "", tally);
               List<Integer> settled = new ArrayList<>();
               while (queue.size() > 0) {
                 List<BatchItem> share =

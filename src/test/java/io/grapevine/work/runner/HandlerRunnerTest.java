@@ -96,7 +96,7 @@ class HandlerRunnerTest {
 
   private WorkResult blockHeedingInterrupts() throws InterruptedException {
     entered.countDown();
-    Thread.sleep(Duration.ofMinutes(5));
+    new CountDownLatch(1).await();
     return ofSize(1);
   }
 
@@ -107,7 +107,7 @@ class HandlerRunnerTest {
       try {
         released = release.await(1, TimeUnit.MINUTES);
       } catch (InterruptedException ignored) {
-        // Just the handler that nobody wants.
+        // This handler misbehaves on purpose.
       }
     }
     return ofSize(1);

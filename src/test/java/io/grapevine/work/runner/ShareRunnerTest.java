@@ -193,7 +193,7 @@ class ShareRunnerTest {
             TestHandler.of(
                 job -> {
                   entered.countDown();
-                  Thread.sleep(Duration.ofMinutes(5));
+                  new CountDownLatch(1).await();
                   return new WorkResult(job.payload());
                 }),
             "1",

@@ -1,4 +1,4 @@
-package io.grapevine.crawl;
+package io.grapevine.work.web;
 
 import java.util.List;
 import java.util.Locale;
@@ -51,14 +51,8 @@ public final class PageUrl {
 
   /** The host and port of a URL in normal form, without a leading {@code www.}. */
   static String site(String url) {
-    return LABEL_OF_WEB.matcher(authority(url)).replaceFirst("");
-  }
-
-  /** The host and port of a URL in normal form; empty for other texts. */
-  static String authority(String url) {
     int start = url.indexOf("//") + 2;
-    int end = url.indexOf('/', start);
-    return start < 2 || end < 0 ? "" : url.substring(start, end);
+    return LABEL_OF_WEB.matcher(url.substring(start, url.indexOf('/', start))).replaceFirst("");
   }
 
   /** Where the site of a URL in normal form names its pages (sitemaps.org). */

@@ -1,12 +1,16 @@
-package io.grapevine.crawl;
+package io.grapevine.work.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.BatchItem;
+import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.scheduler.batch.FoundItems;
+import io.grapevine.scheduler.batch.Frontier;
 import io.grapevine.testing.Randomised;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -22,23 +26,23 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class FrontierTest {
+class CrawlPlanTest {
   private static final String SITE = "https://example.com/";
 
   /** A crawl from one page, whose pages end when the test says so. */
   private static final class Crawl {
-    final CrawlLimits limits;
+    final BatchPlan plan;
     final Frontier frontier;
     final BitSet over = new BitSet();
 
     Crawl(int depth, int pagesMax, Scope scope, String... urls) {
-      Content payload = CrawlLimits.payload(depth, pagesMax, scope, List.of(urls), "");
-      limits = CrawlLimits.of(payload);
-      frontier = new Frontier(limits, ShareFormat.items(payload));
+      Content payload = CrawlPlan.payload(depth, pagesMax, scope, List.of(urls), "");
+      plan = CrawlPlan.of(payload);
+      frontier = new Frontier(plan, ShareFormat.items(payload));
     }
 
     List<String> pages() {
-      return frontier.items().stream().map(Page::url).toList();
+      return frontier.items().stream().map(Bytes::text).map(plan::key).toList();
     }
 
     void end(int number, String... links) {
@@ -46,21 +50,21 @@ class FrontierTest {
     }
 
     void end(int number, String kind, List<String> links) {
-      FoundLinks found = new FoundLinks(limits);
-      found.add(result(number, kind, links));
+      FoundItems found = new FoundItems(plan);
+      add(found, frontier, result(number, kind, links));
       over.set(number);
       frontier.follow(found, over::get);
     }
   }
 
-  private static ItemResult result(int number, String kind, List<String> links) {
-    return result(number, "x", kind, links);
+  private static void add(FoundItems found, Frontier frontier, ItemResult line) {
+    Bytes page = frontier.items().get(line.item() - 1);
+    found.add(List.of(new BatchItem(line.item(), 1, page)), List.of(line));
   }
 
-  private static ItemResult result(int number, String url, String kind, List<String> links) {
+  private static ItemResult result(int number, String kind, List<String> links) {
     String urls = links.stream().map(link -> '"' + link + '"').collect(Collectors.joining(","));
-    String json =
-        "{\"url\":\"" + url + "\",\"links\":[" + urls + "],\"kind\":\"" + kind + "\",\"json\":{}}";
+    String json = "{\"links\":[" + urls + "],\"kind\":\"" + kind + "\",\"json\":{}}";
     return ItemResult.succeeded(number, Content.of(Content.JSON, json.getBytes(UTF_8)));
   }
 
@@ -81,6 +85,28 @@ class FrontierTest {
     assertThat(crawl.pages()).endsWith(SITE + "1").doesNotContain(SITE + "3");
     crawl.end(2, SITE + "2");
     assertThat(crawl.pages()).endsWith(SITE + "1", SITE + "2", SITE + "3");
+  }
+
+  @Test
+  void workerAddsNothingBySecondLinesOrLinesOfOtherPages() {
+    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE, SITE + "2");
+    FoundItems found = new FoundItems(crawl.plan);
+    found.add(
+        List.of(new BatchItem(1, 1, crawl.frontier.items().getFirst())),
+        List.of(
+            result(1, "HTML", List.of(SITE + "a")),
+            result(1, "HTML", List.of(SITE + "b", SITE + "c")),
+            result(2, "HTML", List.of(SITE + "d"))));
+    crawl.frontier.follow(found, number -> number <= 2);
+    assertThat(crawl.pages()).containsExactly(SITE, SITE + "2", SITE + "a");
+  }
+
+  @Test
+  void pagesOfAPlainBatchTakeTurnsBySite() {
+    BatchPlan plan = CrawlPlan.of(Content.of(ShareFormat.ITEMS_MEDIA_TYPE, new byte[0]));
+    assertThat(plan.growth().isAllowed()).isFalse();
+    assertThat(plan.group("{\"render\": true, \"url\": \"http://a.example:81/x\"}"))
+        .isEqualTo("a.example:81");
   }
 
   @Test
@@ -119,14 +145,17 @@ class FrontierTest {
   @Test
   void robotsFileNamesSitemaps() {
     Crawl crawl = new Crawl(0, 100, Scope.HOST, PageUrl.sitemaps(SITE).getFirst(), SITE);
-    FoundLinks links = new FoundLinks(crawl.limits);
+    FoundItems links = new FoundItems(crawl.plan);
     String robots =
         "User-agent: *\\nSitemap: %sa.xml\\n sitemap:%sb.xml\\nSitemap: /c.xml"
             .formatted(SITE, SITE);
     for (int page = 1; page <= 2; page++) {
       String json =
           "{\"url\":\"%s\",\"text\":\"%s\"}".formatted(crawl.pages().get(page - 1), robots);
-      links.add(ItemResult.succeeded(page, Content.of(Content.JSON, json.getBytes(UTF_8))));
+      add(
+          links,
+          crawl.frontier,
+          ItemResult.succeeded(page, Content.of(Content.JSON, json.getBytes(UTF_8))));
     }
     crawl.frontier.follow(links, number -> number <= 2);
     assertThat(crawl.pages())
@@ -171,11 +200,11 @@ class FrontierTest {
   @Test
   void foundPagesGetTheSettingsOfTheStartPages() {
     Content payload =
-        CrawlLimits.payload(9, 9, Scope.HOST, List.of(SITE), "\"headers\":{\"X\":\"}\\\"\"}");
-    CrawlLimits limits = CrawlLimits.of(payload);
-    Frontier frontier = new Frontier(limits, ShareFormat.items(payload));
-    FoundLinks links = new FoundLinks(limits);
-    links.add(result(1, "HTML", List.of(SITE + "a")));
+        CrawlPlan.payload(9, 9, Scope.HOST, List.of(SITE), "\"headers\":{\"X\":\"}\\\"\"}");
+    BatchPlan plan = CrawlPlan.of(payload);
+    Frontier frontier = new Frontier(plan, ShareFormat.items(payload));
+    FoundItems links = new FoundItems(plan);
+    add(links, frontier, result(1, "HTML", List.of(SITE + "a")));
     frontier.follow(links, number -> number == 1);
     assertThat(new String(frontier.items().getLast().array(), UTF_8))
         .isEqualTo("{\"url\":\"https://example.com/a\",\"headers\":{\"X\":\"}\\\"\"}}");
@@ -183,7 +212,7 @@ class FrontierTest {
 
   @Test
   void crawlStopsAtItsMostPages() {
-    Crawl crawl = new Crawl(CrawlLimits.PAGES_MAX, 50, Scope.HOST, SITE, SITE + "trap");
+    Crawl crawl = new Crawl(CrawlPlan.PAGES_MAX, 50, Scope.HOST, SITE, SITE + "trap");
     crawl.end(1, IntStream.range(0, 5_000).mapToObj(i -> SITE + i).toArray(String[]::new));
     assertThat(crawl.pages()).hasSize(50).endsWith(SITE + 47);
   }
@@ -213,7 +242,7 @@ class FrontierTest {
       sent.put(page, crawl.frontier.items().get(page - 1));
     }
     after.frontier.restore(sent);
-    FoundLinks links = new FoundLinks(after.limits);
+    FoundItems links = new FoundItems(after.plan);
     Map.of(
             1,
             List.of(a + "x", a + "y"),
@@ -227,7 +256,7 @@ class FrontierTest {
             List.of(b + "r"))
         .forEach(
             (page, found) -> {
-              links.add(result(page, after.pages().get(page - 1), "HTML", found));
+              add(links, after.frontier, result(page, "HTML", found));
               after.over.set(page);
             });
     after.frontier.follow(links, after.over::get);
@@ -236,23 +265,29 @@ class FrontierTest {
 
   @Test
   void lengthOfAllLinksIsLimited() {
-    Crawl crawl = new Crawl(9, CrawlLimits.PAGES_MAX, Scope.HOST, SITE);
+    Crawl crawl = new Crawl(9, CrawlPlan.PAGES_MAX, Scope.HOST, SITE);
     String path = "a".repeat(2_000);
     crawl.end(
         1, IntStream.range(10_000, 20_000).mapToObj(i -> SITE + i + path).toArray(String[]::new));
     assertThat(crawl.pages().stream().mapToInt(String::length).sum())
-        .isBetween(FoundLinks.LENGTH_MAX / 10 * 9, FoundLinks.LENGTH_MAX);
+        .isBetween((16 << 20) / 10 * 9, 16 << 20);
   }
 
   @Test
   void resultThatIsNoPageHasNoLinks() {
     Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE, SITE + "2", SITE + "3");
-    FoundLinks links = new FoundLinks(crawl.limits);
+    FoundItems links = new FoundItems(crawl.plan);
     for (String json :
         List.of("[1]", "{\"links\":{\"a\":1}}", "{\"links\":[1,[\"x\"],{},null]}", "1")) {
-      links.add(ItemResult.succeeded(1, Content.of(Content.JSON, json.getBytes(UTF_8))));
+      add(
+          links,
+          crawl.frontier,
+          ItemResult.succeeded(1, Content.of(Content.JSON, json.getBytes(UTF_8))));
     }
-    links.add(ItemResult.succeeded(2, Content.of("text/plain", "x".getBytes(UTF_8))));
+    add(
+        links,
+        crawl.frontier,
+        ItemResult.succeeded(2, Content.of("text/plain", "x".getBytes(UTF_8))));
     crawl.frontier.follow(links, number -> number <= 3);
     assertThat(crawl.pages()).hasSize(3);
   }
@@ -294,12 +329,12 @@ class FrontierTest {
 
   private static Crawl restarted(Crawl before, Map<String, List<String>> site, Crawl after) {
     TreeMap<Integer, Bytes> sent = new TreeMap<>();
-    FoundLinks links = new FoundLinks(before.limits);
+    FoundItems links = new FoundItems(before.plan);
     before.over.stream()
         .forEach(
             page -> {
               sent.put(page, before.frontier.items().get(page - 1));
-              links.add(result(page, "HTML", links(site, before, page)));
+              add(links, before.frontier, result(page, "HTML", links(site, before, page)));
               after.over.set(page);
             });
     // Open shares, and those that were never stored.
@@ -328,11 +363,11 @@ class FrontierTest {
   void pageWhoseShareWasNeverStoredIsFoundAgain() {
     Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE);
     TreeMap<Integer, Bytes> sent = new TreeMap<>();
-    sent.put(3, Page.payload(SITE + "b", "}"));
+    sent.put(3, Bytes.wrap(crawl.plan.item(SITE + "b").getBytes(UTF_8)));
     assertThat(crawl.frontier.restore(sent)).containsExactly(2);
     crawl.over.set(2);
     crawl.end(1, SITE + "a", SITE + "b");
-    assertThat(crawl.frontier.items().subList(2, 4).stream().map(Page::url))
+    assertThat(crawl.frontier.items().subList(2, 4).stream().map(Bytes::text).map(crawl.plan::key))
         .containsExactly(SITE + "b", SITE + "a");
   }
 }

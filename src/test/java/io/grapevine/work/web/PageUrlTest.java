@@ -1,4 +1,4 @@
-package io.grapevine.crawl;
+package io.grapevine.work.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.grapevine.crawl;
+package io.grapevine.work.web;
 
 /** Which links a crawl follows. A leading {@code www.} makes no difference. */
 public enum Scope {

@@ -1,0 +1,115 @@
+package io.grapevine.scheduler.batch;
+
+import static java.util.Objects.requireNonNull;
+
+import io.grapevine.job.BatchItem;
+import io.grapevine.job.BatchPlan;
+import io.grapevine.job.BatchPlan.Further;
+import io.grapevine.job.ItemResult;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Further items that wait for the {@link Frontier}, in the order of their parents: the items from
+ * whose results they follow. Each is kept once for each group of parents, so it counts even if its
+ * first parent waits for others of its own group. The length of all keys is limited, so endless
+ * results cost no memory. The order in which results are added makes no difference.
+ */
+public final class FoundItems {
+  /** Most characters of all keys. */
+  static final int LENGTH_MAX = 16 << 20;
+
+  /** What an item costs beside its key, as characters. */
+  private static final int OVERHEAD = 100;
+
+  private final BatchPlan plan;
+  private final NavigableMap<Long, Found> byPlace = new TreeMap<>();
+  private final Map<Found, Long> places = new LinkedHashMap<>();
+  private long length;
+
+  private record Found(Further item, String parentGroup) {
+    int length() {
+      return item.key().length() + OVERHEAD;
+    }
+  }
+
+  /** No items yet. */
+  public FoundItems(BatchPlan plan) {
+    this.plan = plan;
+  }
+
+  /**
+   * Adds what follows from the results of a share. Only the first line of each of its own items
+   * counts.
+   */
+  public void add(List<BatchItem> share, List<ItemResult> lines) {
+    if (!plan.growth().isAllowed()) {
+      return;
+    }
+    Map<Integer, ItemResult> first = new LinkedHashMap<>();
+    lines.forEach(line -> first.putIfAbsent(line.item(), line));
+    for (BatchItem parent : share) {
+      Optional.ofNullable(first.get(parent.number()))
+          .flatMap(ItemResult::json)
+          .ifPresent(result -> add(parent, result));
+    }
+  }
+
+  private void add(BatchItem parent, String result) {
+    String payload = parent.payload().text();
+    String group = plan.group(payload);
+    long place = firstPlace(parent.number());
+    for (Further item : plan.further(payload, result)) {
+      if (item.key().length() <= Further.KEY_LENGTH_MAX) {
+        put(place++, new Found(item, group));
+      }
+    }
+  }
+
+  void addAll(FoundItems others) {
+    others.byPlace.forEach(this::put);
+  }
+
+  private void put(long place, Found found) {
+    Long earlier = places.get(found);
+    if (byPlace.containsKey(place) || (earlier != null && earlier < place)) {
+      return;
+    }
+    if (earlier != null) {
+      remove(earlier);
+    }
+    places.put(found, place);
+    byPlace.put(place, found);
+    length += found.length();
+    while (length > LENGTH_MAX) {
+      remove(byPlace.lastKey());
+    }
+  }
+
+  private Further remove(long place) {
+    Found found = requireNonNull(byPlace.remove(place));
+    places.remove(found);
+    length -= found.length();
+    return found.item();
+  }
+
+  /** Removes the items that this parent was the first to find. */
+  List<Further> removeOf(int parent) {
+    Set<Long> own = byPlace.subMap(firstPlace(parent), firstPlace(parent + 1)).keySet();
+    return List.copyOf(own).stream().map(this::remove).toList();
+  }
+
+  private static long firstPlace(int parent) {
+    return (long) parent << Integer.SIZE;
+  }
+
+  @Override
+  public String toString() {
+    return byPlace.size() + " further items";
+  }
+}

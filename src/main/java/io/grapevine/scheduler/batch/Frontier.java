@@ -1,0 +1,153 @@
+package io.grapevine.scheduler.batch;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.job.BatchItem;
+import io.grapevine.job.BatchPlan;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.JsonText;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.function.IntPredicate;
+
+/**
+ * The items of a batch. They grow as its {@link BatchPlan} says, breadth first. The result of an
+ * item is followed when all items of its group before it are over. So a group gives the same items
+ * in the same order whichever worker is slow, and no group waits for another one.
+ */
+public final class Frontier {
+  /** Deeper than any limit. */
+  private static final int DEPTH_UNKNOWN = Integer.MAX_VALUE - 1;
+
+  private static final Bytes NO_ITEM = Bytes.wrap(new byte[0]);
+
+  private final BatchPlan plan;
+  private final List<Bytes> items = new ArrayList<>();
+  private final List<String> groups = new ArrayList<>();
+  private final List<Integer> depths = new ArrayList<>();
+  private final Map<String, Integer> numbers = new LinkedHashMap<>();
+  private final FoundItems waiting;
+
+  /** Items whose results were not followed, by group. */
+  private final Map<String, Queue<Integer>> unfollowed = new LinkedHashMap<>();
+
+  private int unused;
+  private long length;
+
+  /**
+   * @param start the first items
+   */
+  public Frontier(BatchPlan plan, List<Bytes> start) {
+    this.plan = plan;
+    this.waiting = new FoundItems(plan);
+    start.forEach(item -> add(item, 0));
+  }
+
+  /** The payloads of all items so far. The list grows. */
+  public List<Bytes> items() {
+    return Collections.unmodifiableList(items);
+  }
+
+  /** The group of the item with this number. */
+  String group(int item) {
+    return groups.get(item - 1);
+  }
+
+  /**
+   * Adds the items that workers had before a restart. The numbers of items that were in no share
+   * yet stay without an item: such items are found again and get new ones.
+   *
+   * @param sent payloads by number
+   * @return the numbers without an item
+   */
+  public List<Integer> restore(NavigableMap<Integer, Bytes> sent) {
+    List<Integer> lost = new ArrayList<>();
+    sent.tailMap(items.size(), false)
+        .forEach(
+            (number, payload) -> {
+              while (items.size() < number - 1) {
+                items.add(NO_ITEM);
+                groups.add("");
+                depths.add(DEPTH_UNKNOWN);
+                lost.add(items.size());
+              }
+              add(payload, DEPTH_UNKNOWN);
+            });
+    unused += lost.size();
+    return lost;
+  }
+
+  /**
+   * Adds further items.
+   *
+   * @param found in the results of items that are over
+   * @param isOver whether the item with this number is over
+   */
+  public void follow(FoundItems found, IntPredicate isOver) {
+    if (isFull()) {
+      return;
+    }
+    waiting.addAll(found);
+    // In the order of all items, since an item has its depth from an earlier one.
+    Queue<Integer> next = new PriorityQueue<>();
+    unfollowed.values().forEach(group -> next.add(group.element()));
+    while (!next.isEmpty()) {
+      int item = next.remove();
+      if (isOver.test(item)) {
+        follow(item).ifPresent(next::add);
+      }
+    }
+  }
+
+  /** Follows the result of an item; returns the next item of its group. */
+  private Optional<Integer> follow(int item) {
+    int depth = depths.get(item - 1);
+    for (BatchPlan.Further next : waiting.removeOf(item)) {
+      visit(next.key(), next.isDeeper() ? depth + 1 : depth);
+    }
+    String group = group(item);
+    Queue<Integer> rest = unfollowed.getOrDefault(group, new ArrayDeque<>());
+    rest.remove();
+    if (rest.isEmpty()) {
+      unfollowed.remove(group);
+    }
+    return Optional.ofNullable(rest.peek());
+  }
+
+  private void visit(String key, int depth) {
+    Integer number = numbers.get(key);
+    if (number != null) {
+      depths.set(number - 1, Math.min(depth, depths.get(number - 1)));
+    } else if (depth <= plan.growth().depthMax()
+        && !isFull()
+        && length + key.length() <= FoundItems.LENGTH_MAX) {
+      add(Bytes.wrap(JsonText.onOneLine(plan.item(key).getBytes(UTF_8))), depth);
+    }
+  }
+
+  private boolean isFull() {
+    return items.size() - unused >= plan.growth().itemsMax()
+        || items.size() >= BatchItem.NUMBER_MAX;
+  }
+
+  private void add(Bytes item, int depth) {
+    items.add(item);
+    depths.add(depth);
+    String text = item.text();
+    groups.add(plan.group(text));
+    if (plan.growth().isAllowed()) {
+      String key = plan.key(text);
+      numbers.putIfAbsent(key, items.size());
+      unfollowed.computeIfAbsent(groups.getLast(), _ -> new ArrayDeque<>()).add(items.size());
+      length += key.length();
+    }
+  }
+}

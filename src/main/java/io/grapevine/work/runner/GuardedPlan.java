@@ -1,0 +1,66 @@
+package io.grapevine.work.runner;
+
+import static java.util.Objects.requireNonNull;
+
+import io.grapevine.job.BatchPlan;
+import io.grapevine.job.Content;
+import io.grapevine.job.WorkType;
+import io.grapevine.work.WorkHandler;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The plan of a work type, whose crashes must not reach the scheduler of all jobs. */
+final class GuardedPlan implements BatchPlan {
+  private static final Logger LOG = LoggerFactory.getLogger(GuardedPlan.class);
+
+  private final AtomicBoolean hasCrashed = new AtomicBoolean();
+  private final WorkType type;
+  private final BatchPlan plan;
+  private final Growth growth;
+
+  GuardedPlan(WorkHandler handler, Content items) {
+    this.type = handler.type();
+    this.plan = guarded(() -> handler.plan(items), FIXED);
+    this.growth = guarded(plan::growth, Growth.NONE);
+  }
+
+  @Override
+  public String group(String item) {
+    return guarded(() -> plan.group(item), "");
+  }
+
+  @Override
+  public Growth growth() {
+    return growth;
+  }
+
+  @Override
+  public List<Further> further(String item, String result) {
+    return guarded(() -> List.copyOf(plan.further(item, result)), List.of());
+  }
+
+  @Override
+  public String key(String item) {
+    return guarded(() -> plan.key(item), item);
+  }
+
+  /** An empty item is not JSON, so it fails at its worker, and the client sees that. */
+  @Override
+  public String item(String key) {
+    return guarded(() -> plan.item(key), "");
+  }
+
+  private <T> T guarded(Supplier<T> call, T otherwise) {
+    try {
+      return requireNonNull(call.get());
+    } catch (RuntimeException | LinkageError | AssertionError | StackOverflowError crash) {
+      if (!hasCrashed.getAndSet(true)) {
+        LOG.warn("The batch plan of {} crashed. The batch may lack further items", type, crash);
+      }
+      return otherwise;
+    }
+  }
+}

@@ -1,0 +1,154 @@
+package io.grapevine.network;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.coordination.BatchResults;
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.Submission;
+import io.grapevine.job.BatchPlan;
+import io.grapevine.job.Content;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.job.WorkType;
+import io.grapevine.testing.Settings;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkHandler;
+import io.grapevine.work.WorkResult;
+import io.grapevine.work.runner.HandlerCatalog;
+import io.grapevine.work.runner.HandlerRunner;
+import io.grapevine.work.runner.RunnerConfig;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.json.JsonMapper;
+
+/** A work type of a user adds items to its batch, with the interface of work types alone. */
+class GrowingBatchTest {
+  private static final WorkType TYPE = new WorkType("tree");
+
+  /** Number n leads to 2n, 2n + 1 and back to 1. Number 13 fails. */
+  private record Tree(BatchPlan plan) implements WorkHandler {
+    @Override
+    public WorkType type() {
+      return TYPE;
+    }
+
+    @Override
+    public String description() {
+      return "Walks a tree without an end.";
+    }
+
+    @Override
+    public String payloadSchema() {
+      return "{\"type\":\"integer\"}";
+    }
+
+    @Override
+    public String example() {
+      return "1";
+    }
+
+    @Override
+    public BatchPlan plan(Content items) {
+      return plan;
+    }
+
+    @Override
+    public WorkResult run(JobContext job) throws WorkException {
+      int number = job.payloadAs(Integer.class);
+      if (number == 13) {
+        throw WorkException.permanent("bad luck");
+      }
+      return WorkResult.json(List.of(2 * number, 2 * number + 1, 1));
+    }
+  }
+
+  private static class Children implements BatchPlan {
+    private final Growth growth;
+
+    Children(int itemsMax, int depthMax) {
+      growth = new Growth(itemsMax, depthMax);
+    }
+
+    @Override
+    public Growth growth() {
+      return growth;
+    }
+
+    @Override
+    public List<Further> further(String item, String result) {
+      return JsonMapper.shared()
+          .readTree(result)
+          .valueStream()
+          .map(next -> new Further(next.toString(), true))
+          .toList();
+    }
+  }
+
+  @Test
+  void batchGrowsToItsDepthWithEachItemOnce() throws Exception {
+    assertThat(lines(new Children(100, 1), JobStatus.SUCCEEDED))
+        .containsExactlyInAnyOrder(
+            "{\"item\":1,\"result\":[2,3,1]}",
+            "{\"item\":2,\"result\":[4,5,1]}",
+            "{\"item\":3,\"result\":[6,7,1]}");
+  }
+
+  @Test
+  void batchGrowsToItsMostItemsAndNamesOneThatFails() throws Exception {
+    assertThat(lines(new Children(20, 100), JobStatus.FAILED))
+        .hasSize(20)
+        .anyMatch(line -> line.startsWith("{\"item\":13,\"key\":\"13\",\"failure\":"));
+  }
+
+  @Test
+  void planThatCrashesDoesNotStopItsBatch() throws Exception {
+    BatchPlan broken =
+        new Children(100, 1) {
+          @Override
+          public String group(String item) {
+            throw new NoClassDefFoundError("a/Library");
+          }
+
+          @Override
+          public String item(String key) {
+            throw new IllegalStateException("oh");
+          }
+        };
+    assertThat(lines(broken, JobStatus.FAILED))
+        .filteredOn(line -> line.contains("INPUT_REJECTED"))
+        .hasSize(2);
+  }
+
+  /** Runs a batch that begins with the number 1. */
+  private static List<String> lines(BatchPlan plan, JobStatus expected) throws Exception {
+    HandlerCatalog catalog = new HandlerCatalog(List.of(new Tree(plan)));
+    Map<WorkType, Integer> slots = Map.of(TYPE, 2);
+    HandlerRunner runner = new HandlerRunner(catalog, slots, RunnerConfig.defaults());
+    try (TestPeer peer =
+        TestPeer.of(
+            Networks.OWN,
+            setup -> setup.catalog(catalog).worker(Settings.worker(slots).config(), runner))) {
+      Content items = Content.of(ShareFormat.ITEMS_MEDIA_TYPE, "1\n".getBytes(UTF_8));
+      Submission answer =
+          peer.coordination.submit(new JobRequest(TYPE, items, JobOptions.DEFAULTS, "", null));
+      JobId batch = ((Submission.Accepted) answer).job().id();
+      assertThat(peer.finished(batch).status()).isEqualTo(expected);
+      List<String> lines = new ArrayList<>();
+      BatchResults results = peer.coordination.batches().results(batch, 0).orElseThrow();
+      Optional<byte[]> block = results.next(Duration.ZERO);
+      while (block.isPresent()) {
+        lines.addAll(new String(block.get(), UTF_8).lines().toList());
+        block = results.next(Duration.ZERO);
+      }
+      return lines;
+    }
+  }
+}
