@@ -3050,9 +3050,7 @@ paths:
       tags:
       - network
       summary: List the outcomes in this peer's ledger
-      description: "Of the jobs of all requesters, the latest first. Each has a valid\
-        \ signature of its requester. The worker's signature on the receipt is checked\
-        \ later."
+      description: Of the jobs of all requesters, the latest first. Each has a valid signature of its requester.
       operationId: listOutcomes
       parameters:
       - name: status
@@ -3177,9 +3175,8 @@ paths:
       tags:
       - network
       summary: Sum up the work of each peer
-      description: "Counts the outcomes that succeeded and have a receipt signed by\
-        \ the worker, also those that were dropped. The longest run time comes first.\
-        \ The usage is what the receipts state."
+      description: Counts the outcomes that succeeded, also those that were dropped. The longest run time
+        comes first. The usage is what the requesters state.
       operationId: sumOutcomes
       parameters:
       - name: by
@@ -3273,41 +3270,31 @@ paths:
       security:
       - key:
         - read
-  /api/v1/outcomes/verification:
+  /api/v1/outcomes/envelopes/{number}:
     get:
       tags:
       - network
-      summary: Verify part of this peer's ledger
-      description: "Checks the hash chain and the signatures of requesters and workers.\
-        \ This takes processor time, so only one such call runs at a time."
-      operationId: verifyOutcomes
+      summary: Get the signed envelope of outcomes
+      description: The bytes that the requester signed (libp2p RFC 0002). Each receipt in them has the
+        signature of its worker.
+      operationId: getOutcomeEnvelope
       parameters:
-      - name: from
-        in: query
-        description: Position of the first entry. Dropped entries are left out.
-        required: false
+      - name: number
+        in: path
+        description: The envelope of an outcome in the list of this peer.
+        required: true
         schema:
           type: integer
           format: int64
-          default: 1
-          minimum: 1
-      - name: limit
-        in: query
-        description: Most entries.
-        required: false
-        schema:
-          type: integer
-          format: int32
-          default: 1000
-          maximum: 10000
           minimum: 1
       responses:
         "200":
           description: OK
           content:
-            application/json:
+            application/octet-stream:
               schema:
-                $ref: "#/components/schemas/LedgerVerification"
+                type: string
+                format: binary
         "400":
           description: Invalid request.
           content:
@@ -3337,6 +3324,15 @@ paths:
                   $ref: "#/components/examples/right-missing"
                 foreign-request:
                   $ref: "#/components/examples/foreign-request"
+        "404":
+          description: Not found.
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+              examples:
+                not-found:
+                  $ref: "#/components/examples/not-found"
         "406":
           description: Not acceptable.
           content:
@@ -3356,7 +3352,7 @@ paths:
                 internal:
                   $ref: "#/components/examples/internal"
         "503":
-          description: Overloaded. Issuer is unreachable.
+          description: Issuer is unreachable.
           headers:
             Retry-After:
               description: Seconds until the client should retry.
@@ -3367,13 +3363,11 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
               examples:
-                overloaded:
-                  $ref: "#/components/examples/overloaded"
                 issuer-unreachable:
                   $ref: "#/components/examples/issuer-unreachable"
       security:
       - key:
-        - admin
+        - read
   /api/v1/session:
     get:
       tags:
@@ -4894,62 +4888,6 @@ components:
       required:
       - payload
       - type
-    LedgerVerification:
-      type: object
-      description: The result of verifying a part of the ledger.
-      properties:
-        sound:
-          type: boolean
-          description: Whether the hash chain and the requesters' signatures are valid
-            in this part.
-        from:
-          type: integer
-          format: int64
-          description: First entry of the part.
-        to:
-          type: integer
-          format: int64
-          description: Last entry of the part; one less than from if it is empty.
-        broken:
-          type:
-          - integer
-          - "null"
-          format: int64
-          description: "The first invalid entry, where the verification ended."
-        reason:
-          type:
-          - string
-          - "null"
-          description: Why it is invalid.
-        forgedReceipts:
-          type: integer
-          format: int64
-          description: Receipts that their workers did not sign. Their requesters
-            lied. The ledger stays sound and does not count such work.
-        firstForged:
-          type:
-          - integer
-          - "null"
-          format: int64
-          description: The first entry with such a receipt.
-        head:
-          type: integer
-          format: int64
-          description: The last entry of the ledger.
-        headHash:
-          type: string
-          description: "Hash of the last entry, in hexadecimal. Keep it to find out\
-            \ later whether an earlier entry was changed."
-      required:
-      - broken
-      - firstForged
-      - forgedReceipts
-      - from
-      - head
-      - headHash
-      - reason
-      - sound
-      - to
     Load:
       type: object
       description: "Load of a worker, as it reports it."
@@ -5067,29 +5005,10 @@ components:
         heardAt:
           type: string
           format: date-time
-        hash:
-          type: string
-          description: "SHA-256 of this entry, in hexadecimal: of the ASCII text grapevine-ledger-1\
-            \ and a line feed, previousHash, position (8 bytes), place (4 bytes) and\
-            \ the SHA-256 of the envelope."
-        previousHash:
-          type: string
-          description: Hash of the entry before; zeros for the first.
         conflicting:
           type: boolean
           description: Whether the requester stated another outcome of this job before.
             Then it is not counted in totals.
-        receipt:
-          type: string
-          description: "State of the worker's signature. NONE: there is no receipt.\
-            \ UNCHECKED: not checked yet. SIGNED: valid. FORGED: invalid. STALE: valid,\
-            \ but it may have been counted before. Totals count only SIGNED."
-          enum:
-          - NONE
-          - UNCHECKED
-          - SIGNED
-          - FORGED
-          - STALE
         jobId:
           type: string
           format: uuid
@@ -5146,10 +5065,9 @@ components:
           - type: "null"
           description: "What it cost the worker, as the worker states."
         envelope:
-          type: string
-          format: byte
-          description: The signed message with the outcome; it may have other outcomes
-            of the requester.
+          type: integer
+          format: int64
+          description: Number of the signed envelope with this outcome, at this peer.
         place:
           type: integer
           format: int32
@@ -5159,13 +5077,10 @@ components:
       - conflicting
       - envelope
       - failure
-      - hash
       - heardAt
       - jobId
       - place
       - position
-      - previousHash
-      - receipt
       - requester
       - requesterName
       - resultDigest
@@ -5490,15 +5405,9 @@ components:
           - string
           - "null"
           description: The cursor for the next page; null on the last one.
-        unchecked:
-          type: integer
-          format: int64
-          description: "Entries of the ledger that are not counted, since their receipts\
-            \ are not checked yet."
       required:
       - items
       - nextCursor
-      - unchecked
     WorkType:
       type: object
       description: A work type of this peer.

@@ -18,7 +18,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
 /**
- * Limits for the jobs of clients, and how many jobs are kept.
+ * Limits for the jobs of clients, and how many outcomes are kept.
  *
  * @param defaultTimeout timeout of a job without one
  * @param maxTimeout longest timeout of a job
@@ -35,11 +35,8 @@ import org.springframework.util.unit.DataSize;
  * @param clientOpenMax unfinished jobs of one client; further ones get a 429
  * @param clientRate jobs per second of one client, twice as many after a pause; further ones get a
  *     429
- * @param keptMax finished jobs that are kept in memory if there is no store; the oldest are removed
+ * @param outcomesKept outcomes in the ledger, at most 10 000 in memory; the oldest are removed
  *     first
- * @param keptSizeMax total size of the finished jobs that are kept in memory if there is no store
- * @param outcomesKept outcomes in the ledger, at most 10 000 without a store; the oldest are
- *     removed first
  * @param drainLimit longest wait for running work when the peer stops
  */
 @ConfigurationProperties("grapevine.jobs")
@@ -57,8 +54,6 @@ public record JobProperties(
     @PositiveOrZero @DefaultValue("32MB") DataSize queueSizeMax,
     @Min(1) @DefaultValue("10000") int clientOpenMax,
     @Min(1) @Max(1_000_000) @DefaultValue("10000") int clientRate,
-    @Min(1) @DefaultValue("10000") int keptMax,
-    @Positive @DefaultValue("256MB") DataSize keptSizeMax,
     @Min(1) @DefaultValue("200000") int outcomesKept,
     @DurationMin @DefaultValue("20s") Duration drainLimit) {
   /** Longest time to reach a worker and get its answer to an award. */
@@ -96,7 +91,6 @@ public record JobProperties(
             RETRY_AFTER),
         new ClientLimits(clientOpenMax, clientRate, 2 * clientRate, CLIENTS_MAX),
         MAILBOX_CAPACITY,
-        outcomesKept,
         drainLimit);
   }
 }

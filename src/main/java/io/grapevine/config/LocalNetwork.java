@@ -1,5 +1,6 @@
 package io.grapevine.config;
 
+import io.grapevine.storage.sql.Database;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -9,8 +10,9 @@ import java.util.concurrent.Executors;
  * talk over TCP.
  *
  * @param workers the peers beside the first one
+ * @param databases of the workers, in memory
  */
-public record LocalNetwork(List<Peer> workers) implements AutoCloseable {
+public record LocalNetwork(List<Peer> workers, List<Database> databases) implements AutoCloseable {
 
   /** Closes all at the same time, since each may wait for running work. */
   @Override
@@ -18,5 +20,6 @@ public record LocalNetwork(List<Peer> workers) implements AutoCloseable {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       workers.forEach(worker -> threads.execute(worker::close));
     }
+    databases.forEach(Database::close);
   }
 }

@@ -18,7 +18,6 @@ import io.grapevine.observability.NetworkHealthIndicator;
 import io.grapevine.observability.NetworkMeters;
 import io.grapevine.observability.PeerGauges;
 import io.grapevine.observability.Spans;
-import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -65,19 +64,15 @@ class ObservabilityConfiguration {
         peer.coordination()::snapshot, peer.host()::resources, peer.host().limits());
   }
 
-  /** A peer in memory has none. */
   @Bean
   MeterBinder storeMeters(Store store) {
     return registry -> {
-      Database database = store.database();
-      if (database != null) {
-        GroupWriter writer = database.writer();
-        STORE_COMMITS.times(
-            registry, writer, it -> it.stats().groups(), it -> it.stats().commitNanos());
-        STORE_WRITES.counts(registry, writer, it -> it.stats().writes());
-        STORE_WRITES_FAILED.counts(registry, writer, it -> it.stats().failed());
-        STORE_WRITES_WAITING.gauge(registry, () -> writer.stats().queued());
-      }
+      GroupWriter writer = store.database().writer();
+      STORE_COMMITS.times(
+          registry, writer, it -> it.stats().groups(), it -> it.stats().commitNanos());
+      STORE_WRITES.counts(registry, writer, it -> it.stats().writes());
+      STORE_WRITES_FAILED.counts(registry, writer, it -> it.stats().failed());
+      STORE_WRITES_WAITING.gauge(registry, () -> writer.stats().queued());
     };
   }
 

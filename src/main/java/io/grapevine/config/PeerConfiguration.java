@@ -13,6 +13,7 @@ import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.network.membership.Membership;
+import io.grapevine.storage.sql.Database;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -116,12 +117,15 @@ class PeerConfiguration {
       Store store)
       throws KeyFileException {
     List<Peer> workers = new ArrayList<>();
+    List<Database> databases = new ArrayList<>();
     for (int number = 1; number <= properties.workers(); number++) {
       String name = "worker-" + number;
       // The key stays, so that the worker remains the same machine to others after a restart.
       KeyPair key = KeyFile.loadOrCreate(identity.keyFile().resolveSibling(name + ".key"));
-      workers.add(factory.startLocalWorker(peer, key, store.inMemory(), name));
+      Store own = store.inMemory();
+      databases.add(own.database());
+      workers.add(factory.startLocalWorker(peer, key, own, name));
     }
-    return new LocalNetwork(List.copyOf(workers));
+    return new LocalNetwork(List.copyOf(workers), List.copyOf(databases));
   }
 }

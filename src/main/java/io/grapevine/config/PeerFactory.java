@@ -5,7 +5,6 @@ import io.grapevine.coordination.LoadProbe;
 import io.grapevine.coordination.MachineLoad;
 import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.peer.PeerComponents;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.job.WorkType;
@@ -27,14 +26,12 @@ import io.grapevine.network.NetworkConfig;
 import io.grapevine.network.Topics;
 import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.network.membership.Membership;
-import io.grapevine.work.FileResultStore;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
 import io.grapevine.work.runner.RunnerConfig;
 import io.grapevine.worker.WorkerConfig;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -141,9 +138,8 @@ final class PeerFactory {
             roles.contains(Role.WORKER) ? catalog.concurrency() : Collections.emptySortedMap());
     JobJournal journal = store.journal(identity.peerId());
     OutcomeLedger ledger = store.ledger(identity.peerId());
-    // Before the host listens, since another process that has the directory may be this very peer.
-    ResultStore results = work.concurrency().isEmpty() ? ResultStore.NONE : results(identity);
-    Host host = listen(identity, location, observers, results);
+
+    Host host = listen(identity, location, observers);
     PubSub pubSub = PubSub.start(host, gossip(), observers.network());
     HostPeerNetwork peers = new HostPeerNetwork(host, pubSub);
     Libp2pJobNetwork exchange =
@@ -164,7 +160,7 @@ final class PeerFactory {
                 new SecureRandom(),
                 version,
                 names,
-                results));
+                store.results(identity.peerId())));
     LedgerSync ledgerSync =
         LedgerSync.start(peers, ledger, new MonotonicClock(), observers.network());
     membership.serve(host, names);
@@ -180,20 +176,7 @@ final class PeerFactory {
         ledgerSync);
   }
 
-  private ResultStore results(KeyPair identity) {
-    Path directory = worker.resultDirectory().resolve(identity.peerId().toString());
-    try {
-      return FileResultStore.open(directory, Math.toIntExact(worker.resultSizeMax().toBytes()));
-    } catch (IOException taken) {
-      throw new StartupException(
-          "This peer cannot keep results in %s: %s. Stop the other process, or set grapevine.worker.result-directory."
-              .formatted(directory, taken.getMessage()),
-          taken);
-    }
-  }
-
-  private Host listen(
-      KeyPair identity, Location location, PeerObservers observers, ResultStore results) {
+  private Host listen(KeyPair identity, Location location, PeerObservers observers) {
     try {
       Host host =
           Host.builder()
@@ -212,13 +195,13 @@ final class PeerFactory {
 
       return host;
     } catch (MalformedException wrong) {
-      results.close();
+
       throw new StartupException(
           "grapevine.network.listen has an address at which a peer cannot listen: "
               + wrong.getMessage(),
           wrong);
     } catch (IOException occupied) {
-      results.close();
+
       throw new StartupException(
           "This peer cannot listen at %s: %s. Free the port, or set grapevine.network.listen."
               .formatted(location.listen(), occupied.getMessage()),

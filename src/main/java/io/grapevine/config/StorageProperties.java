@@ -15,8 +15,8 @@ import org.springframework.util.unit.DataSize;
  * Where jobs are stored, and for how long.
  *
  * @param url where jobs are stored: jdbc:sqlite: and a file for this peer only,
- *     jdbc:postgresql://host/name for a database that several requesters can share, or memory for
- *     no store
+ *     jdbc:postgresql://host/name for a database that several requesters can share, or memory to
+ *     keep at most 10 000 jobs and 256 MB until the peer stops
  * @param user user of the PostgreSQL database
  * @param password password of the PostgreSQL database
  * @param lease silence of a requester after which others on the same database resume its jobs
@@ -33,11 +33,6 @@ public record StorageProperties(
     @DurationMin(millis = 1) @DefaultValue("30d") Duration keptFor,
     @Min(1) @DefaultValue("100000") long keptMax,
     @Positive @DefaultValue("2GB") DataSize keptSizeMax) {
-  private static final String MEMORY = "memory";
-
-  boolean isMemory() {
-    return url.equals(MEMORY);
-  }
 
   DatabaseConfig toDatabase() {
     return DatabaseConfig.of(url, user, password);

@@ -2,59 +2,59 @@ package io.grapevine.config;
 
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.coordination.journal.InMemoryJobJournal;
-import io.grapevine.ledger.InMemoryOutcomeLedger;
+import io.grapevine.coordination.ResultStore;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.OutcomeCodec;
+import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.jobs.SqlPeerNames;
+import io.grapevine.storage.jobs.SqlResultStore;
 import io.grapevine.storage.ledger.SqlOutcomeLedger;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.DatabaseConfig;
 import java.time.InstantSource;
-import org.jspecify.annotations.Nullable;
 
-/**
- * The store of a peer: a database or its memory.
- *
- * @param database null if the peer keeps everything in memory
- */
-record Store(StorageProperties properties, JobProperties jobs, @Nullable Database database)
-    implements AutoCloseable {
-  private static final int IN_MEMORY_OUTCOMES = 10_000;
+/** The database of a peer, and how much it keeps. */
+record Store(Database database, JournalConfig jobsKept, int outcomesKept) implements AutoCloseable {
+  private static final int IN_MEMORY_MAX = 10_000;
+  private static final long IN_MEMORY_BYTES_MAX = 256L << 20;
+
+  Store {
+    if (!database.isDurable()) {
+      jobsKept = jobsKept.atMost(IN_MEMORY_MAX, IN_MEMORY_BYTES_MAX);
+      outcomesKept = Math.min(outcomesKept, IN_MEMORY_MAX);
+    }
+  }
 
   static Store open(StorageProperties properties, JobProperties jobs) {
     return new Store(
-        properties, jobs, properties.isMemory() ? null : Database.open(properties.toDatabase()));
+        Database.open(properties.toDatabase()), properties.toJournal(), jobs.outcomesKept());
   }
 
-  /** A store in memory with the same limits. */
+  /** Opens another store, in memory. */
   Store inMemory() {
-    return new Store(properties, jobs, null);
+    return new Store(Database.open(DatabaseConfig.of(Database.MEMORY)), jobsKept, outcomesKept);
   }
 
   JobJournal journal(PeerId self) {
-    return database == null
-        ? new InMemoryJobJournal(jobs.keptMax(), jobs.keptSizeMax().toBytes())
-        : SqlJobJournal.open(database, self, properties.toJournal(), InstantSource.system());
+    return SqlJobJournal.open(database, self, jobsKept, InstantSource.system());
   }
 
   OutcomeLedger ledger(PeerId self) {
-    return database == null
-        ? new InMemoryOutcomeLedger(
-            Math.min(jobs.outcomesKept(), IN_MEMORY_OUTCOMES), OutcomeCodec.VERIFIER)
-        : SqlOutcomeLedger.open(database, self, jobs.outcomesKept(), OutcomeCodec.VERIFIER);
+    return SqlOutcomeLedger.open(database, self, outcomesKept, OutcomeCodec::read);
+  }
+
+  ResultStore results(PeerId self) {
+    return new SqlResultStore(database, self);
   }
 
   PeerNames names(PeerId self, String own) {
-    return new PeerNames(
-        self, own, database == null ? PeerNames.Archive.NONE : new SqlPeerNames(database));
+    return new PeerNames(self, own, new SqlPeerNames(database));
   }
 
   @Override
   public void close() {
-    if (database != null) {
-      database.close();
-    }
+    database.close();
   }
 }

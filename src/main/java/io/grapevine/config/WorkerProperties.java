@@ -38,8 +38,7 @@ import org.springframework.util.unit.DataSize;
  *     fetches them
  * @param resultsDiskMax disk space for results that were not fetched; the oldest are removed first;
  *     0 means that they are kept in memory only
- * @param resultDirectory directory for results that were not fetched, which one process at a time
- *     can use, and for files that clients upload for batches
+ * @param resultDirectory directory for files that clients upload for batches
  * @param allowedRequesters the only peer ids that may send work here; empty means all
  * @param hours time of the day in which this machine accepts jobs, such as 22:00-07:00; without it,
  *     the whole day

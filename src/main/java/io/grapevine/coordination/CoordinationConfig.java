@@ -18,7 +18,6 @@ import java.time.Duration;
  * @param queue limits of active and waiting jobs
  * @param clients limits of each client
  * @param mailboxCapacity events of one kind that may wait for the loop thread
- * @param outcomesKept outcomes that are remembered
  * @param drainLimit longest wait for running work when the peer stops
  */
 public record CoordinationConfig(
@@ -32,7 +31,6 @@ public record CoordinationConfig(
     JobQueueLimits queue,
     ClientLimits clients,
     int mailboxCapacity,
-    int outcomesKept,
     Duration drainLimit) {
 
   /** The attempts of a job whose client names no number. */

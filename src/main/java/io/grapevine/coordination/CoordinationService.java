@@ -6,7 +6,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WaitReason;
-import io.grapevine.ledger.OutcomeRecords;
+import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
@@ -106,7 +106,7 @@ public interface CoordinationService {
   PeerNames names();
 
   /** The outcomes that this peer has received. */
-  OutcomeRecords ledger();
+  OutcomeLedger ledger();
 
   /** Ends a watch. Closing twice is harmless. */
   interface Watch extends AutoCloseable {

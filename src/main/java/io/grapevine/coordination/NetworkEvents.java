@@ -3,12 +3,11 @@ package io.grapevine.coordination;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Offer;
-import io.grapevine.job.SignedOutcome;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.worker.WorkerEvent;
-import java.util.List;
 
 /**
  * Receives the messages for a peer from its {@link JobNetwork}. Any thread may call it. Never
@@ -55,7 +54,7 @@ public interface NetworkEvents {
    *
    * @param outcomes at least one, in the order of the envelope
    */
-  void outcomesHeard(List<SignedOutcome> outcomes);
+  void outcomesHeard(OutcomeEnvelope outcomes);
 
   /** A peer announced itself; the author is proven. */
   void announcementHeard(Announcement announcement);

@@ -3,21 +3,20 @@ package io.grapevine.coordination;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /**
- * A lock on a file, so that only one process uses a directory or a key. The operating system
- * releases it when the process ends in any way.
+ * A lock on a file, so that only one process uses a store. The operating system releases it when
+ * the process ends in any way.
  */
 public final class ProcessLock implements AutoCloseable {
-  private final Path file;
+
   private final FileChannel channel;
 
-  private ProcessLock(Path file, FileChannel channel) {
-    this.file = file;
+  private ProcessLock(FileChannel channel) {
+
     this.channel = channel;
   }
 
@@ -32,8 +31,8 @@ public final class ProcessLock implements AutoCloseable {
         FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     boolean isLocked = false;
     try {
-      // The process that had the lock may have deleted the file since it was opened.
-      isLocked = channel.tryLock() != null && Files.exists(file);
+
+      isLocked = channel.tryLock() != null;
     } catch (OverlappingFileLockException _) {
       // This process has the lock.
     } finally {
@@ -41,14 +40,7 @@ public final class ProcessLock implements AutoCloseable {
         channel.close();
       }
     }
-    return isLocked ? Optional.of(new ProcessLock(file, channel)) : Optional.empty();
-  }
-
-  /** Deletes the file and releases the lock. */
-  public void delete() throws IOException {
-    try (channel) {
-      Files.deleteIfExists(file);
-    }
+    return isLocked ? Optional.of(new ProcessLock(channel)) : Optional.empty();
   }
 
   /** Releases the lock. */

@@ -1,34 +1,31 @@
 package io.grapevine.ledger;
 
-import io.grapevine.job.SignedOutcome;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.JobId;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
 import java.util.function.Consumer;
 
 /**
- * Port: the ledger of one peer, a hash chain of all outcomes that it has received. Peers receive
- * outcomes in different orders, so their chains differ.
+ * Port: the outcomes that one peer has received, in the envelopes that their requesters signed.
+ * Safe for use by many threads; queries may block for IO.
  *
  * <p>If a requester states several outcomes for one job, the first one counts. An equal one is not
  * appended again. A different one proves that the requester equivocates: it is appended and marked.
- *
- * <p>The requester's signature is checked before an outcome is appended. The worker's signature on
- * the receipt is checked later, by {@link #audit}. Only then does the work count in totals.
- *
- * <p>A peer that remembers a hash can tell whether earlier entries were changed, reordered or
- * removed. The chain does not prove that the ledger is complete, nor that its owner did not build a
- * second one: only a comparison with other ledgers shows that.
  */
-public interface OutcomeLedger extends OutcomeRecords, AutoCloseable {
+public interface OutcomeLedger extends AutoCloseable {
   /**
-   * Appends the new outcomes of one envelope; never blocks. Outcomes that arrive faster than they
-   * can be written are dropped and counted.
-   *
-   * @param envelope outcomes with the same envelope, whose requester's signature was checked
-   * @param receivedAt now
+   * Appends the new outcomes of an envelope whose signature was checked; never blocks. Outcomes
+   * that arrive faster than they can be written are dropped and counted.
    */
-  void append(List<SignedOutcome> envelope, Instant receivedAt);
+  void append(OutcomeEnvelope envelope, Instant receivedAt);
+
+  /** Whether this very envelope was appended lately, so that it need not be checked again. */
+  boolean hasSeen(Bytes envelope);
 
   /**
    * Sets the subscriber to all entries that are appended from now on, in their order. It is called
@@ -36,15 +33,23 @@ public interface OutcomeLedger extends OutcomeRecords, AutoCloseable {
    */
   void subscribe(Consumer<List<LedgerEntry>> subscriber);
 
-  /**
-   * Checks the receipts of the next entries and adds the work of signed ones to the totals. To be
-   * called by one thread.
-   *
-   * @param most entries
-   * @param self this peer, which has checked the receipts of its own jobs already
-   * @return the entries that were checked, with the result; empty if none is left
-   */
-  List<LedgerEntry> audit(int most, PeerId self);
+  /** A page of entries, the newest first. */
+  OutcomePage page(OutcomeQuery query);
+
+  /** The outcome that a requester stated first for a job. */
+  Optional<LedgerEntry> find(PeerId requester, JobId job);
+
+  /** Envelopes by their numbers, from this number on. Numbers grow, with gaps. */
+  SortedMap<Long, Bytes> envelopes(long from, int countMax, int bytesMax);
+
+  /** Number of the first envelope that was received at that time or later, or of the next one. */
+  long firstSince(Instant time);
+
+  /** The work of each peer, as the requesters state it; the longest run time first. */
+  List<WorkTotal> totals(WorkRole role);
+
+  /** Statistics of the ledger. */
+  LedgerStats stats();
 
   /** Writes what was appended, for a few seconds at most. */
   @Override

@@ -1,11 +1,9 @@
 package io.grapevine.ledger;
 
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,15 +27,5 @@ public record OutcomeQuery(
   /** All outcomes. */
   public OutcomeQuery(long before, int limit) {
     this(before, limit, null, null, null, null, null);
-  }
-
-  boolean matches(LedgerEntry entry) {
-    Outcome outcome = entry.signed().outcome();
-    return entry.sequence() < before
-        && (status == null || status == outcome.status())
-        && (requester == null || requester.equals(outcome.requester()))
-        && (worker == null || Objects.equals(worker, outcome.worker()))
-        && (type == null || type.equals(outcome.type()))
-        && (since == null || !entry.receivedAt().isBefore(since));
   }
 }

@@ -11,10 +11,8 @@ import java.util.SequencedMap;
 
 /**
  * The recent run time of each worker, for the policy {@code FAIR}. It halves with each half-life.
- * Work for this peer counts at once. Work for others counts when the worker's signature was
- * checked, so that only a worker can add to its own sum. Above the limit, the worker without news
- * for the longest time is removed. Peer ids cost nothing to make, so work for this peer is stored
- * separately: invented workers cannot push it out.
+ * Above the limit, the worker without news for the longest time is removed. Peer ids cost nothing
+ * to make, so work for this peer is stored separately: invented workers cannot push it out.
  */
 public final class RecentWork {
   private final Duration halfLife;
@@ -23,7 +21,6 @@ public final class RecentWork {
   private final PeerId self;
   private final SequencedMap<PeerId, Sum> own = new LinkedHashMap<>();
   private final SequencedMap<PeerId, Sum> others = new LinkedHashMap<>();
-  private volatile Instant askedAt = Instant.MIN;
 
   /** A sum at a time. */
   private record Sum(double nanos, Instant at) {
@@ -41,32 +38,14 @@ public final class RecentWork {
     this.clock = clock;
   }
 
-  /** Counts the work for this peer in new entries. */
-  synchronized void appended(List<LedgerEntry> entries) {
+  /** Counts the work in new entries. */
+  public synchronized void count(List<LedgerEntry> entries) {
     for (LedgerEntry entry : entries) {
-      Receipt receipt = entry.signed().outcome().receipt();
-      if (receipt != null && receipt.requester().equals(self) && !entry.conflicting()) {
-        add(own, receipt, entry.receivedAt());
+      Receipt receipt = entry.outcome().receipt();
+      if (receipt != null && !entry.conflicting()) {
+        add(receipt.requester().equals(self) ? own : others, receipt, entry.receivedAt());
       }
     }
-  }
-
-  /** Counts the work for others in entries whose receipts were checked. */
-  synchronized void audited(List<LedgerEntry> entries) {
-    for (LedgerEntry entry : entries) {
-      Receipt receipt = entry.signed().outcome().receipt();
-      if (receipt != null
-          && entry.receipt() == ReceiptVerdict.SIGNED
-          && !receipt.requester().equals(self)
-          && !entry.conflicting()) {
-        add(others, receipt, entry.receivedAt());
-      }
-    }
-  }
-
-  /** When {@link #of} was called last; {@link Instant#MIN} if it never was. */
-  Instant askedAt() {
-    return askedAt;
   }
 
   private void add(SequencedMap<PeerId, Sum> sums, Receipt receipt, Instant at) {
@@ -80,7 +59,7 @@ public final class RecentWork {
   /** Recent run time of a worker. Cheap, and safe for use by many threads. */
   public synchronized Duration of(PeerId worker) {
     Instant now = clock.instant();
-    askedAt = now;
+
     return Duration.ofNanos((long) (nanos(own, worker, now) + nanos(others, worker, now)));
   }
 

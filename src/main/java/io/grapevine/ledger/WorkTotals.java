@@ -10,7 +10,6 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * The totals of a ledger, of at most {@link #PEERS_MAX} peers in each role. Peer ids cost nothing
@@ -31,51 +30,49 @@ public final class WorkTotals {
     totals(role).put(total.peer(), total);
   }
 
-  /** Adds what {@link #youngestDropped} returned when it was stored. */
-  public synchronized void restoreDropped(PeerId requester, JobId youngest) {
-    dropped.put(requester, youngest);
-  }
-
-  /** Records that an entry was dropped, so that the same outcome is not counted again. */
-  public synchronized void dropped(Outcome outcome) {
-    if (totals(WorkRole.REQUESTER).containsKey(outcome.requester())) {
-      dropped.merge(outcome.requester(), outcome.job(), (a, b) -> a.compareTo(b) < 0 ? b : a);
+  /**
+   * Records that an entry was dropped. The ledger would take its outcome for a new one, so jobs of
+   * that requester up to this one do not count any more.
+   *
+   * @return whether this is the requester's youngest job that was dropped, which has to be stored
+   */
+  public synchronized boolean dropped(PeerId requester, JobId job) {
+    if (!totals(WorkRole.REQUESTER).containsKey(requester) || mayBeDropped(requester, job)) {
+      return false;
     }
+    dropped.put(requester, job);
+    return true;
   }
 
-  /** The youngest job of a requester whose entry was dropped. */
-  public synchronized Optional<JobId> youngestDropped(PeerId requester) {
-    return Optional.ofNullable(dropped.get(requester));
+  private boolean mayBeDropped(PeerId requester, JobId job) {
+    JobId youngest = dropped.get(requester);
+    return youngest != null && job.compareTo(youngest) <= 0;
   }
 
   /**
-   * Adds the work of an entry whose receipt was checked, if it counts.
+   * Adds the work in new entries to the totals of a role.
    *
-   * @return the entry, {@link ReceiptVerdict#STALE} if it may have been counted before
+   * @return the totals that changed
    */
-  public synchronized LedgerEntry count(LedgerEntry entry) {
-    Outcome outcome = entry.signed().outcome();
-    Receipt receipt = outcome.receipt();
-    if (receipt == null || entry.receipt() != ReceiptVerdict.SIGNED || entry.conflicting()) {
-      return entry;
-    }
-    JobId youngest = dropped.get(outcome.requester());
-    if (youngest != null && outcome.job().compareTo(youngest) <= 0) {
-      return entry.with(ReceiptVerdict.STALE);
-    }
-    for (WorkRole role : WorkRole.values()) {
-      Map<PeerId, WorkTotal> ofRole = totals(role);
+  public synchronized List<WorkTotal> count(WorkRole role, List<LedgerEntry> entries) {
+    Map<PeerId, WorkTotal> ofRole = totals(role);
+    Map<PeerId, WorkTotal> changed = new HashMap<>();
+    for (LedgerEntry entry : entries) {
+      Outcome outcome = entry.outcome();
+      Receipt receipt = outcome.receipt();
+      if (receipt == null
+          || entry.conflicting()
+          || mayBeDropped(outcome.requester(), outcome.job())) {
+        continue;
+      }
       PeerId peer = role.of(receipt);
       if (ofRole.containsKey(peer) || ofRole.size() < PEERS_MAX) {
-        ofRole.put(peer, of(role, peer).plus(receipt.usage()));
+        WorkTotal total = ofRole.getOrDefault(peer, WorkTotal.none(peer)).plus(receipt.usage());
+        ofRole.put(peer, total);
+        changed.put(peer, total);
       }
     }
-    return entry;
-  }
-
-  /** The total of one peer. */
-  public synchronized WorkTotal of(WorkRole role, PeerId peer) {
-    return totals(role).getOrDefault(peer, WorkTotal.none(peer));
+    return List.copyOf(changed.values());
   }
 
   /** All totals, the longest run time first. */

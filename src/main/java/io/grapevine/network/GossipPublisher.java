@@ -3,7 +3,7 @@ package io.grapevine.network;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.SignedOutcome;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.WorkType;
 import io.grapevine.network.wire.AnnouncementCodec;
 import io.grapevine.network.wire.OfferCodec;
@@ -104,9 +104,9 @@ final class GossipPublisher {
   }
 
   private void publishOutcomes(List<Outcome> batch) {
-    for (List<SignedOutcome> signed : OutcomeCodec.seal(context.network().keyPair(), batch)) {
-      context.events().outcomesHeard(signed);
-      context.network().publish(Topics.OUTCOMES, signed.getFirst().envelope().array());
+    for (OutcomeEnvelope envelope : OutcomeCodec.seal(context.network().keyPair(), batch)) {
+      context.events().outcomesHeard(envelope);
+      context.network().publish(Topics.OUTCOMES, envelope.signed().array());
     }
   }
 

@@ -3,7 +3,7 @@ package io.grapevine.network;
 import static io.grapevine.network.wire.WireFields.require;
 
 import io.grapevine.job.Offer;
-import io.grapevine.job.SignedOutcome;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.MalformedException;
@@ -12,7 +12,6 @@ import io.grapevine.network.wire.AnnouncementCodec;
 import io.grapevine.network.wire.OfferCodec;
 import io.grapevine.network.wire.OutcomeCodec;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 
 /** Receives offers, outcomes and announcements, and rejects those that break a rule. */
@@ -41,7 +40,7 @@ final class GossipSubscriber {
     subscribe(
         Topics.OUTCOMES,
         (_, message) -> {
-          List<SignedOutcome> outcomes = OutcomeCodec.open(message);
+          OutcomeEnvelope outcomes = OutcomeCodec.open(message);
           return () -> context.events().outcomesHeard(outcomes);
         });
     subscribe(

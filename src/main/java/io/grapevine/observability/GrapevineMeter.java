@@ -60,9 +60,6 @@ public enum GrapevineMeter {
       COUNTER, "Outcomes that contradict an earlier one of the same requester and job"),
   OUTCOMES_READ(COUNTER, "Outcomes read from the ledgers of other peers, known ones included"),
   OUTCOMES_DROPPED(COUNTER, "Outcomes that came faster than the ledger could be written"),
-  OUTCOMES_UNCHECKED(
-      GAUGE, "Outcomes whose receipts are not checked yet; totals do not count them"),
-  OUTCOMES_FORGED(COUNTER, "Outcomes with a receipt that its worker did not sign"),
   PEERS_KNOWN(GAUGE, "Peers in the directory"),
   INTRODUCTIONS(COUNTER, "Dials of peers that had announced themselves: reached or failed", "end"),
   WATCHES(GAUGE, "Jobs that clients watch"),

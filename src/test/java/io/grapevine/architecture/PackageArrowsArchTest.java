@@ -95,7 +95,7 @@ class PackageArrowsArchTest {
 
   @ArchTest static final ArchRule jobSeesPeer = only("job", "libp2p.peer", "tools.jackson.core");
 
-  @ArchTest static final ArchRule ledgerSeesJob = only("ledger", "job", "libp2p.peer", "org.slf4j");
+  @ArchTest static final ArchRule ledgerSeesJob = only("ledger", "job", "libp2p.peer");
 
   @ArchTest static final ArchRule schedulerSeesJob = only("scheduler", "job", "libp2p.peer");
 
@@ -178,11 +178,13 @@ class PackageArrowsArchTest {
       only(
           "storage",
           "coordination",
+          "worker",
           "ledger",
           "job",
           "libp2p.peer",
           "libp2p.multiformats",
           "javax.sql",
+          "org.springframework.core.io",
           "org.springframework.dao",
           "org.springframework.jdbc",
           "org.flywaydb.core",

@@ -236,10 +236,7 @@ class NetworkIT {
     for (Peer peer : peers) {
       await().atMost(PATIENCE).until(() -> outcome(peer, id(job)).isPresent());
     }
-    List<Bytes> envelopes =
-        peers.stream()
-            .map(peer -> outcome(peer, id(job)).orElseThrow().signed().envelope())
-            .toList();
+    List<Bytes> envelopes = peers.stream().map(peer -> envelope(peer, id(job))).toList();
     assertThat(envelopes).allMatch(envelopes.getFirst()::equals);
 
     byte[] forged = envelopes.getFirst().array().clone();
@@ -281,9 +278,14 @@ class NetworkIT {
     return network.workers().stream().map(worker -> worker.peerId().toString()).toList();
   }
 
+  private static Bytes envelope(Peer peer, String job) {
+    long number = outcome(peer, job).orElseThrow().envelope();
+    return peer.ledger().envelopes(number, 1, Integer.MAX_VALUE).firstEntry().getValue();
+  }
+
   private static Optional<LedgerEntry> outcome(Peer peer, String job) {
     return outcomes(peer).stream()
-        .filter(heard -> heard.signed().outcome().job().toString().equals(job))
+        .filter(heard -> heard.outcome().job().toString().equals(job))
         .findFirst();
   }
 

@@ -11,20 +11,17 @@ import io.grapevine.job.Receipt;
 import io.grapevine.testing.CoordinationSamples;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 class RecentWorkTest {
   private static final Duration RUN = Duration.ofMillis(5);
-  private final SampleSignatures seals = new SampleSignatures();
-  private final AtomicReference<Instant> now = new AtomicReference<>(T0);
-  private final RecentWork work = new RecentWork(peer(99), Duration.ofMinutes(1), 2, now::get);
-  private final OutcomeLedger ledger = new InMemoryOutcomeLedger(100, seals);
 
-  RecentWorkTest() {
-    ledger.subscribe(work::appended);
-  }
+  private final AtomicReference<Instant> now = new AtomicReference<>(T0);
+  private final RecentWork work =
+      new RecentWork(CoordinationSamples.SELF, Duration.ofMinutes(1), 2, now::get);
 
   @Test
   void runTimesOfAWorkerAddUp() {
@@ -47,10 +44,7 @@ class RecentWorkTest {
 
   @Test
   void conflictingOutcomesDoNotCount() {
-    done(1, 1);
-    ledger.append(seals.seal(CoordinationSamples.succeeded(job(1), peer(2), content("other"))), T0);
-    assertThat(ledger.head().sequence()).isEqualTo(2);
-    audit();
+    count(succeeded(1, 2), true);
     assertThat(work.of(peer(2))).isZero();
   }
 
@@ -66,40 +60,14 @@ class RecentWorkTest {
   }
 
   @Test
-  void workForOthersCountsWhenItsReceiptWasChecked() {
-    Outcome forged = CoordinationSamples.succeeded(job(1), peer(1), content("ok"));
-    seals.forge(Objects.requireNonNull(forged.receipt()));
-    ledger.append(seals.seal(forged), T0);
-    ledger.append(seals.seal(CoordinationSamples.succeeded(job(2), peer(2), content("ok"))), T0);
-    assertThat(work.of(peer(2))).isZero();
-    audit();
-    assertThat(work.of(peer(1))).isZero();
-    assertThat(work.of(peer(2))).isEqualTo(RUN);
-  }
-
-  @Test
-  void workForThisPeerCountsAtOnceAndOnce() {
-    RecentWork own = new RecentWork(CoordinationSamples.SELF, Duration.ofMinutes(1), 2, now::get);
-    ledger.subscribe(own::appended);
-    ledger.append(seals.seal(CoordinationSamples.succeeded(job(1), peer(1), content("ok"))), T0);
-    assertThat(own.of(peer(1))).isEqualTo(RUN);
-    own.audited(ledger.audit(9, CoordinationSamples.SELF));
-    assertThat(own.of(peer(1))).isEqualTo(RUN);
-  }
-
-  @Test
   void inventedWorkersDoNotPushOutWorkForThisPeer() {
-    RecentWork own = new RecentWork(CoordinationSamples.SELF, Duration.ofMinutes(1), 2, now::get);
-    ledger.subscribe(own::appended);
-    ledger.append(seals.seal(CoordinationSamples.succeeded(job(1), peer(1), content("ok"))), T0);
+    done(1, 1);
     for (int i = 2; i < 9; i++) {
-      ledger.append(
-          seals.seal(elsewhere(CoordinationSamples.succeeded(job(i), peer(i), content("x")))), T0);
+      count(elsewhere(succeeded(i, i)), false);
     }
-    own.audited(ledger.audit(9, CoordinationSamples.SELF));
-    assertThat(own.of(peer(1))).isEqualTo(RUN);
-    assertThat(own.of(peer(8))).isEqualTo(RUN);
-    assertThat(own.of(peer(2))).isZero();
+    assertThat(work.of(peer(1))).isEqualTo(RUN);
+    assertThat(work.of(peer(8))).isEqualTo(RUN);
+    assertThat(work.of(peer(2))).isZero();
   }
 
   /** The same done for another requester. */
@@ -123,13 +91,14 @@ class RecentWorkTest {
   }
 
   private void done(int number, int worker) {
-    ledger.append(
-        seals.seal(CoordinationSamples.succeeded(job(number), peer(worker), content("ok"))),
-        now.get());
-    audit();
+    count(succeeded(number, worker), false);
   }
 
-  private void audit() {
-    work.audited(ledger.audit(9, peer(99)));
+  private void count(Outcome outcome, boolean conflicting) {
+    work.count(List.of(new LedgerEntry(1, now.get(), outcome, 1, 0, conflicting)));
+  }
+
+  private static Outcome succeeded(int number, int worker) {
+    return CoordinationSamples.succeeded(job(number), peer(worker), content("ok"));
   }
 }

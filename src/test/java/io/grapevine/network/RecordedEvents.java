@@ -5,12 +5,11 @@ import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Offer;
-import io.grapevine.job.SignedOutcome;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.worker.WorkerEvent;
-import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -66,7 +65,7 @@ final class RecordedEvents implements NetworkEvents {
   public void offerHeard(Offer offer) {}
 
   @Override
-  public void outcomesHeard(List<SignedOutcome> outcomes) {}
+  public void outcomesHeard(OutcomeEnvelope outcomes) {}
 
   @Override
   public void announcementHeard(Announcement announcement) {}

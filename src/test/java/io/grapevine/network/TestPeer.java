@@ -21,7 +21,6 @@ import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.network.wire.OutcomeCodec;
 import io.grapevine.testing.PeerComponentsBuilder;
 import io.grapevine.testing.Settings;
 import java.io.IOException;
@@ -51,11 +50,7 @@ final class TestPeer implements AutoCloseable {
     network = networks.start();
     exchange = new Libp2pJobNetwork(network, Networks.CONFIG, new Complaints(), JobTracing.NONE);
     PeerComponentsBuilder setup =
-        new PeerComponentsBuilder(
-            exchange,
-            new InMemoryJobJournal(1_000, 1 << 24),
-            new EmptyCatalog(),
-            OutcomeCodec.VERIFIER);
+        new PeerComponentsBuilder(exchange, new InMemoryJobJournal(), new EmptyCatalog());
     coordination =
         PeerCoordination.start(change.apply(setup.bounds(draining(DRAIN_LIMIT))).build());
   }
@@ -100,7 +95,6 @@ final class TestPeer implements AutoCloseable {
         bounds.queue(),
         bounds.clients(),
         bounds.mailboxCapacity(),
-        bounds.outcomesKept(),
         limit);
   }
 
@@ -144,7 +138,7 @@ final class TestPeer implements AutoCloseable {
 
   List<Outcome> outcomes() {
     return coordination.ledger().page(new OutcomeQuery(Long.MAX_VALUE, 100)).outcomes().stream()
-        .map(heard -> heard.signed().outcome())
+        .map(heard -> heard.outcome())
         .toList();
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.coordination.ResultStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -11,14 +12,13 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.SqlResultStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.Settings;
-import io.grapevine.work.FileResultStore;
 import io.grapevine.worker.ResultSpill;
 import io.grapevine.worker.WorkerConfig;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -28,7 +28,6 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -72,13 +71,17 @@ class WorkerRestartTest {
   }
 
   private void deliversWhatItFinishedBeforeItsRestart(String payload) throws Exception {
-    TestPeer worker = worker();
+    Database disk = database("worker.db");
+    ResultStore before = new SqlResultStore(disk, workerKey.peerId());
+    TestPeer worker = worker(before);
     JobId id = dieWithARun(worker, payload);
     gate.countDown();
-    await().atMost(LIMIT).until(() -> resultsOnDisk() == 1);
+    await().atMost(LIMIT).until(() -> before.recall().join().size() == 1);
     worker.close();
-    TestPeer reborn = worker();
-    TestPeer requester = requester(database());
+    disk.close();
+    ResultStore after = new SqlResultStore(database("worker.db"), workerKey.peerId());
+    TestPeer reborn = worker(after);
+    TestPeer requester = requester(database("jobs.db"));
     reborn.connect(requester);
     Job job = requester.finished(id);
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
@@ -86,11 +89,11 @@ class WorkerRestartTest {
     assertThat(starts).hasValue(1);
     assertThat(requester.coordination.result(id))
         .contains(Content.of("text/plain", payload.getBytes(UTF_8)));
-    await().atMost(LIMIT).until(() -> resultsOnDisk() == 0);
+    await().atMost(LIMIT).until(() -> after.recall().join().isEmpty());
   }
 
   private JobId dieWithARun(TestPeer worker, String payload) throws Exception {
-    Database database = database();
+    Database database = database("jobs.db");
     TestPeer requester = requester(database);
     worker.connect(requester);
     JobId id = requester.submit(ScriptedRunner.ECHO, payload, null);
@@ -104,16 +107,16 @@ class WorkerRestartTest {
     return id;
   }
 
-  private TestPeer worker() throws IOException {
+  private TestPeer worker(ResultStore results) throws IOException {
     ScriptedRunner runner = new ScriptedRunner(this::work);
     WorkerConfig config =
         Settings.worker(runner.concurrency())
             .spill(new ResultSpill(IN_MEMORY_MAX, 1 << 20))
             .config();
-    FileResultStore files = FileResultStore.open(directory.resolve("results"), 1 << 20);
+
     TestPeer worker =
         TestPeer.of(
-            () -> Networks.own(workerKey), setup -> setup.worker(config, runner).results(files));
+            () -> Networks.own(workerKey), setup -> setup.worker(config, runner).results(results));
     open.add(worker);
     return worker;
   }
@@ -127,21 +130,10 @@ class WorkerRestartTest {
     return requester;
   }
 
-  private Database database() {
-    Database database =
-        Database.open(DatabaseConfig.of("jdbc:sqlite:" + directory.resolve("jobs.db")));
+  private Database database(String file) {
+    Database database = Database.open(DatabaseConfig.of("jdbc:sqlite:" + directory.resolve(file)));
     open.add(database);
     return database;
-  }
-
-  private long resultsOnDisk() throws IOException {
-    Path results = directory.resolve("results");
-    if (!Files.isDirectory(results)) {
-      return 0;
-    }
-    try (Stream<Path> files = Files.list(results)) {
-      return files.filter(file -> file.toString().endsWith(".result")).count();
-    }
   }
 
   private Content work(Content payload) throws InterruptedException {

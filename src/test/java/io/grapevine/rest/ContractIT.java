@@ -52,8 +52,7 @@ class ContractIT {
     assertThat(contract.errors("OutcomePage", get("/api/v1/outcomes"))).isEmpty();
     assertThat(contract.errors("WorkTotalPage", get("/api/v1/outcomes/totals?by=worker")))
         .isEmpty();
-    assertThat(contract.errors("LedgerVerification", get("/api/v1/outcomes/verification")))
-        .isEmpty();
+
     assertThat(contract.errors("WorkerPage", get("/api/v1/workers"))).isEmpty();
     assertThat(contract.errors("WorkTypePage", get("/api/v1/work-types"))).isEmpty();
     assertThat(contract.errors("Network", get("/api/v1/network"))).isEmpty();

@@ -22,7 +22,6 @@ import java.util.function.Predicate;
  * freeze, fail, and give the jobs of a requester that it takes for dead to another one.
  */
 final class SimulatedStore {
-  private static final int JOBS_MAX = 100_000;
 
   private final World world;
   private final Safety safety;
@@ -36,7 +35,7 @@ final class SimulatedStore {
   private final Set<SimulatedPeer> fenced = new LinkedHashSet<>();
 
   private final List<Write> unwritten = new ArrayList<>();
-  private JobJournal kept = new InMemoryJobJournal(JOBS_MAX, Long.MAX_VALUE);
+  private JobJournal kept = new InMemoryJobJournal();
   private final Duration clockSkew;
   private boolean committing;
   private Instant frozenUntil = Instant.MIN;
@@ -115,7 +114,7 @@ final class SimulatedStore {
 
   /** Everything is lost. */
   void wipe() {
-    kept = new InMemoryJobJournal(JOBS_MAX, Long.MAX_VALUE);
+    kept = new InMemoryJobJournal();
     owners.clear();
   }
 

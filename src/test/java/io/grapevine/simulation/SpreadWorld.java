@@ -164,7 +164,7 @@ final class SpreadWorld {
   /** A peer that gets jobs from clients. */
   final class Requester {
     final PeerId id;
-    private final InMemoryJobJournal journal = new InMemoryJobJournal(100_000, 1 << 30);
+    private final InMemoryJobJournal journal = new InMemoryJobJournal();
     private final Map<AttemptId, Machine> workers = new LinkedHashMap<>();
     private final List<SchedulerEffect.Write> unwritten = new ArrayList<>();
     private final Scheduler scheduler;

@@ -12,8 +12,8 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.Receipt;
-import io.grapevine.job.SignedOutcome;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -21,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -98,8 +99,8 @@ public final class CoordinationSamples {
     return new JobEvent.Concluded(outcome.job(), T0.plusSeconds(1), outcome);
   }
 
-  public static SignedOutcome signed(Outcome outcome) {
-    return new SignedOutcome(outcome, Bytes.wrap(new byte[] {2}));
+  public static OutcomeEnvelope signed(Outcome outcome) {
+    return new OutcomeEnvelope(Bytes.wrap(new byte[] {2}), List.of(outcome));
   }
 
   public static JobRequest request(String text) {

@@ -26,9 +26,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
-import io.grapevine.ledger.InMemoryOutcomeLedger;
 import io.grapevine.ledger.OutcomeLedger;
-import io.grapevine.ledger.SampleSignatures;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
@@ -59,7 +57,7 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
   private final List<Watcher> watchers = new CopyOnWriteArrayList<>();
   private final List<Consumer<JobEvent>> watchersOfAll = new CopyOnWriteArrayList<>();
   private final List<JobRequest> requests = new ArrayList<>();
-  private OutcomeLedger ledger = new InMemoryOutcomeLedger(1_000, new SampleSignatures());
+  private OutcomeLedger ledger = new FakeLedger();
   private final List<KnownPeer> workers = new ArrayList<>();
   private NetworkSnapshot network =
       new NetworkSnapshot(Peers.SELF, List.of(), List.of(), List.of());
@@ -87,7 +85,7 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
     steps.clear();
     closed.clear();
     cancelled.clear();
-    ledger = new InMemoryOutcomeLedger(1_000, new SampleSignatures());
+    ledger = new FakeLedger();
     workers.clear();
     names = new PeerNames(Peers.SELF, "me", PeerNames.Archive.NONE);
     network = new NetworkSnapshot(Peers.SELF, List.of(), List.of(), List.of());

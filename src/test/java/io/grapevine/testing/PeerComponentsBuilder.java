@@ -12,8 +12,6 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.peer.PeerComponents;
-import io.grapevine.ledger.InMemoryOutcomeLedger;
-import io.grapevine.ledger.OutcomeVerifier;
 import io.grapevine.worker.WorkerConfig;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -25,7 +23,6 @@ import java.util.random.RandomGenerator;
 public final class PeerComponentsBuilder {
   private final JobNetwork network;
   private WorkCatalog catalog;
-  private final OutcomeVerifier verifier;
   private JobJournal journal;
   private WorkerConfig worker = Settings.worker(Map.of()).config();
   private JobRunner runner = PeerComponents.IDLE;
@@ -34,14 +31,12 @@ public final class PeerComponentsBuilder {
   private LoadProbe probe = new MachineLoad();
   private MonotonicClock clock = new MonotonicClock();
   private RandomGenerator random = new SecureRandom();
-  private ResultStore results = ResultStore.NONE;
+  private ResultStore results = new FakeResultStore();
 
-  public PeerComponentsBuilder(
-      JobNetwork network, JobJournal journal, WorkCatalog catalog, OutcomeVerifier verifier) {
+  public PeerComponentsBuilder(JobNetwork network, JobJournal journal, WorkCatalog catalog) {
     this.network = network;
     this.journal = journal;
     this.catalog = catalog;
-    this.verifier = verifier;
   }
 
   public PeerComponentsBuilder journal(JobJournal value) {
@@ -96,7 +91,7 @@ public final class PeerComponentsBuilder {
     return new PeerComponents(
         network,
         journal,
-        new InMemoryOutcomeLedger(bounds.outcomesKept(), verifier),
+        new FakeLedger(),
         catalog,
         worker,
         runner,

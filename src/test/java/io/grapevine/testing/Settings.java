@@ -41,7 +41,6 @@ public final class Settings {
         queue(),
         clients(),
         10_000,
-        10_000,
         Duration.ofSeconds(20));
   }
 

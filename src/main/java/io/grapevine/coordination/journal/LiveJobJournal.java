@@ -1,7 +1,5 @@
 package io.grapevine.coordination.journal;
 
-import static java.util.Comparator.naturalOrder;
-
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
@@ -10,10 +8,14 @@ import io.grapevine.job.ContentRange;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,14 +23,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * A journal that has live jobs in memory and all others in another journal. A live job ends with
  * its client, so it need not survive the process, and does not wait for a disk. What people write
- * to a language model is stored nowhere.
+ * to a language model is stored nowhere. When there are too many live jobs or bytes, the job that
+ * finished first is removed.
  */
 public final class LiveJobJournal implements JobJournal {
-  private static final int LIVE_JOBS_MAX = 1_000;
-  private static final int LIVE_BYTES_MAX = 16 << 20;
+  static final int LIVE_JOBS_MAX = 1_000;
+  static final int LIVE_BYTES_MAX = 16 << 20;
 
   private final JobJournal lasting;
-  private final InMemoryJobJournal live = new InMemoryJobJournal(LIVE_JOBS_MAX, LIVE_BYTES_MAX);
+  private final NavigableMap<JobId, JobInMemory> live = new ConcurrentSkipListMap<>();
+
+  // Guarded by this.
+  private final Queue<JobInMemory> finished = new ArrayDeque<>();
+  private long finishedBytes;
 
   /**
    * @param lasting has all other jobs; closed with this one
@@ -37,16 +44,19 @@ public final class LiveJobJournal implements JobJournal {
     this.lasting = lasting;
   }
 
-  private JobJournal of(JobId job) {
-    return live.find(job).isPresent() ? live : lasting;
+  private Optional<JobInMemory> live(JobId id) {
+    return Optional.ofNullable(live.get(id));
   }
 
   @Override
   public CompletableFuture<Admission> admit(
       JobEvent.Submitted event, @Nullable Key key, boolean isFollowed) {
-    return event.spec().isLive()
-        ? live.admit(event, null, isFollowed)
-        : lasting.admit(event, key, isFollowed);
+    if (!event.spec().isLive()) {
+      return lasting.admit(event, key, isFollowed);
+    }
+    JobInMemory job = new JobInMemory(event);
+    live.put(event.job(), job);
+    return CompletableFuture.completedFuture(new Admission.Admitted(job.job()));
   }
 
   @Override
@@ -56,60 +66,90 @@ public final class LiveJobJournal implements JobJournal {
 
   @Override
   public CompletableFuture<Void> append(JobEvent event, @Nullable Content result) {
-    return of(event.job()).append(event, result);
+    JobInMemory job = live.get(event.job());
+    if (job == null) {
+      return lasting.append(event, result);
+    }
+    job.append(event, result);
+    if (event instanceof JobEvent.Concluded) {
+      keepFinished(job);
+    }
+    return CompletableFuture.completedFuture(null);
+  }
+
+  /** This job stays whatever its size, since its client has yet to read it. */
+  private synchronized void keepFinished(JobInMemory job) {
+    finishedBytes += job.bytes();
+    while (!finished.isEmpty()
+        && (finished.size() >= LIVE_JOBS_MAX || finishedBytes > LIVE_BYTES_MAX)) {
+      JobInMemory oldest = finished.remove();
+      finishedBytes -= oldest.bytes();
+      live.remove(oldest.job().id());
+    }
+    finished.add(job);
   }
 
   @Override
   public Optional<Job> find(JobId id) {
-    return live.find(id).or(() -> lasting.find(id));
+    return live(id).map(JobInMemory::job).or(() -> lasting.find(id));
   }
 
   @Override
   public List<JobEvent> history(JobId id) {
-    return of(id).history(id);
+    return live(id).map(JobInMemory::history).orElseGet(() -> lasting.history(id));
   }
 
   @Override
   public Optional<Content> payload(JobId id) {
-    return of(id).payload(id);
+    return live(id).map(kept -> kept.job().spec().payload()).or(() -> lasting.payload(id));
   }
 
   @Override
   public Optional<ContentRange> payload(JobId id, int from, int most) {
-    return of(id).payload(id, from, most);
+    return live.containsKey(id)
+        ? JobJournal.super.payload(id, from, most)
+        : lasting.payload(id, from, most);
   }
 
   @Override
   public Optional<Content> result(JobId id) {
-    return of(id).result(id);
+    return live(id).map(JobInMemory::result).orElseGet(() -> lasting.result(id));
   }
 
   @Override
   public Optional<ContentRange> result(JobId id, int from, int most) {
-    return of(id).result(id, from, most);
+    return live.containsKey(id)
+        ? JobJournal.super.result(id, from, most)
+        : lasting.result(id, from, most);
   }
 
   @Override
   public JobPage list(JobQuery query) {
-    List<JobPage> pages = List.of(live.list(query), lasting.list(query));
-    // Both pages are complete down to this job.
-    Optional<JobId> end =
-        pages.stream().flatMap(page -> Stream.ofNullable(page.next())).max(naturalOrder());
+    JobPage stored = lasting.list(query);
+    JobId before = query.before();
+    // The stored page is complete down to this job.
+    JobId end = stored.next();
+    Stream<Job> inMemory =
+        (before == null ? live : live.headMap(before))
+            .values().stream()
+                .map(JobInMemory::job)
+                .filter(job -> query.matches(job) && (end == null || job.id().compareTo(end) >= 0));
     List<Job> all =
-        pages.stream()
-            .flatMap(page -> page.jobs().stream())
-            .filter(job -> end.isEmpty() || job.id().compareTo(end.get()) >= 0)
+        Stream.concat(inMemory, stored.jobs().stream())
             .sorted(Comparator.comparing(Job::id).reversed())
             .toList();
     return all.size() <= query.limit()
-        ? new JobPage(all, end.orElse(null))
+        ? new JobPage(all, end)
         : new JobPage(all.subList(0, query.limit()), all.get(query.limit() - 1).id());
   }
 
   @Override
   public List<List<JobEvent>> unfinished(Predicate<JobId> wanted) {
-    return Stream.concat(live.unfinished(wanted).stream(), lasting.unfinished(wanted).stream())
-        .toList();
+    Stream<List<JobEvent>> inMemory =
+        live.values().stream()
+            .filter(kept -> !kept.job().status().isFinal() && wanted.test(kept.job().id()))
+            .map(JobInMemory::history);
+    return Stream.concat(inMemory, lasting.unfinished(wanted).stream()).toList();
   }
 
   @Override

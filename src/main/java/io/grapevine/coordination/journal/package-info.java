@@ -1,6 +1,6 @@
 /**
  * Writes the histories of jobs and reads the results of batches. {@link
- * io.grapevine.coordination.journal.InMemoryJobJournal} is the journal of peers without a store.
+ * io.grapevine.coordination.journal.LiveJobJournal} keeps live jobs off the disk.
  */
 @NullMarked
 package io.grapevine.coordination.journal;

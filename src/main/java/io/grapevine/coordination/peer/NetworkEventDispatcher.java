@@ -9,7 +9,7 @@ import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.SignedOutcome;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
@@ -87,7 +87,7 @@ final class NetworkEventDispatcher implements NetworkEvents {
   }
 
   @Override
-  public void outcomesHeard(List<SignedOutcome> envelope) {
+  public void outcomesHeard(OutcomeEnvelope envelope) {
     ledger.append(envelope, clock.instant());
   }
 
@@ -96,7 +96,7 @@ final class NetworkEventDispatcher implements NetworkEvents {
     post(
         EventPriority.GOSSIP,
         "OutcomesHeard",
-        () -> entries.forEach(entry -> outcomeHeard(entry.signed().outcome())));
+        () -> entries.forEach(entry -> outcomeHeard(entry.outcome())));
   }
 
   private void outcomeHeard(Outcome outcome) {

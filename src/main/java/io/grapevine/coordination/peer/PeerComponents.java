@@ -39,7 +39,7 @@ import java.util.random.RandomGenerator;
  *     each start, since other peers remember the ids
  * @param version of the software; other peers see it
  * @param names of all peers
- * @param results keeps large results of its own work on disk; closed with the peer
+ * @param results keeps the results of its own work until they are acknowledged
  */
 public record PeerComponents(
     JobNetwork network,

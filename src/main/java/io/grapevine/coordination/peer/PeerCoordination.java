@@ -31,8 +31,8 @@ import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
-import io.grapevine.ledger.OutcomeRecords;
-import io.grapevine.ledger.ReceiptAuditor;
+import io.grapevine.ledger.OutcomeLedger;
+import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.RecentWork;
 import io.grapevine.ledger.WorkTotals;
 import io.grapevine.libp2p.peer.PeerId;
@@ -87,7 +87,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private final BatchRegistry batches;
   private final JobWatches watches = new JobWatches();
   private final RecentWork recentWork;
-  private final ReceiptAuditor audit;
+
   private final PeerDirectory directory;
   private final Set<WorkType> ownTypes;
   private final Set<JobId> cancelling = ConcurrentHashMap.newKeySet();
@@ -104,8 +104,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     CoordinationConfig bounds = components.bounds();
     PeerId self = components.network().self();
     this.recentWork = new RecentWork(self, WORK_HALF_LIFE, WorkTotals.PEERS_MAX, clock);
-    this.audit =
-        new ReceiptAuditor(components.ledger(), recentWork, self, bounds.outcomesKept(), clock);
+
     this.directory =
         new PeerDirectory(components.names(), self, DIRECTORY_SIZE, DIRECTORY_TIME_TO_LIVE);
     this.ownTypes = components.worker().concurrency().keySet();
@@ -160,7 +159,14 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             announcer,
             clock,
             listener);
-    audit.start(events::appended);
+    OutcomeQuery newest = new OutcomeQuery(Long.MAX_VALUE, OutcomeQuery.LIMIT_MAX);
+    recentWork.count(ledger().page(newest).outcomes().reversed());
+    ledger()
+        .subscribe(
+            entries -> {
+              recentWork.count(entries);
+              events.appended(entries);
+            });
     scheduler.recover();
     worker.recoverResults();
     components.network().start(ownTypes, events);
@@ -327,7 +333,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   @Override
-  public OutcomeRecords ledger() {
+  public OutcomeLedger ledger() {
     return components.ledger();
   }
 
@@ -401,9 +407,9 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     } catch (InterruptedException again) {
       interrupted = true;
     }
-    audit.close();
+
     components.runner().close();
-    components.results().close();
+
     if (interrupted) {
       Thread.currentThread().interrupt();
     }

@@ -20,8 +20,8 @@ import io.grapevine.job.Progress;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
+import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.ledger.OutcomeQuery;
-import io.grapevine.ledger.OutcomeRecords;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredResult;
@@ -107,7 +107,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   }
 
   /** Reads the run times of earlier jobs, so that bids have an expected time from the start. */
-  void recoverRunTimes(OutcomeRecords ledger) {
+  void recoverRunTimes(OutcomeLedger ledger) {
     Thread.ofVirtual()
         .name("grapevine-run-times")
         .start(
@@ -119,11 +119,11 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
                         type -> tell(new WorkerEvent.RunTimesFound(type, took(type, ledger)))));
   }
 
-  private List<Duration> took(WorkType type, OutcomeRecords ledger) {
+  private List<Duration> took(WorkType type, OutcomeLedger ledger) {
     OutcomeQuery latest =
         new OutcomeQuery(Long.MAX_VALUE, RUN_TIMES, JobStatus.SUCCEEDED, null, self, type, null);
     return ledger.page(latest).outcomes().reversed().stream()
-        .map(entry -> entry.signed().outcome().receipt())
+        .map(entry -> entry.outcome().receipt())
         .filter(Objects::nonNull)
         .map(receipt -> receipt.usage().runTime())
         .toList();

@@ -21,7 +21,10 @@ import java.nio.charset.StandardCharsets;
 public record SignedEnvelope(
     PublicKey signer, byte[] payloadType, byte[] payload, byte[] signature, byte[] encoded) {
 
-  /** Longest envelope accepted, which is what other implementations allow in Identify. */
+  /**
+   * Longest envelope unless a protocol sets its own limit. It is what other implementations allow
+   * in Identify.
+   */
   public static final int MAX_BYTES = 8192;
 
   private static final int PUBLIC_KEY = 1;
@@ -32,9 +35,15 @@ public record SignedEnvelope(
   private static final int MAX_PAYLOAD_TYPE_BYTES = 64;
   private static final int MAX_SIGNATURE_BYTES = 1024;
 
-  /** Signs the payload for the domain. */
+  /** Signs the payload for the domain, in at most {@link #MAX_BYTES}. */
   public static SignedEnvelope seal(
       KeyPair keyPair, String domain, byte[] payloadType, byte[] payload) {
+    return seal(keyPair, domain, payloadType, payload, MAX_BYTES);
+  }
+
+  /** Signs the payload for the domain, in at most {@code maxBytes}. */
+  public static SignedEnvelope seal(
+      KeyPair keyPair, String domain, byte[] payloadType, byte[] payload, int maxBytes) {
     byte[] signature = keyPair.sign(signedBytes(domain, payloadType, payload));
     byte[] encoded =
         new ProtobufWriter()
@@ -43,7 +52,7 @@ public record SignedEnvelope(
             .bytes(PAYLOAD, payload)
             .bytes(SIGNATURE, signature)
             .toByteArray();
-    if (encoded.length > MAX_BYTES) {
+    if (encoded.length > maxBytes) {
       throw new IllegalArgumentException("envelope of " + encoded.length + " bytes is too long");
     }
     return new SignedEnvelope(keyPair.publicKey(), payloadType, payload, signature, encoded);
@@ -56,7 +65,7 @@ public record SignedEnvelope(
    *     signature is not that of the key inside for this domain
    */
   public static SignedEnvelope open(byte[] encoded, String domain) throws MalformedException {
-    SignedEnvelope envelope = read(encoded);
+    SignedEnvelope envelope = read(encoded, MAX_BYTES);
     if (!envelope.isSignedFor(domain)) {
       throw new MalformedException("envelope has a wrong signature");
     }
@@ -67,11 +76,11 @@ public record SignedEnvelope(
    * Reads an envelope without checking its signature. The caller has checked it before or checks it
    * later.
    *
-   * @throws MalformedException if it cannot be read or is longer than {@link #MAX_BYTES}
+   * @throws MalformedException if it cannot be read or is longer than {@code maxBytes}
    */
-  public static SignedEnvelope read(byte[] encoded) throws MalformedException {
-    if (encoded.length > MAX_BYTES) {
-      throw new MalformedException("envelope is longer than " + MAX_BYTES + " bytes");
+  public static SignedEnvelope read(byte[] encoded, int maxBytes) throws MalformedException {
+    if (encoded.length > maxBytes) {
+      throw new MalformedException("envelope is longer than " + maxBytes + " bytes");
     }
     byte[] key = {};
     byte[] payloadType = {};
@@ -82,7 +91,7 @@ public record SignedEnvelope(
       switch (reader.field()) {
         case PUBLIC_KEY -> key = reader.bytes(KeyMessage.MAX_BYTES);
         case PAYLOAD_TYPE -> payloadType = reader.bytes(MAX_PAYLOAD_TYPE_BYTES);
-        case PAYLOAD -> payload = reader.bytes(MAX_BYTES);
+        case PAYLOAD -> payload = reader.bytes(maxBytes);
         case SIGNATURE -> signature = reader.bytes(MAX_SIGNATURE_BYTES);
         default -> reader.skip();
       }

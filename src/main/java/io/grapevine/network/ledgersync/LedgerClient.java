@@ -3,8 +3,8 @@ package io.grapevine.network.ledgersync;
 import static io.grapevine.network.wire.WireFields.require;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.job.Digest;
-import io.grapevine.job.SignedOutcome;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
@@ -22,21 +22,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.List;
-import java.util.Set;
 
 /**
  * Reads the ledger of another peer and appends new outcomes to the own one. It checks the
- * requesters' signatures and relies on neither order nor completeness. The ledger checks receipts
- * later, like those in gossip: a forged one is the fault of its requester, not of the peer that
- * stores it.
+ * requesters' signatures and relies on neither order nor completeness.
  */
 final class LedgerClient {
   /** Answers of one peer in a row. */
   static final int ANSWERS_MAX = 4_096;
-
-  /** Digests that are stored for the reads of one window. */
-  private static final int SEEN_MAX = 50_000;
 
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(5);
   private static final Duration SILENCE_MAX = Duration.ofSeconds(10);
@@ -60,12 +53,11 @@ final class LedgerClient {
    * Fetches the outcomes that a peer has received lately.
    *
    * @param age longest time since then
-   * @param seen digests of envelopes that other peers have sent; new ones are added
    * @return number of outcomes in new envelopes, those in the ledger included
    * @throws MalformedException if the peer breaks the protocol or sends a forged envelope
    * @throws IOException if it cannot be read or takes too long; outcomes until then are appended
    */
-  int fetch(PeerId peer, Duration age, Set<Digest> seen) throws IOException {
+  int fetch(PeerId peer, Duration age) throws IOException {
     long deadline = System.nanoTime() + limit.toNanos();
     try (Stream stream = network.open(peer, Topics.LEDGER_PROTOCOL, DIAL_LIMIT)) {
       // With a limit for each read alone, the peer could send single bytes without end.
@@ -81,7 +73,7 @@ final class LedgerClient {
         stream.output().flush();
         LedgerAnswer answer =
             decode(LengthPrefixed.read(input, LedgerServer.ANSWER_MAX), request.getFrom());
-        outcomes += append(answer, seen);
+        outcomes += append(answer);
         if (answer.getNext() == 0) {
           return outcomes;
         }
@@ -99,24 +91,21 @@ final class LedgerClient {
   static LedgerAnswer decode(byte[] frame, long from) throws MalformedException {
     LedgerAnswer answer = WireFields.parse(LedgerAnswer.parser(), frame);
     require(
-        answer.getEnvelopesCount() <= LedgerServer.ENTRIES_MAX, "too many envelopes in an answer");
+        answer.getEnvelopesCount() <= LedgerServer.ENVELOPES_MAX,
+        "too many envelopes in an answer");
     require(answer.getNext() == 0 || answer.getEnvelopesCount() > 0, "an answer has no envelopes");
     require(answer.getNext() == 0 || answer.getNext() > from, "the ledger repeats an entry");
     return answer;
   }
 
-  private int append(LedgerAnswer answer, Set<Digest> seen) throws MalformedException {
+  private int append(LedgerAnswer answer) throws MalformedException {
     int outcomes = 0;
     for (ByteString content : answer.getEnvelopesList()) {
       byte[] envelope = content.toByteArray();
-      Digest digest = Digest.of(envelope);
-      if (!seen.contains(digest)) {
-        List<SignedOutcome> signed = OutcomeCodec.open(envelope);
-        ledger.append(signed, clock.instant());
-        outcomes += signed.size();
-        if (seen.size() < SEEN_MAX) {
-          seen.add(digest);
-        }
+      if (!ledger.hasSeen(Bytes.wrap(envelope))) {
+        OutcomeEnvelope opened = OutcomeCodec.open(envelope);
+        ledger.append(opened, clock.instant());
+        outcomes += opened.outcomes().size();
       }
     }
     return outcomes;

@@ -1,9 +1,7 @@
 package io.grapevine.network.ledgersync;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.job.Bytes;
-import io.grapevine.ledger.LedgerEntry;
-import io.grapevine.ledger.OutcomeRecords;
+import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.MalformedException;
@@ -15,8 +13,6 @@ import io.grapevine.network.wire.LedgerRequest;
 import io.grapevine.network.wire.WireFields;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /** Serves the ledger of this peer to others, page by page. */
 final class LedgerServer {
@@ -26,8 +22,8 @@ final class LedgerServer {
   /** Longest answer, in bytes. */
   static final int ANSWER_MAX = 256 << 10;
 
-  /** Entries, and so envelopes, of one answer. */
-  static final int ENTRIES_MAX = 256;
+  /** Envelopes of one answer. */
+  static final int ENVELOPES_MAX = 256;
 
   private static final int ENVELOPE_BYTES_MAX = ANSWER_MAX - (16 << 10);
   private static final int STREAMS_PER_PEER = 2;
@@ -35,10 +31,10 @@ final class LedgerServer {
   private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
   private static final Duration AGE_MAX = Duration.ofDays(365);
 
-  private final OutcomeRecords ledger;
+  private final OutcomeLedger ledger;
   private final InstantSource clock;
 
-  LedgerServer(OutcomeRecords ledger, InstantSource clock) {
+  LedgerServer(OutcomeLedger ledger, InstantSource clock) {
     this.ledger = ledger;
     this.clock = clock;
   }
@@ -62,20 +58,11 @@ final class LedgerServer {
     LedgerRequest request = WireFields.parse(LedgerRequest.parser(), frame);
     WireFields.require(request.getFrom() >= 0, "a number of an entry is below 2^63");
     LedgerAnswer.Builder answer = LedgerAnswer.newBuilder();
-    @Nullable Bytes last = null;
-    int size = 0;
-    for (LedgerEntry entry : ledger.range(start(request), ENTRIES_MAX)) {
-      Bytes envelope = entry.signed().envelope();
-      if (!Objects.equals(envelope, last)) {
-        size += envelope.size();
-        if (size > ENVELOPE_BYTES_MAX) {
-          break;
-        }
-        answer.addEnvelopes(ByteString.copyFrom(envelope.array()));
-        last = envelope;
-      }
-      answer.setNext(entry.sequence() + 1);
-    }
+    ledger
+        .envelopes(start(request), ENVELOPES_MAX, ENVELOPE_BYTES_MAX)
+        .forEach(
+            (number, envelope) ->
+                answer.addEnvelopes(ByteString.copyFrom(envelope.array())).setNext(number + 1));
     return answer.build();
   }
 

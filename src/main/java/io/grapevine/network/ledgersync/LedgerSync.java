@@ -1,7 +1,6 @@
 package io.grapevine.network.ledgersync;
 
 import io.grapevine.coordination.NetworkSnapshot;
-import io.grapevine.job.Digest;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.libp2p.multiformats.MalformedException;
@@ -17,7 +16,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -81,9 +79,6 @@ public final class LedgerSync implements AutoCloseable {
 
     private final Instant openedAt;
     private final Map<PeerId, Instant> notBefore = new HashMap<>();
-
-    /** Envelopes that peers have sent. */
-    private final Set<Digest> seen = new HashSet<>();
 
     private int answers;
 
@@ -190,7 +185,7 @@ public final class LedgerSync implements AutoCloseable {
   private void ask(PeerId peer) {
     Duration age = Duration.between(window.since, wall.instant()).plus(MARGIN);
     try {
-      int outcomes = client.fetch(peer, age, window.seen);
+      int outcomes = client.fetch(peer, age);
       window.answers++;
       window.notBefore.put(peer, Instant.MAX);
       observer.outcomesFetched(outcomes);

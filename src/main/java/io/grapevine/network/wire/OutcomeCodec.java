@@ -7,9 +7,8 @@ import io.grapevine.job.Bytes;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.Receipt;
-import io.grapevine.job.SignedOutcome;
-import io.grapevine.ledger.OutcomeVerifier;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;
@@ -22,29 +21,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Outcomes in the envelope that their requester signs. */
 public final class OutcomeCodec {
-  /** Opens envelopes for the ledger. */
-  public static final OutcomeVerifier VERIFIER =
-      new OutcomeVerifier() {
-        @Override
-        public List<SignedOutcome> read(Bytes envelope) throws MalformedException {
-          return decode(SignedEnvelope.read(envelope.array()));
-        }
-
-        @Override
-        public List<SignedOutcome> check(Bytes envelope) throws MalformedException {
-          return open(envelope.array());
-        }
-
-        @Override
-        public boolean isSigned(Receipt receipt) {
-          return ReceiptCodec.isSigned(receipt);
-        }
-      };
 
   /** Domain of the signature. */
   public static final String DOMAIN = "grapevine-outcome";
 
-  static final int OUTCOMES_MAX = 32;
+  static final int OUTCOMES_MAX = 256;
+
+  /** Longest envelope. Each one costs every peer two checks of a signature and a commit. */
+  static final int BYTES_MAX = 64 << 10;
 
   private static final byte[] PAYLOAD_TYPE =
       "/grapevine/1/outcome".getBytes(StandardCharsets.US_ASCII);
@@ -54,34 +38,27 @@ public final class OutcomeCodec {
 
   private OutcomeCodec() {}
 
-  /**
-   * Signs outcomes of this peer.
-   *
-   * @return a list for each envelope
-   */
-  public static List<List<SignedOutcome>> seal(KeyPair requester, List<Outcome> ended) {
+  /** Signs outcomes of this peer, in as few envelopes as they fit in. */
+  public static List<OutcomeEnvelope> seal(KeyPair requester, List<Outcome> ended) {
     List<Outcome> outcomes = ended.stream().map(OutcomeCodec::withoutDetail).toList();
     if (outcomes.stream().anyMatch(each -> !each.requester().equals(requester.peerId()))) {
       throw new IllegalArgumentException("a peer signs only outcomes of its own jobs");
     }
     List<io.grapevine.network.wire.Outcome> encoded =
         outcomes.stream().map(OutcomeCodec::encode).toList();
-    List<List<SignedOutcome>> envelopes = new ArrayList<>();
+    List<OutcomeEnvelope> envelopes = new ArrayList<>();
     int next = 0;
-    for (var part :
-        MessagePacker.split(encoded, SignedEnvelope.MAX_BYTES - OVERHEAD_BYTES, OUTCOMES_MAX)) {
+    for (var part : MessagePacker.split(encoded, BYTES_MAX - OVERHEAD_BYTES, OUTCOMES_MAX)) {
       byte[] statement =
           part.getFirst().toBuilder()
               .addAllAlso(part.subList(1, part.size()))
               .build()
               .toByteArray();
       Bytes envelope =
-          Bytes.wrap(SignedEnvelope.seal(requester, DOMAIN, PAYLOAD_TYPE, statement).encoded());
-      List<SignedOutcome> signed = new ArrayList<>();
-      while (signed.size() < part.size()) {
-        signed.add(new SignedOutcome(outcomes.get(next++), envelope, signed.size()));
-      }
-      envelopes.add(signed);
+          Bytes.wrap(
+              SignedEnvelope.seal(requester, DOMAIN, PAYLOAD_TYPE, statement, BYTES_MAX).encoded());
+      envelopes.add(new OutcomeEnvelope(envelope, outcomes.subList(next, next + part.size())));
+      next += part.size();
     }
     return envelopes;
   }
@@ -105,32 +82,45 @@ public final class OutcomeCodec {
   /**
    * Reads the outcomes of an envelope and checks that their requester signed it and that each
    * receipt is for the same job, requester and worker. It does not check the workers' signatures on
-   * the receipts, which would cost as much as all the rest for each outcome. The requester checked
-   * them before it accepted the result, and the ledger does so before it counts the work.
+   * the receipts, which would cost many times as much as all the rest. The requester checked them
+   * before it accepted the result.
    *
    * @throws MalformedException if the envelope cannot be read or a check fails
    */
-  public static List<SignedOutcome> open(byte[] envelope) throws MalformedException {
-    return decode(SignedEnvelope.open(envelope, DOMAIN));
+  public static OutcomeEnvelope open(byte[] encoded) throws MalformedException {
+    SignedEnvelope envelope = SignedEnvelope.read(encoded, BYTES_MAX);
+    require(envelope.isSignedFor(DOMAIN), "envelope has a wrong signature");
+    return decode(envelope);
   }
 
-  private static List<SignedOutcome> decode(SignedEnvelope envelope) throws MalformedException {
+  /**
+   * Reads an envelope that was opened before, without a check of its signature.
+   *
+   * @throws MalformedException if it is damaged
+   */
+  public static OutcomeEnvelope read(Bytes encoded) throws MalformedException {
+    return decode(SignedEnvelope.read(encoded.array(), BYTES_MAX));
+  }
+
+  private static OutcomeEnvelope decode(SignedEnvelope envelope) throws MalformedException {
     require(Arrays.equals(envelope.payloadType(), PAYLOAD_TYPE), "the envelope holds no outcome");
     var first = WireFields.parse(io.grapevine.network.wire.Outcome.parser(), envelope.payload());
-    require(first.getAlsoCount() < OUTCOMES_MAX, "too many outcomes in one envelope");
-    Bytes encoded = Bytes.wrap(envelope.encoded());
-    List<SignedOutcome> outcomes = new ArrayList<>(1 + first.getAlsoCount());
-    outcomes.add(new SignedOutcome(decode(first), encoded, 0));
+    int count = 1 + first.getAlsoCount();
+    require(count <= OUTCOMES_MAX, "too many outcomes in one envelope");
+    // A ledger limits its outcomes, so padding would fill the disk.
+    require(
+        envelope.encoded().length <= count * SignedEnvelope.MAX_BYTES,
+        "the envelope is too long for its outcomes");
+    List<Outcome> outcomes = new ArrayList<>(count);
+    outcomes.add(decode(first));
     for (var further : first.getAlsoList()) {
       require(further.getAlsoCount() == 0, "a further outcome has no outcomes of its own");
-      outcomes.add(new SignedOutcome(decode(further), encoded, outcomes.size()));
+      outcomes.add(decode(further));
     }
-    for (SignedOutcome outcome : outcomes) {
-      require(
-          outcome.outcome().requester().equals(envelope.peerId()),
-          "the outcome is not signed by its requester");
-    }
-    return outcomes;
+    require(
+        outcomes.stream().map(Outcome::requester).allMatch(envelope.peerId()::equals),
+        "the outcome is not signed by its requester");
+    return new OutcomeEnvelope(Bytes.wrap(envelope.encoded()), outcomes);
   }
 
   /** The statement that the requester signs. */

@@ -56,16 +56,7 @@ public final class ReceiptCodec {
    * @throws MalformedException if it cannot be read or has another key
    */
   static Receipt read(byte[] envelope) throws MalformedException {
-    return decode(SignedEnvelope.read(envelope));
-  }
-
-  /** Whether the worker signed a receipt that {@link #read} returned. */
-  static boolean isSigned(Receipt receipt) {
-    try {
-      return open(receipt.envelope().array()).equals(receipt);
-    } catch (MalformedException forged) {
-      return false;
-    }
+    return decode(SignedEnvelope.read(envelope, SignedEnvelope.MAX_BYTES));
   }
 
   private static Receipt decode(SignedEnvelope envelope) throws MalformedException {

@@ -18,7 +18,7 @@ public enum Right {
   READ,
   /** Submit and cancel jobs, batches and crawls, and use language models. */
   SUBMIT,
-  /** Everything else that changes this peer or is expensive. */
+  /** Everything else that changes this peer or shows its secrets. */
   ADMIN;
 
   private static final Pattern SUBMISSION =
@@ -26,8 +26,6 @@ public enum Right {
 
   /** These have payloads, which readers see nowhere else. */
   private static final String UPLOADS = "/v1/files";
-
-  private static final String VERIFICATION = "/api/v1/outcomes/verification";
 
   /** Actuator's endpoints without those that show settings or memory, which have keys. */
   private static final Pattern OBSERVATION =
@@ -57,8 +55,7 @@ public enum Right {
    * @return null if every client may make the call
    */
   public static @Nullable Right neededFor(String method, String path) {
-    if (path.equals(VERIFICATION)
-        || (path.startsWith("/actuator") && !OBSERVATION.matcher(path).matches())) {
+    if (path.startsWith("/actuator") && !OBSERVATION.matcher(path).matches()) {
       return ADMIN;
     }
     if (isReading(method)) {

@@ -200,7 +200,7 @@ final class RequesterForwarding implements HandlerInterceptor {
     return ProblemException.temporary(
         ProblemType.REQUESTER_UNREACHABLE,
         broadcastOutcome(id)
-            .map(entry -> entry.signed().outcome().status())
+            .map(entry -> entry.outcome().status())
             .map(
                 status ->
                     "The job ended as %s. Its details are at %s, which cannot be reached. Retry when it is back."

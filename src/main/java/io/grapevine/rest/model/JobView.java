@@ -89,7 +89,7 @@ public record JobView(
 
   /** The view of a job whose requester cannot be reached: what its outcome told all peers. */
   public static JobView of(LedgerEntry entry, PeerNames names) {
-    Outcome outcome = entry.signed().outcome();
+    Outcome outcome = entry.outcome();
     return new JobView(
         outcome.job().value(),
         outcome.type().name(),

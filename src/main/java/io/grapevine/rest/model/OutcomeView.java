@@ -6,10 +6,8 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
 import io.grapevine.ledger.LedgerEntry;
-import io.grapevine.ledger.ReceiptVerdict;
 import io.grapevine.rest.model.JobView.FailureView;
 import java.time.Instant;
-import java.util.Base64;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -17,10 +15,7 @@ import org.jspecify.annotations.Nullable;
 public record OutcomeView(
     long position,
     Instant heardAt,
-    String hash,
-    String previousHash,
     boolean conflicting,
-    ReceiptVerdict receipt,
     UUID jobId,
     String type,
     JobStatus status,
@@ -32,19 +27,16 @@ public record OutcomeView(
     @Nullable FailureView failure,
     @Nullable String resultDigest,
     @Nullable UsageView usage,
-    String envelope,
+    long envelope,
     int place) {
 
   public static OutcomeView of(LedgerEntry entry, PeerNames names) {
-    Outcome outcome = entry.signed().outcome();
+    Outcome outcome = entry.outcome();
     Receipt receipt = outcome.receipt();
     return new OutcomeView(
         entry.sequence(),
         entry.receivedAt(),
-        entry.hash().hex(),
-        entry.previous().hex(),
         entry.conflicting(),
-        entry.receipt(),
         outcome.job().value(),
         outcome.type().name(),
         outcome.status(),
@@ -56,8 +48,8 @@ public record OutcomeView(
         FailureView.of(outcome.failure()),
         receipt == null ? null : receipt.result().hex(),
         receipt == null ? null : UsageView.of(receipt.usage()),
-        Base64.getEncoder().encodeToString(entry.signed().envelope().array()),
-        entry.signed().place());
+        entry.envelope(),
+        entry.place());
   }
 
   public record UsageView(String runTime, long payloadSize, long resultSize) {

@@ -22,8 +22,7 @@ public final class Page {
 
   public record Outcomes(List<OutcomeView> items, @Nullable String nextCursor) {}
 
-  public record WorkTotals(
-      List<WorkTotalView> items, @Nullable String nextCursor, long unchecked) {}
+  public record WorkTotals(List<WorkTotalView> items, @Nullable String nextCursor) {}
 
   public record Batches(List<BatchView> items, @Nullable String nextCursor) {}
 }

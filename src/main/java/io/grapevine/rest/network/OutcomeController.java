@@ -1,22 +1,23 @@
 package io.grapevine.rest.network;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.JobStatus;
-import io.grapevine.ledger.LedgerVerification;
 import io.grapevine.ledger.OutcomePage;
 import io.grapevine.ledger.OutcomeQuery;
-import io.grapevine.ledger.OutcomeRecords;
 import io.grapevine.ledger.WorkRole;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.OutcomeView;
 import io.grapevine.rest.model.Page;
-import io.grapevine.rest.model.VerificationView;
 import io.grapevine.rest.model.Views;
 import io.grapevine.rest.model.WorkTotalView;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
@@ -24,7 +25,6 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class OutcomeController {
   private final CoordinationService service;
-  private final LongComputation verifier = new LongComputation();
 
   OutcomeController(CoordinationService service) {
     this.service = service;
@@ -56,13 +56,18 @@ final class OutcomeController {
         Views.text(page.next()));
   }
 
-  @GetMapping(path = "/api/v1/outcomes/verification", produces = MediaType.APPLICATION_JSON_VALUE)
-  VerificationView verify(
-      @RequestParam @Nullable String from, @RequestParam @Nullable String limit) {
-    OutcomeRecords ledger = service.ledger();
-    long first = Parameters.number("from", from, 1, Long.MAX_VALUE);
-    int most = (int) Parameters.number("limit", limit, 1_000, LedgerVerification.ENTRIES_MAX);
-    return VerificationView.of(verifier.run(() -> ledger.verify(first, most)), ledger.head());
+  @GetMapping(
+      path = "/api/v1/outcomes/envelopes/{number}",
+      produces = MediaType.APPLICATION_OCTET_STREAM_VALUE)
+  byte[] envelope(@PathVariable String number) {
+    long wanted = Parameters.number("number", number, 1, Long.MAX_VALUE);
+    Bytes envelope = service.ledger().envelopes(wanted, 1, Integer.MAX_VALUE).get(wanted);
+    if (envelope == null) {
+      throw ProblemException.of(
+          ProblemType.NOT_FOUND,
+          "This peer has no such envelope. Use a number from its own list of outcomes.");
+    }
+    return envelope.array();
   }
 
   @GetMapping(path = "/api/v1/outcomes/totals", produces = MediaType.APPLICATION_JSON_VALUE)
@@ -72,7 +77,7 @@ final class OutcomeController {
             .limit(Parameters.limit(limit))
             .map(total -> WorkTotalView.of(total, service.names()))
             .toList();
-    return new Page.WorkTotals(items, null, service.ledger().stats().unchecked());
+    return new Page.WorkTotals(items, null);
   }
 
   private static WorkRole role(@Nullable String text) {

@@ -10,4 +10,10 @@ import java.time.Duration;
  * @param keptBytesMax most bytes of payloads and results of finished jobs
  * @param lease time after which others take over the unfinished jobs of a silent requester
  */
-public record JournalConfig(Duration keptFor, long keptMax, long keptBytesMax, Duration lease) {}
+public record JournalConfig(Duration keptFor, long keptMax, long keptBytesMax, Duration lease) {
+  /** With these limits where they are lower. */
+  public JournalConfig atMost(long jobs, long bytes) {
+    return new JournalConfig(
+        keptFor, Math.min(keptMax, jobs), Math.min(keptBytesMax, bytes), lease);
+  }
+}

@@ -27,6 +27,10 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 final class Retention implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
   private static final Duration INTERVAL = Duration.ofSeconds(30);
+
+  /** Memory is full much sooner than a disk. */
+  private static final Duration INTERVAL_IN_MEMORY = Duration.ofSeconds(2);
+
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(60);
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
 
@@ -60,14 +64,15 @@ final class Retention implements AutoCloseable {
   }
 
   void start() {
-    var _ = thread.scheduleWithFixedDelay(this::run, 0, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+    Duration interval = database.isDurable() ? INTERVAL : INTERVAL_IN_MEMORY;
+    var _ = thread.scheduleWithFixedDelay(this::run, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private void run() {
     try {
       apply();
     } catch (DataAccessException | CompletionException unreachable) {
-      LOG.debug("Old jobs could not be deleted; the next try is in {}", INTERVAL, unreachable);
+      LOG.debug("Old jobs could not be deleted this time", unreachable);
     } catch (RuntimeException defect) {
       LOG.error("Old jobs could not be deleted", defect);
     }
@@ -152,7 +157,7 @@ final class Retention implements AutoCloseable {
   }
 
   private void shrinkFile() {
-    if (database.dialect() != Dialect.SQLITE) {
+    if (database.dialect() != Dialect.SQLITE || !database.isDurable()) {
       return;
     }
     long before = Long.MAX_VALUE;

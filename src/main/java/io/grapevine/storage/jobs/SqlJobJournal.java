@@ -55,6 +55,7 @@ public final class SqlJobJournal implements JobJournal {
   private final JobTables tables;
   private final Lease lease;
   private final Retention retention;
+  private final boolean isDurable;
 
   /** Also jobs whose submission is not written yet. The limits of admission bound it. */
   private final Map<JobId, UnfinishedJob> unfinished = new ConcurrentHashMap<>();
@@ -75,6 +76,7 @@ public final class SqlJobJournal implements JobJournal {
     this.tables = new JobTables(self, database.reads());
     this.lease = new Lease(self, database, config.lease(), tables, this::load, this::markAllBroken);
     this.retention = new Retention(database, config, clock, this::forget);
+    this.isDurable = database.isDurable();
   }
 
   /**
@@ -418,6 +420,11 @@ public final class SqlJobJournal implements JobJournal {
             "this requester has lost its lease: it was silent for too long, or another process"
                 + " runs with its key")
         : Health.FINE;
+  }
+
+  @Override
+  public boolean isDurable() {
+    return isDurable;
   }
 
   /** Releases the lease. The database stays open. */

@@ -1,19 +1,16 @@
 package io.grapevine.storage.ledger;
 
 import io.grapevine.job.Bytes;
-import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.SignedOutcome;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.ledger.LedgerEntry;
-import io.grapevine.ledger.LedgerLink;
 import io.grapevine.ledger.OutcomeQuery;
-import io.grapevine.ledger.OutcomeVerifier;
-import io.grapevine.ledger.ReceiptVerdict;
 import io.grapevine.ledger.WorkRole;
 import io.grapevine.ledger.WorkTotal;
 import io.grapevine.ledger.WorkTotals;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.storage.ledger.SqlOutcomeLedger.EnvelopeReader;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.WhereClause;
 import io.grapevine.storage.sql.Write;
@@ -27,122 +24,85 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
- * The tables of one peer's ledger. An envelope is stored once, under the number of its first entry.
+ * The tables of one peer's ledger: a row for each envelope, and a short one for each outcome in it.
  * Repeating a write changes nothing.
  */
 final class LedgerTables {
   private static final Logger LOG = LoggerFactory.getLogger(LedgerTables.class);
 
+  /** CROSS makes SQLite begin with the entries, which have the order and the index of jobs. */
+  private static final String ENTRIES = " FROM ledger_entries e CROSS JOIN ledger_envelopes v";
+
   private final String ledger;
   private final JdbcClient reads;
-  private final OutcomeVerifier verifier;
-  private volatile long audited;
+  private final EnvelopeReader reader;
 
-  LedgerTables(PeerId self, JdbcClient reads, OutcomeVerifier verifier) {
+  LedgerTables(PeerId self, JdbcClient reads, EnvelopeReader reader) {
     this.ledger = self.toString();
     this.reads = reads;
-    this.verifier = verifier;
-    this.audited =
-        reads
-            .sql("SELECT sequence FROM ledger_audits WHERE ledger = ?")
-            .param(ledger)
-            .query((row, number) -> row.getLong(1))
-            .optional()
-            .orElse(0L);
+    this.reader = reader;
   }
 
-  /** The last entry whose receipt was checked; 0 if there was none. */
-  long audited() {
-    return audited;
-  }
-
-  /** Called when the write of {@link #writeAudit} is durable. */
-  void audited(long sequence) {
-    audited = sequence;
-  }
-
-  Write writeEntries(List<LedgerEntry> entries) {
+  /** Stores an envelope with its new entries, at least one. */
+  Write insert(OutcomeEnvelope envelope, List<LedgerEntry> entries) {
     return batch -> {
-      long first = 0;
-      @Nullable Bytes envelope = null;
+      batch.add(
+          "INSERT INTO ledger_envelopes (ledger, envelope, received_at, requester, content)"
+              + " VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
+          ledger,
+          entries.getFirst().envelope(),
+          Columns.nanos(entries.getFirst().receivedAt()),
+          envelope.requester().toString(),
+          envelope.signed().array());
+      // Printing a peer id takes as long as storing its row.
+      Map<PeerId, String> printed = new HashMap<>();
       for (LedgerEntry entry : entries) {
-        if (envelope == null || !entry.signed().envelope().equals(envelope)) {
-          envelope = entry.signed().envelope();
-          first = entry.sequence();
-          batch.add(
-              "INSERT INTO ledger_envelopes (ledger, first_sequence, content) VALUES (?, ?, ?)"
-                  + " ON CONFLICT DO NOTHING",
-              ledger,
-              first,
-              envelope.array());
-        }
-        Outcome outcome = entry.signed().outcome();
+        Outcome outcome = entry.outcome();
         PeerId worker = outcome.worker();
         batch.add(
-            "INSERT INTO ledger_entries (ledger, sequence, previous, hash, received_at, envelope,"
-                + " place, conflicting, job, requester, worker, type, status)"
-                + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
+            "INSERT INTO ledger_entries (ledger, sequence, envelope, place, conflicting, job,"
+                + " worker, type, status) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO"
+                + " NOTHING",
             ledger,
             entry.sequence(),
-            entry.previous().toBytes(),
-            entry.hash().toBytes(),
-            Columns.nanos(entry.receivedAt()),
-            first,
-            entry.signed().place(),
+            entry.envelope(),
+            entry.place(),
             entry.conflicting() ? 1 : 0,
             Columns.id(outcome.job()),
-            outcome.requester().toString(),
-            worker == null ? null : worker.toString(),
+            worker == null ? null : printed.computeIfAbsent(worker, PeerId::toString),
             outcome.type().name(),
             outcome.status().name());
       }
     };
   }
 
-  /** Stores the verdicts of entries, and the totals of all peers in them. */
-  Write writeAudit(List<LedgerEntry> checked, Map<WorkRole, List<WorkTotal>> totals) {
-    return batch -> {
-      for (LedgerEntry entry : checked) {
-        if (entry.receipt() == ReceiptVerdict.FORGED || entry.receipt() == ReceiptVerdict.STALE) {
-          batch.add(
-              "UPDATE ledger_entries SET fault = ? WHERE ledger = ? AND sequence = ?",
-              entry.receipt().name(),
-              ledger,
-              entry.sequence());
-        }
-      }
-      for (Map.Entry<WorkRole, List<WorkTotal>> ofRole : totals.entrySet()) {
-        for (WorkTotal total : ofRole.getValue()) {
-          batch.add(
-              "INSERT INTO ledger_totals (ledger, role, peer, jobs, run_time, payload_bytes,"
-                  + " result_bytes) VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT (ledger, role, peer)"
-                  + " DO UPDATE SET jobs = excluded.jobs, run_time = excluded.run_time,"
-                  + " payload_bytes = excluded.payload_bytes, result_bytes = excluded.result_bytes",
-              ledger,
-              ofRole.getKey().name(),
-              total.peer().toString(),
-              total.jobs(),
-              total.runTime().toNanos(),
-              total.payloadBytes(),
-              total.resultBytes());
-        }
-      }
-      batch.add(
-          "INSERT INTO ledger_audits (ledger, sequence) VALUES (?, ?) ON CONFLICT (ledger) DO"
-              + " UPDATE SET sequence = excluded.sequence",
-          ledger,
-          checked.getLast().sequence());
-    };
+  Write update(WorkRole role, WorkTotal total) {
+    return batch ->
+        batch.add(
+            "INSERT INTO ledger_totals (ledger, role, peer, jobs, run_time, payload_bytes,"
+                + " result_bytes) VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT (ledger, role, peer)"
+                + " DO UPDATE SET jobs = excluded.jobs, run_time = excluded.run_time,"
+                + " payload_bytes = excluded.payload_bytes, result_bytes = excluded.result_bytes",
+            ledger,
+            role.name(),
+            total.peer().toString(),
+            total.jobs(),
+            total.runTime().toNanos(),
+            total.payloadBytes(),
+            total.resultBytes());
   }
 
-  /** Deletes all entries up to this one, and stores the youngest job that each requester lost. */
-  Write deleteUpTo(LedgerLink last, Map<PeerId, JobId> youngest) {
+  /**
+   * Deletes all envelopes before this one, and stores the youngest job that each requester lost.
+   */
+  Write deleteBefore(long envelope, Map<PeerId, JobId> youngest) {
     return batch -> {
       for (Map.Entry<PeerId, JobId> job : youngest.entrySet()) {
         batch.add(
@@ -152,30 +112,30 @@ final class LedgerTables {
             job.getKey().toString(),
             Columns.id(job.getValue()));
       }
-      batch.add(
-          "INSERT INTO ledger_checkpoints (ledger, sequence, hash) VALUES (?, ?, ?) ON CONFLICT"
-              + " (ledger) DO UPDATE SET sequence = excluded.sequence, hash = excluded.hash",
-          ledger,
-          last.sequence(),
-          last.hash().toBytes());
-      batch.add(
-          "DELETE FROM ledger_entries WHERE ledger = ? AND sequence <= ?", ledger, last.sequence());
-      batch.add(
-          "DELETE FROM ledger_envelopes WHERE ledger = ? AND first_sequence <= ?",
-          ledger,
-          last.sequence());
+      batch.add("DELETE FROM ledger_entries WHERE ledger = ? AND sequence < ?", ledger, envelope);
+      batch.add("DELETE FROM ledger_envelopes WHERE ledger = ? AND envelope < ?", ledger, envelope);
     };
   }
 
-  /** Reads the stored totals. */
-  void restore(WorkTotals totals) {
+  /** The youngest job of each requester before this envelope. */
+  Map<PeerId, JobId> youngestBefore(long envelope) {
+    WhereClause where = entries().and("e.ledger = ? AND sequence < ?", ledger, envelope);
+    Map<String, PeerId> parsed = new HashMap<>();
+    Map<PeerId, JobId> youngest = new HashMap<>();
     reads
-        .sql("SELECT requester, job FROM ledger_horizons WHERE ledger = ?")
-        .param(ledger)
+        .sql("SELECT requester, job" + ENTRIES + where + "ORDER BY job")
+        .params(where.values())
         .query(
             row -> {
-              totals.restoreDropped(Columns.peer(row.getString(1)), Columns.job(row.getBytes(2)));
+              youngest.put(
+                  parsed.computeIfAbsent(row.getString(1), Columns::peer),
+                  Columns.job(row.getBytes(2)));
             });
+    return youngest;
+  }
+
+  WorkTotals totals() {
+    WorkTotals totals = new WorkTotals();
     reads
         .sql(
             "SELECT role, peer, jobs, run_time, payload_bytes, result_bytes FROM ledger_totals"
@@ -192,69 +152,84 @@ final class LedgerTables {
                       row.getLong(6));
               totals.restore(WorkRole.valueOf(row.getString(1)), total);
             });
+    reads
+        .sql("SELECT requester, job FROM ledger_horizons WHERE ledger = ?")
+        .param(ledger)
+        .query(
+            row -> {
+              totals.dropped(Columns.peer(row.getString(1)), Columns.job(row.getBytes(2)));
+            });
+    return totals;
   }
 
-  Optional<LedgerLink> head() {
-    return link("ledger_entries", entries(), "ORDER BY sequence DESC LIMIT 1");
+  Optional<Long> lastSequence() {
+    return first("SELECT sequence FROM ledger_entries WHERE ledger = ? ORDER BY 1 DESC", ledger);
   }
 
-  Optional<LedgerLink> checkpoint() {
-    return link("ledger_checkpoints", entries(), "");
+  Optional<Long> firstEnvelope() {
+    return first("SELECT envelope FROM ledger_envelopes WHERE ledger = ? ORDER BY 1", ledger);
   }
 
-  Optional<LedgerLink> link(long sequence) {
-    return link("ledger_entries", entries().and("sequence = ?", sequence), "");
-  }
-
-  /** The last entry before the envelope that holds this one. */
-  Optional<LedgerLink> linkBeforeEnvelope(long sequence) {
-    return link(
-        "ledger_entries",
-        entries()
-            .and(
-                "sequence = (SELECT MAX(first_sequence) - 1 FROM ledger_envelopes WHERE ledger = ?"
-                    + " AND first_sequence <= ?)",
-                ledger,
-                sequence),
-        "");
-  }
-
-  private Optional<LedgerLink> link(String table, WhereClause where, String order) {
-    return reads
-        .sql("SELECT sequence, hash FROM " + table + where + order)
-        .params(where.values())
-        .query((row, number) -> new LedgerLink(row.getLong(1), Digest.ofDigest(row.getBytes(2))))
-        .optional();
+  Optional<Long> envelopeOf(long sequence) {
+    return first(
+        "SELECT envelope FROM ledger_envelopes WHERE ledger = ? AND envelope <= ? ORDER BY 1 DESC",
+        ledger,
+        sequence);
   }
 
   Optional<Long> firstSince(Instant time) {
+    return first(
+        "SELECT envelope FROM ledger_envelopes WHERE ledger = ? AND received_at >= ?"
+            + " ORDER BY received_at, envelope",
+        ledger,
+        Columns.nanos(time));
+  }
+
+  private Optional<Long> first(String query, Object... values) {
     return reads
-        .sql(
-            "SELECT sequence FROM ledger_entries WHERE ledger = ? AND received_at >= ?"
-                + " ORDER BY received_at, sequence LIMIT 1")
-        .params(ledger, Columns.nanos(time))
-        .query((row, number) -> row.getLong(1))
+        .sql(query + " LIMIT 1")
+        .params(values)
+        .query((row, _) -> row.getLong(1))
         .optional();
   }
 
-  List<LedgerEntry> range(long from, int limit) {
-    return read(entries().and("sequence >= ?", from), "ORDER BY sequence LIMIT " + limit);
+  SortedMap<Long, Bytes> envelopes(long from, int countMax, int bytesMax) {
+    SortedMap<Long, Bytes> found = new TreeMap<>();
+    reads
+        .sql(
+            """
+            WITH sizes AS (SELECT envelope, length(content) AS size FROM ledger_envelopes
+                           WHERE ledger = ? AND envelope >= ? ORDER BY envelope LIMIT ?),
+                 sums AS (SELECT envelope, sum(size) OVER (ORDER BY envelope) AS bytes FROM sizes)
+            SELECT envelope, content FROM ledger_envelopes
+            WHERE ledger = ? AND envelope IN (SELECT envelope FROM sums WHERE bytes <= ?)
+            """)
+        .params(ledger, from, countMax, ledger, bytesMax)
+        .query(
+            row -> {
+              found.put(row.getLong(1), Bytes.wrap(row.getBytes(2)));
+            });
+    return found;
   }
 
-  Optional<LedgerEntry> find(PeerId requester, JobId job) {
+  /** The outcomes that a requester stated first for these jobs. */
+  List<LedgerEntry> find(PeerId requester, List<JobId> jobs) {
     WhereClause where =
         entries()
-            .and("requester = ?", requester.toString())
-            .and("job = ?", Columns.id(job))
-            .and("conflicting = 0");
-    return read(where, "").stream().findFirst();
+            .and(
+                "job IN (?" + ", ?".repeat(jobs.size() - 1) + ")",
+                jobs.stream().map(Columns::id).toArray())
+            // With a plain column, SQLite would search the primary key, and so the whole ledger.
+            .and("e.ledger || '' = ?", ledger)
+            .and("requester = ? AND conflicting = 0", requester.toString());
+    return read(where, "ORDER BY sequence");
   }
 
   /** One entry more than the page has room for, if there is one. */
   List<LedgerEntry> page(OutcomeQuery query) {
     WhereClause where =
         entries()
-            .and("sequence < ?", query.before())
+            .and("e.ledger = ? AND sequence < ?", ledger, query.before())
             .andIfPresent("status = ?", query.status(), Enum::name)
             .andIfPresent("requester = ?", query.requester(), PeerId::toString)
             .andIfPresent("worker = ?", query.worker(), PeerId::toString)
@@ -263,84 +238,46 @@ final class LedgerTables {
     return read(where, "ORDER BY sequence DESC LIMIT " + (query.limit() + 1));
   }
 
-  private WhereClause entries() {
-    return new WhereClause().and("ledger = ?", ledger);
+  private static WhereClause entries() {
+    return new WhereClause().and("v.ledger = e.ledger AND v.envelope = e.envelope");
   }
 
   /** An entry without its outcome. */
-  private record Row(
-      long sequence,
-      Digest previous,
-      Digest hash,
-      Instant receivedAt,
-      long envelope,
-      int place,
-      boolean conflicting,
-      @Nullable String fault) {
+  private record Row(long sequence, Instant at, long envelope, int place, boolean conflicting) {
     static Row of(ResultSet row, int number) throws SQLException {
-      return new Row(
-          row.getLong(1),
-          Digest.ofDigest(row.getBytes(2)),
-          Digest.ofDigest(row.getBytes(3)),
-          Instant.ofEpochSecond(0, row.getLong(4)),
-          row.getLong(5),
-          row.getInt(6),
-          row.getInt(7) == 1,
-          row.getString(8));
+      Instant at = Instant.ofEpochSecond(0, row.getLong(2));
+      return new Row(row.getLong(1), at, row.getLong(3), row.getInt(4), row.getInt(5) == 1);
+    }
+
+    LedgerEntry in(List<Outcome> outcomes) {
+      return new LedgerEntry(sequence, at, outcomes.get(place), envelope, place, conflicting);
     }
   }
 
-  /** Entries whose envelope cannot be decoded are left out; a verification reports them. */
+  /** Decodes one envelope at a time. Entries whose envelope is damaged or gone are left out. */
   private List<LedgerEntry> read(WhereClause where, String order) {
+    String columns = "SELECT sequence, received_at, e.envelope, place, conflicting";
     List<Row> rows =
-        reads
-            .sql(
-                "SELECT sequence, previous, hash, received_at, envelope, place, conflicting, fault"
-                    + " FROM ledger_entries"
-                    + where
-                    + order)
-            .params(where.values())
-            .query(Row::of)
-            .list();
-    Map<Long, List<SignedOutcome>> envelopes = new HashMap<>();
+        reads.sql(columns + ENTRIES + where + order).params(where.values()).query(Row::of).list();
     List<LedgerEntry> entries = new ArrayList<>(rows.size());
+    long envelope = 0;
+    List<Outcome> outcomes = List.of();
     for (Row row : rows) {
-      List<SignedOutcome> outcomes = envelopes.computeIfAbsent(row.envelope(), this::outcomes);
+      if (row.envelope() != envelope) {
+        envelope = row.envelope();
+        outcomes = outcomes(envelope);
+      }
       if (row.place() < outcomes.size()) {
-        SignedOutcome signed = outcomes.get(row.place());
-        entries.add(
-            new LedgerEntry(
-                row.sequence(),
-                row.previous(),
-                row.hash(),
-                row.receivedAt(),
-                signed,
-                row.conflicting(),
-                verdict(row, signed.outcome())));
+        entries.add(row.in(outcomes));
       }
     }
     return entries;
   }
 
-  private ReceiptVerdict verdict(Row row, Outcome outcome) {
-    if (outcome.receipt() == null) {
-      return ReceiptVerdict.NONE;
-    }
-    if (row.sequence() > audited) {
-      return ReceiptVerdict.UNCHECKED;
-    }
-    return row.fault() == null ? ReceiptVerdict.SIGNED : ReceiptVerdict.valueOf(row.fault());
-  }
-
-  private List<SignedOutcome> outcomes(long envelope) {
-    Optional<byte[]> content =
-        reads
-            .sql("SELECT content FROM ledger_envelopes WHERE ledger = ? AND first_sequence = ?")
-            .params(ledger, envelope)
-            .query((row, number) -> row.getBytes(1))
-            .optional();
+  private List<Outcome> outcomes(long envelope) {
+    Bytes content = envelopes(envelope, 1, Integer.MAX_VALUE).get(envelope);
     try {
-      return content.isEmpty() ? List.of() : verifier.read(Bytes.wrap(content.get()));
+      return content == null ? List.of() : reader.read(content).outcomes();
     } catch (IOException unreadable) {
       LOG.debug("Envelope {} of the ledger cannot be decoded", envelope, unreadable);
       return List.of();

@@ -1,40 +1,39 @@
 package io.grapevine.storage.ledger;
 
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.Receipt;
-import io.grapevine.job.SignedOutcome;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.ledger.LedgerEntry;
-import io.grapevine.ledger.LedgerLink;
 import io.grapevine.ledger.LedgerStats;
-import io.grapevine.ledger.LedgerVerification;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.ledger.OutcomePage;
 import io.grapevine.ledger.OutcomeQuery;
-import io.grapevine.ledger.OutcomeVerifier;
-import io.grapevine.ledger.ReceiptVerdict;
 import io.grapevine.ledger.WorkRole;
 import io.grapevine.ledger.WorkTotal;
 import io.grapevine.ledger.WorkTotals;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.BoundedMap;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.storage.sql.StoreException;
+import io.grapevine.storage.sql.Write;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.EnumMap;
-import java.util.LinkedHashMap;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.SequencedMap;
-import java.util.concurrent.ArrayBlockingQueue;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -43,70 +42,60 @@ import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
 
 /**
- * A peer's ledger in SQL. One thread links outcomes and writes them, many at a time; readers see
- * what is durable. While the database cannot be written, outcomes wait in a queue; beyond its limit
- * they are dropped and counted. Entries are deleted only after their receipts were checked. When
- * twice as many entries as are kept wait for that check, new outcomes are dropped.
+ * A peer's ledger in SQL. Most outcomes are of jobs of other peers, so they must be cheap: an
+ * envelope costs one query and at most one commit, on the ledger's own thread. While the database
+ * cannot be written, envelopes wait in a queue; beyond its limit they are dropped and counted.
  */
 public final class SqlOutcomeLedger implements OutcomeLedger {
   private static final Logger LOG = LoggerFactory.getLogger(SqlOutcomeLedger.class);
 
-  /** Envelopes that wait. */
-  private static final int QUEUE_MAX = 8_192;
+  private static final int QUEUE_BYTES_MAX = 16 << 20;
+  private static final int ENVELOPES_PER_WRITE = 64;
 
-  /** Envelopes that are written together. */
-  private static final int ENVELOPES_PER_WRITE = 256;
-
-  /**
-   * The outcomes of this time are written together. Nothing waits for them, and most are of jobs of
-   * other peers: a transaction for each would be half of all system calls.
-   */
-  private static final long GATHER_MILLIS = 100;
-
-  /** Outcomes that are known without a query. */
-  private static final int RECENT_MAX = 8_192;
-
-  /** Entries that are deleted together. */
+  /** More than one envelope has. */
   private static final int ENTRIES_PER_DELETE = 2_000;
 
+  private static final int SEEN_MAX = 16_384;
   private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
 
+  /** Wakes the ledger's thread when the ledger is closed. */
+  private static final Received END =
+      new Received(new OutcomeEnvelope(Bytes.wrap(new byte[0]), List.of()), Instant.MAX);
+
   private final GroupWriter writer;
   private final LedgerTables tables;
-  private final OutcomeVerifier verifier;
   private final long entriesMax;
-  private final WorkTotals totals = new WorkTotals();
-  private final BlockingQueue<Received> queue = new ArrayBlockingQueue<>(QUEUE_MAX);
+  private final WorkTotals totals;
+  private final BlockingQueue<Received> queue = new LinkedBlockingQueue<>();
+  private final Semaphore queueBytes = new Semaphore(QUEUE_BYTES_MAX);
+  private final Set<Digest> seen =
+      Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(SEEN_MAX)));
   private final LongAdder conflicting = new LongAdder();
   private final LongAdder dropped = new LongAdder();
-  private final LongAdder forged = new LongAdder();
   private final Thread thread;
-
-  /** First outcomes of recent jobs; of the ledger's thread. */
-  private final SequencedMap<Key, Outcome> recent = new LinkedHashMap<>();
-
   private volatile Consumer<List<LedgerEntry>> listener = _ -> {};
-  private volatile LedgerLink head;
-  private volatile LedgerLink checkpoint;
+  private volatile long firstSequence;
+  private volatile long nextSequence;
   private volatile boolean closed;
 
-  private record Received(List<SignedOutcome> envelope, Instant at) {}
+  /** Port: decodes an envelope whose signature was checked before it was stored. */
+  @FunctionalInterface
+  public interface EnvelopeReader {
+    OutcomeEnvelope read(Bytes envelope) throws IOException;
+  }
 
-  /** Wakes the ledger's thread when the ledger is closed. */
-  private static final Received END = new Received(List.of(), Instant.MAX);
+  private record Received(OutcomeEnvelope envelope, Instant at) {}
 
   private record Key(PeerId requester, JobId job) {}
 
-  private SqlOutcomeLedger(
-      Database database, PeerId self, long entriesMax, OutcomeVerifier verifier) {
+  private SqlOutcomeLedger(Database database, PeerId self, long entriesMax, EnvelopeReader reader) {
     this.writer = database.writer();
-    this.tables = new LedgerTables(self, database.reads(), verifier);
-    this.verifier = verifier;
+    this.tables = new LedgerTables(self, database.reads(), reader);
     this.entriesMax = entriesMax;
-    this.checkpoint = tables.checkpoint().orElse(LedgerLink.START);
-    this.head = tables.head().orElse(checkpoint);
-    tables.restore(totals);
+    this.firstSequence = tables.firstEnvelope().orElse(1L);
+    this.nextSequence = tables.lastSequence().orElse(0L) + 1;
+    this.totals = tables.totals();
     this.thread = Thread.ofPlatform().name("ledger-writer").daemon().unstarted(this::run);
   }
 
@@ -117,9 +106,9 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
    * @throws StoreException if the database does not work
    */
   public static SqlOutcomeLedger open(
-      Database database, PeerId self, long entriesMax, OutcomeVerifier verifier) {
+      Database database, PeerId self, long entriesMax, EnvelopeReader reader) {
     try {
-      SqlOutcomeLedger ledger = new SqlOutcomeLedger(database, self, entriesMax, verifier);
+      SqlOutcomeLedger ledger = new SqlOutcomeLedger(database, self, entriesMax, reader);
       ledger.thread.start();
       return ledger;
     } catch (DataAccessException broken) {
@@ -128,12 +117,18 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
   }
 
   @Override
-  public void append(List<SignedOutcome> envelope, Instant receivedAt) {
-    boolean isFull =
-        head.sequence() - checkpoint.sequence() >= 2 * Math.max(entriesMax, ENTRIES_PER_DELETE);
-    if (closed || isFull || !queue.offer(new Received(envelope, receivedAt))) {
-      dropped.add(envelope.size());
+  public void append(OutcomeEnvelope envelope, Instant receivedAt) {
+    if (closed || !queueBytes.tryAcquire(envelope.signed().size())) {
+      dropped.add(envelope.outcomes().size());
+      return;
     }
+    seen.add(Digest.of(envelope.signed().array()));
+    queue.add(new Received(envelope, receivedAt));
+  }
+
+  @Override
+  public boolean hasSeen(Bytes envelope) {
+    return seen.contains(Digest.of(envelope.array()));
   }
 
   @Override
@@ -142,19 +137,13 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
   }
 
   private void run() {
-    List<Received> next = new ArrayList<>();
     try {
       while (!closed || !queue.isEmpty()) {
-        next.add(queue.take());
-        if (!END.equals(next.getFirst()) && queue.size() < ENVELOPES_PER_WRITE) {
-          TimeUnit.MILLISECONDS.sleep(GATHER_MILLIS);
-        }
-        queue.drainTo(next, ENVELOPES_PER_WRITE - 1);
-        if (next.removeIf(END::equals) && next.isEmpty()) {
-          return;
-        }
-        write(next);
-        next.clear();
+        List<Received> group = new ArrayList<>(List.of(queue.take()));
+        queue.drainTo(group, ENVELOPES_PER_WRITE - 1);
+        group.removeIf(END::equals);
+        group.forEach(each -> queueBytes.release(each.envelope().signed().size()));
+        write(group);
         deleteOldest();
       }
     } catch (InterruptedException stopped) {
@@ -162,70 +151,75 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
     }
   }
 
-  private void write(List<Received> received) throws InterruptedException {
+  /**
+   * Entries and totals are written together, so that each entry counts once, whenever the process
+   * ends.
+   */
+  private void write(List<Received> group) throws InterruptedException {
+    Map<Key, Outcome> known = new HashMap<>();
     List<LedgerEntry> entries = new ArrayList<>();
-    LedgerLink last = head;
-    for (Received next : received) {
-      Digest envelope = Digest.of(next.envelope().getFirst().envelope().array());
-      for (SignedOutcome signed : next.envelope()) {
-        Outcome outcome = signed.outcome();
-        Key key = new Key(outcome.requester(), outcome.job());
-        Optional<Outcome> earlier = firstOutcome(key);
-        if (earlier.isEmpty()) {
-          recent.putLast(key, outcome);
-        } else if (earlier.get().equals(outcome)) {
-          continue;
-        }
-        LedgerEntry entry =
-            LedgerEntry.after(last, signed, envelope, next.at(), earlier.isPresent());
-        entries.add(entry);
-        last = entry.link();
+    List<Write> writes = new ArrayList<>();
+    long number = nextSequence;
+    for (Received received : group) {
+      List<LedgerEntry> added = newEntries(received, number, known);
+      if (!added.isEmpty()) {
+        entries.addAll(added);
+        writes.add(tables.insert(received.envelope(), added));
+        // Repeated outcomes take room too, so they count towards the limit.
+        number += received.envelope().outcomes().size();
       }
     }
     if (entries.isEmpty()) {
       return;
     }
-    long bytes = received.stream().mapToLong(e -> e.envelope().getFirst().envelope().size()).sum();
-    retry(() -> writer.submitLazily(tables.writeEntries(entries), bytes).join());
-    while (recent.size() > RECENT_MAX) {
-      recent.pollFirstEntry();
+    for (WorkRole role : WorkRole.values()) {
+      totals.count(role, entries).forEach(total -> writes.add(tables.update(role, total)));
     }
-    head = last;
+    retry(() -> writer.submit(Write.all(writes)).join());
     conflicting.add(entries.stream().filter(LedgerEntry::conflicting).count());
+    nextSequence = number;
     listener.accept(entries);
   }
 
-  private Optional<Outcome> firstOutcome(Key key) throws InterruptedException {
-    Outcome known = recent.get(key);
-    return known != null
-        ? Optional.of(known)
-        : retry(() -> tables.find(key.requester(), key.job()))
-            .map(entry -> entry.signed().outcome());
+  /**
+   * The outcomes of an envelope that the ledger does not have.
+   *
+   * @param known first outcomes of jobs, also those that are not written yet; gets those of this
+   *     envelope
+   */
+  private List<LedgerEntry> newEntries(Received received, long number, Map<Key, Outcome> known)
+      throws InterruptedException {
+    PeerId requester = received.envelope().requester();
+    List<Outcome> outcomes = received.envelope().outcomes();
+    List<JobId> jobs = outcomes.stream().map(Outcome::job).toList();
+    for (LedgerEntry stored : retry(() -> tables.find(requester, jobs))) {
+      known.put(new Key(requester, stored.outcome().job()), stored.outcome());
+    }
+    List<LedgerEntry> entries = new ArrayList<>();
+    for (int place = 0; place < outcomes.size(); place++) {
+      Outcome outcome = outcomes.get(place);
+      Outcome first = known.putIfAbsent(new Key(requester, outcome.job()), outcome);
+      if (!outcome.equals(first)) {
+        entries.add(
+            new LedgerEntry(number + place, received.at(), outcome, number, place, first != null));
+      }
+    }
+    return entries;
   }
 
-  /** Deletes whole envelopes beyond the limit, but no entry whose receipt is not checked. */
+  /** Deletes whole envelopes beyond the limit. */
   private void deleteOldest() throws InterruptedException {
-    long start = checkpoint.sequence();
-    if (head.sequence() - start <= entriesMax + entriesMax / 8) {
-      return;
+    while (nextSequence - firstSequence > entriesMax + entriesMax / 8) {
+      long oldestKept = Math.min(nextSequence - entriesMax, firstSequence + ENTRIES_PER_DELETE);
+      long envelope = retry(() -> tables.envelopeOf(oldestKept)).orElse(firstSequence);
+      if (envelope == firstSequence) {
+        return;
+      }
+      Map<PeerId, JobId> youngest = retry(() -> tables.youngestBefore(envelope));
+      youngest.entrySet().removeIf(job -> !totals.dropped(job.getKey(), job.getValue()));
+      retry(() -> writer.submit(tables.deleteBefore(envelope, youngest)).join());
+      firstSequence = envelope;
     }
-    long surplus = Math.min(head.sequence() - entriesMax, start + ENTRIES_PER_DELETE);
-    long end = Math.min(surplus, tables.audited());
-    Optional<LedgerLink> last = retry(() -> tables.linkBeforeEnvelope(end + 1));
-    if (last.isEmpty() || last.get().sequence() <= start) {
-      return;
-    }
-    int count = (int) (last.get().sequence() - start);
-    Map<PeerId, JobId> youngest = new LinkedHashMap<>();
-    for (LedgerEntry entry : retry(() -> tables.range(start + 1, count))) {
-      Outcome outcome = entry.signed().outcome();
-      totals.dropped(outcome);
-      totals
-          .youngestDropped(outcome.requester())
-          .ifPresent(job -> youngest.put(outcome.requester(), job));
-    }
-    retry(() -> writer.submit(tables.deleteUpTo(last.get(), youngest)).join());
-    checkpoint = last.get();
   }
 
   /** Repeats a step until it succeeds, since entries must be written in their order. */
@@ -253,31 +247,18 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
   }
 
   @Override
-  public List<LedgerEntry> range(long from, int limit) {
-    return tables.range(from, limit);
+  public Optional<LedgerEntry> find(PeerId requester, JobId job) {
+    return tables.find(requester, List.of(job)).stream().findFirst();
+  }
+
+  @Override
+  public SortedMap<Long, Bytes> envelopes(long from, int countMax, int bytesMax) {
+    return tables.envelopes(from, countMax, bytesMax);
   }
 
   @Override
   public long firstSince(Instant time) {
-    return tables.firstSince(time).orElse(head.sequence() + 1);
-  }
-
-  @Override
-  public Optional<LedgerEntry> find(PeerId requester, JobId job) {
-    return tables.find(requester, job);
-  }
-
-  @Override
-  public LedgerVerification verify(long from, int count) {
-    LedgerLink last = head;
-    LedgerLink first = checkpoint;
-    long start = Math.clamp(from, first.sequence() + 1, last.sequence() + 1);
-    LedgerLink before =
-        start - 1 == first.sequence()
-            ? first
-            : tables.link(start - 1).orElse(new LedgerLink(start - 1, last.hash()));
-    int wanted = (int) Math.min(count, last.sequence() - start + 1);
-    return LedgerVerification.of(before, tables.range(start, wanted), wanted, verifier);
+    return tables.firstSince(time).orElse(nextSequence);
   }
 
   @Override
@@ -286,79 +267,14 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
   }
 
   @Override
-  public LedgerLink head() {
-    return head;
-  }
-
-  @Override
-  public LedgerLink checkpoint() {
-    return checkpoint;
-  }
-
-  @Override
   public LedgerStats stats() {
-    return new LedgerStats(
-        head.sequence() - checkpoint.sequence(),
-        conflicting.sum(),
-        dropped.sum(),
-        Math.max(0, head.sequence() - audited()),
-        forged.sum());
-  }
-
-  private long audited() {
-    return Math.max(tables.audited(), checkpoint.sequence());
-  }
-
-  /**
-   * Verdicts, totals and the position of the audit are written together, so that each entry counts
-   * once, whenever the process ends.
-   */
-  @Override
-  public List<LedgerEntry> audit(int most, PeerId self) {
-    List<LedgerEntry> checked =
-        tables.range(audited() + 1, most).stream()
-            .map(e -> e.with(ReceiptVerdict.of(e.signed().outcome(), verifier, self)))
-            .map(totals::count)
-            .toList();
-    if (checked.isEmpty()) {
-      return checked;
-    }
-    try {
-      retry(() -> writer.submit(tables.writeAudit(checked, totalsOf(checked))).join());
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-      return List.of();
-    }
-    tables.audited(checked.getLast().sequence());
-    forged.add(checked.stream().filter(e -> e.receipt() == ReceiptVerdict.FORGED).count());
-    return checked;
-  }
-
-  private Map<WorkRole, List<WorkTotal>> totalsOf(List<LedgerEntry> checked) {
-    List<Receipt> receipts =
-        checked.stream()
-            .filter(entry -> entry.receipt() == ReceiptVerdict.SIGNED)
-            .map(entry -> entry.signed().outcome().receipt())
-            .filter(Objects::nonNull)
-            .toList();
-    Map<WorkRole, List<WorkTotal>> changed = new EnumMap<>(WorkRole.class);
-    for (WorkRole role : WorkRole.values()) {
-      changed.put(
-          role,
-          receipts.stream()
-              .map(role::of)
-              .distinct()
-              .map(peer -> totals.of(role, peer))
-              .filter(total -> total.jobs() > 0)
-              .toList());
-    }
-    return changed;
+    return new LedgerStats(nextSequence - firstSequence, conflicting.sum(), dropped.sum());
   }
 
   @Override
   public void close() {
     closed = true;
-    var _ = queue.offer(END);
+    queue.add(END);
     try {
       if (!thread.join(CLOSE_LIMIT)) {
         thread.interrupt();

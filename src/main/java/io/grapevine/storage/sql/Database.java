@@ -6,6 +6,7 @@ import io.grapevine.coordination.ProcessLock;
 import io.grapevine.storage.sql.GroupWriter.ConnectionFactory;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
@@ -13,7 +14,6 @@ import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.FlywayException;
 import org.flywaydb.core.api.exception.FlywayValidateException;
-import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,6 +21,11 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 
 /** An open database with up-to-date tables. One connection writes, and a few read. */
 public final class Database implements AutoCloseable {
+  /** The URL of a new database in memory, which is lost when it is closed. */
+  public static final String MEMORY = "memory";
+
+  static final String MIGRATIONS = "classpath:db/migration";
+
   private static final Logger LOG = LoggerFactory.getLogger(Database.class);
   private static final Duration READER_WAIT = Duration.ofSeconds(5);
 
@@ -28,15 +33,16 @@ public final class Database implements AutoCloseable {
   private final GroupWriter writer;
   private final HikariDataSource pool;
   private final JdbcClient reads;
-  private final @Nullable ProcessLock lock;
 
-  private Database(
-      Dialect dialect, GroupWriter writer, HikariDataSource pool, @Nullable ProcessLock lock) {
+  /** The lock of a file, or the connection that keeps a database in memory. */
+  private final AutoCloseable held;
+
+  private Database(Dialect dialect, GroupWriter writer, HikariDataSource pool, AutoCloseable held) {
     this.dialect = dialect;
     this.writer = writer;
     this.pool = pool;
     this.reads = JdbcClient.create(pool);
-    this.lock = lock;
+    this.held = held;
   }
 
   /**
@@ -54,6 +60,9 @@ public final class Database implements AutoCloseable {
    * @param wrapper wraps the connections of the writer, for tests
    */
   public static Database open(DatabaseConfig config, UnaryOperator<ConnectionFactory> wrapper) {
+    if (config.url().equals(MEMORY)) {
+      return openMemory(config);
+    }
     if (config.url().startsWith(SqliteFile.URL)) {
       return openFile(config, wrapper);
     }
@@ -64,10 +73,27 @@ public final class Database implements AutoCloseable {
       GroupWriter writer =
           new GroupWriter(Dialect.POSTGRESQL, name, wrapper.apply(source::getConnection), config);
       return new Database(
-          Dialect.POSTGRESQL, writer, readers(config, source, Dialect.POSTGRESQL), null);
+          Dialect.POSTGRESQL, writer, readers(config, source, Dialect.POSTGRESQL), () -> {});
     }
     throw new StoreException(
         "grapevine.storage.url begins with jdbc:sqlite: or jdbc:postgresql:, or is 'memory'");
+  }
+
+  private static Database openMemory(DatabaseConfig config) {
+    DataSource source = SqliteMemory.source();
+    try {
+      Connection first = source.getConnection();
+      SqliteMemory.createTables(first);
+      GroupWriter writer =
+          new GroupWriter(Dialect.SQLITE, "in memory", source::getConnection, config);
+      return new Database(Dialect.SQLITE, writer, readers(config, source, Dialect.SQLITE), first);
+    } catch (IOException | SQLException failed) {
+      throw new StoreException(
+          ("The store in memory cannot be opened: %s Check that programs may run from the directory"
+                  + " for temporary files, or set grapevine.storage.url to a file.")
+              .formatted(StoreException.reason(failed)),
+          failed);
+    }
   }
 
   private static Database openFile(
@@ -108,11 +134,11 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  private static void release(ProcessLock lock) {
+  private static void release(AutoCloseable held) {
     try {
-      lock.close();
-    } catch (IOException failed) {
-      LOG.debug("The lock of the store could not be released", failed);
+      held.close();
+    } catch (Exception failed) {
+      LOG.debug("The store could not be released", failed);
     }
   }
 
@@ -120,7 +146,7 @@ public final class Database implements AutoCloseable {
     try {
       Flyway.configure(Database.class.getClassLoader())
           .dataSource(source)
-          .locations("classpath:db/migration")
+          .locations(MIGRATIONS)
           .placeholders(dialect.placeholders())
           .table("grapevine_schema")
           .ignoreMigrationPatterns(new String[0])
@@ -163,12 +189,17 @@ public final class Database implements AutoCloseable {
     return dialect;
   }
 
+  /** Whether the data survives this process. */
+  public boolean isDurable() {
+    return !(held instanceof Connection);
+  }
+
   /** All changes go through the writer. */
   public GroupWriter writer() {
     return writer;
   }
 
-  /** For queries; sees what is durable. */
+  /** For queries; sees what is committed, and in memory also what is being committed. */
   public JdbcClient reads() {
     return reads;
   }
@@ -178,8 +209,6 @@ public final class Database implements AutoCloseable {
   public void close() {
     writer.close();
     pool.close();
-    if (lock != null) {
-      release(lock);
-    }
+    release(held);
   }
 }

@@ -1,6 +1,7 @@
 package io.grapevine.storage.sql;
 
 import java.sql.SQLException;
+import java.util.List;
 
 /** One atomic change. It may be carried out more than once; see the description of the package. */
 @FunctionalInterface
@@ -11,4 +12,13 @@ public interface Write {
    * @throws SQLException if the database does not accept them
    */
   void addTo(WriteBatch batch) throws SQLException;
+
+  /** Several changes as one. */
+  static Write all(List<Write> writes) {
+    return batch -> {
+      for (Write write : writes) {
+        write.addTo(batch);
+      }
+    };
+  }
 }

@@ -34,7 +34,7 @@ class JournalBatchResultsTest {
   private static final JobId BATCH = job(1);
   private static final JobId SHARE = job(2);
 
-  private final JobJournal journal = new InMemoryJobJournal(10, 10_000);
+  private final JobJournal journal = new InMemoryJobJournal();
   private final FinishedShares shares = new FinishedShares();
 
   @Test

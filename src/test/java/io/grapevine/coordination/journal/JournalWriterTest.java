@@ -19,7 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class JournalWriterTest {
-  private final InMemoryJobJournal journal = new InMemoryJobJournal(10, 1 << 20);
+  private final InMemoryJobJournal journal = new InMemoryJobJournal();
   private final List<SchedulerEvent> answers = new ArrayList<>();
   private final JournalWriter writer = new JournalWriter(journal, Runnable::run, answers::add);
 

@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.Outcome;
+import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.JobSamples;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -19,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class LiveJobJournalTest {
-  private final InMemoryJobJournal lasting = new InMemoryJobJournal(1_000, 1 << 20);
+  private final InMemoryJobJournal lasting = new InMemoryJobJournal();
   private LiveJobJournal journal = new LiveJobJournal(lasting);
 
   private static JobQuery query(@Nullable JobId before) {
@@ -50,6 +53,37 @@ class LiveJobJournalTest {
     assertThat(journal.history(live)).hasSize(2);
     assertThat(lasting.find(live)).isEmpty();
     assertThat(lasting.find(other)).isPresent();
+  }
+
+  @Test
+  void liveJobThatFinishedFirstIsRemovedAndUnfinishedOnesStay() {
+    JobId running = admit(0, Delivery.LIVE);
+    JobId first = finish(1, 0);
+    JobId second = finish(2, 0);
+    for (int number = 3; number <= LiveJobJournal.LIVE_JOBS_MAX + 1; number++) {
+      finish(number, 0);
+    }
+
+    assertThat(journal.find(first)).isEmpty();
+    assertThat(journal.find(second)).isPresent();
+    assertThat(journal.unfinished()).containsExactly(journal.history(running));
+  }
+
+  @Test
+  void liveJobAboveTheLimitOfBytesStaysUntilTheNextOneEnds() {
+    JobId large = finish(1, LiveJobJournal.LIVE_BYTES_MAX);
+    assertThat(journal.result(large)).isPresent();
+
+    finish(2, 0);
+    assertThat(journal.find(large)).isEmpty();
+  }
+
+  private JobId finish(int number, int resultSize) {
+    JobId id = admit(number, Delivery.LIVE);
+    Content result = Content.of("text/plain", new byte[resultSize]);
+    Outcome outcome = CoordinationSamples.succeeded(id, JobSamples.peer(2), result);
+    journal.append(CoordinationSamples.concluded(outcome), result).join();
+    return id;
   }
 
   @Test

@@ -183,7 +183,7 @@ final class FakeNetwork implements JobNetwork {
   @Override
   public void publishOutcome(Outcome outcome) {
     send(outcome);
-    events().outcomesHeard(List.of(CoordinationSamples.signed(outcome)));
+    events().outcomesHeard(CoordinationSamples.signed(outcome));
   }
 
   @Override

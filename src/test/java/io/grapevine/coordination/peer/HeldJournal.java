@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Keeps entries of the chosen kinds back until the test lets them through or has them fail. */
 final class HeldJournal implements JobJournal {
-  private final JobJournal kept = new InMemoryJobJournal(100, 1 << 20);
+  private final JobJournal kept = new InMemoryJobJournal();
   private final List<Held> held = new ArrayList<>();
   private final Set<JobId> admitted = new LinkedHashSet<>();
   private Predicate<JobEvent> holding = event -> false;

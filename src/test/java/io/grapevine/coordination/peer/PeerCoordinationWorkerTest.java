@@ -21,12 +21,10 @@ import io.grapevine.job.Offer;
 import io.grapevine.job.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.FakeResultStore;
 import io.grapevine.testing.Settings;
-import io.grapevine.work.FileResultStore;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEvent;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -36,7 +34,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -86,16 +83,15 @@ class PeerCoordinationWorkerTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void resultOfALiveJobIsOnNoDisk(boolean live, @TempDir Path disk) throws Exception {
-    Path results = disk.resolve("results");
-    ResultStore store = FileResultStore.open(results, 1_000);
+  void resultOfALiveJobIsOnNoDisk(boolean live) throws Exception {
+    ResultStore store = new FakeResultStore();
     bench.close();
     bench = new PeerFixture(PeerFixture.bounds(1, Duration.ZERO), setup -> setup.results(store));
     bench.network.live = live;
     startRun().complete(content("done"));
     bench.network.sent(FakeNetwork.SentResult.class);
     bench.close();
-    assertThat(Files.exists(results)).isEqualTo(!live);
+    assertThat(store.recall().join()).hasSize(live ? 0 : 1);
   }
 
   @Test

@@ -22,7 +22,6 @@ import io.grapevine.job.Offer;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
-import io.grapevine.ledger.SampleSignatures;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.ClientLimits;
@@ -55,11 +54,7 @@ final class PeerFixture implements AutoCloseable {
 
   PeerFixture(CoordinationConfig bounds, UnaryOperator<PeerComponentsBuilder> change) {
     PeerComponentsBuilder setup =
-        new PeerComponentsBuilder(
-                network,
-                new InMemoryJobJournal(100, 1 << 20),
-                new NoCatalog(),
-                new SampleSignatures())
+        new PeerComponentsBuilder(network, new InMemoryJobJournal(), new NoCatalog())
             .worker(
                 Settings.worker(Map.of(CoordinationSamples.ECHO, 2))
                     .spill(new ResultSpill(1_000, 1_000))
@@ -106,7 +101,6 @@ final class PeerFixture implements AutoCloseable {
             activeJobsMax, q.activeBytesMax(), queueMax, q.queueBytesMax(), q.retryAfter()),
         clients,
         mailboxCapacity,
-        d.outcomesKept(),
         drainLimit);
   }
 

@@ -2,7 +2,6 @@ package io.grapevine.network.ledgersync;
 
 import com.google.protobuf.ByteString;
 import io.grapevine.job.Outcome;
-import io.grapevine.ledger.InMemoryOutcomeLedger;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.DecoderFuzz;
@@ -12,9 +11,9 @@ import io.grapevine.libp2p.fuzz.TestKeys;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.network.wire.LedgerAnswer;
-import io.grapevine.network.wire.Messages;
 import io.grapevine.network.wire.OutcomeCodec;
 import io.grapevine.network.wire.RandomValues;
+import io.grapevine.testing.FakeLedger;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -37,7 +36,7 @@ public final class LedgerFuzz {
 
   private static void request(byte[] input) throws MalformedException {
     LedgerAnswer answer = new LedgerServer(LEDGER, InstantSource.system()).answer(input);
-    Claims.that(answer.getEnvelopesCount() <= LedgerServer.ENTRIES_MAX, "too many envelopes");
+    Claims.that(answer.getEnvelopesCount() <= LedgerServer.ENVELOPES_MAX, "too many envelopes");
     Claims.that(answer.getSerializedSize() <= LedgerServer.ANSWER_MAX, "an answer is too long");
     Claims.that(
         answer.getNext() == 0 || answer.getEnvelopesCount() > 0, "more is promised, nothing sent");
@@ -48,7 +47,7 @@ public final class LedgerFuzz {
     InputCursor in = new InputCursor(input);
     long from = in.next();
     LedgerAnswer answer = LedgerClient.decode(in.rest(), from);
-    Claims.that(answer.getEnvelopesCount() <= LedgerServer.ENTRIES_MAX, "too many envelopes");
+    Claims.that(answer.getEnvelopesCount() <= LedgerServer.ENVELOPES_MAX, "too many envelopes");
     Claims.that(answer.getNext() == 0 || answer.getNext() > from, "the ledger repeats an entry");
     for (ByteString envelope : answer.getEnvelopesList()) {
       OutcomeCodec.open(envelope.toByteArray());
@@ -57,13 +56,13 @@ public final class LedgerFuzz {
 
   /** Three entries of one envelope. */
   private static OutcomeLedger ledger() {
-    OutcomeLedger ledger = new InMemoryOutcomeLedger(100, OutcomeCodec.VERIFIER);
+    OutcomeLedger ledger = new FakeLedger();
     RandomValues values = new RandomValues(new SplittableRandom(1));
     List<Outcome> outcomes = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       outcomes.add(values.outcome(STRANGER.peerId(), STRANGER));
     }
-    ledger.append(Messages.sealed(STRANGER, outcomes), Instant.now());
+    ledger.append(OutcomeCodec.seal(STRANGER, outcomes).getFirst(), Instant.now());
     return ledger;
   }
 }

@@ -5,18 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.Receipt;
-import io.grapevine.job.SignedOutcome;
-import io.grapevine.ledger.InMemoryOutcomeLedger;
-import io.grapevine.ledger.LedgerEntry;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.ledger.OutcomeLedger;
-import io.grapevine.ledger.ReceiptVerdict;
+import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.MalformedException;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.NetworkObserver;
 import io.grapevine.network.Networks;
 import io.grapevine.network.PeerNetwork;
@@ -28,6 +23,9 @@ import io.grapevine.network.wire.Messages;
 import io.grapevine.network.wire.OutcomeCodec;
 import io.grapevine.network.wire.RandomValues;
 import io.grapevine.network.wire.WireFields;
+import io.grapevine.storage.ledger.SqlOutcomeLedger;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.Randomised;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -35,9 +33,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -54,7 +50,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 class LedgerSyncTest {
   private static final KeyPair REQUESTER = KeyPair.generate(new SecureRandom());
-  private static final PeerId SELF = KeyPair.generate(new SecureRandom()).peerId();
+
   private static final KeyPair WORKER = KeyPair.generate(new SecureRandom());
   private static final Duration DAY = Duration.ofDays(1);
   private static final InstantSource CLOCK = InstantSource.system();
@@ -62,8 +58,9 @@ class LedgerSyncTest {
   private final PeerNetwork away = Networks.OWN.start();
   private final PeerNetwork neighbour = Networks.OWN.start();
   private final RawPeer hostile = new RawPeer();
-  private final OutcomeLedger own = ledger();
-  private final OutcomeLedger theirs = ledger();
+  private final Database database = Database.open(DatabaseConfig.of(Database.MEMORY));
+  private final OutcomeLedger own = ledger(REQUESTER);
+  private final OutcomeLedger theirs = ledger(WORKER);
   private final RandomValues values = new RandomValues(Randomised.ofSeed(21));
 
   LedgerSyncTest() throws IOException {}
@@ -73,20 +70,22 @@ class LedgerSyncTest {
     away.close();
     neighbour.close();
     hostile.close();
+    own.close();
+    theirs.close();
+    database.close();
   }
 
   @Test
   void syncFetchesTheWholeLedgerOfAConnectedPeer() throws Exception {
     heard(theirs, 1_000, Instant.now());
-    List<SignedOutcome> known = theirs.range(5, 1).stream().map(LedgerEntry::signed).toList();
+    OutcomeEnvelope known = Messages.sealed(REQUESTER, outcomes(theirs).get(5));
     own.append(known, Instant.now().minusSeconds(5));
     try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE);
         LedgerSync _ = LedgerSync.start(away, own, CLOCK, NetworkObserver.NONE)) {
       away.connect(neighbour.self(), neighbour.addresses(), Duration.ofSeconds(5));
-      await().atMost(Duration.ofSeconds(30)).until(() -> own.head().sequence() == 1_000);
+      await().atMost(Duration.ofSeconds(30)).until(() -> outcomes(own).size() == 1_000);
     }
     assertThat(outcomes(own)).containsExactlyInAnyOrderElementsOf(outcomes(theirs));
-    assertThat(own.verify(1, 1_000).sound()).isTrue();
   }
 
   @Test
@@ -95,16 +94,17 @@ class LedgerSyncTest {
     heard(theirs, 40, Instant.now());
     try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
       away.connect(neighbour.self(), neighbour.addresses(), Duration.ofSeconds(5));
-      client().fetch(neighbour.self(), Duration.ofHours(1), new HashSet<>());
+      client().fetch(neighbour.self(), Duration.ofHours(1));
     }
-    assertThat(own.head().sequence()).isEqualTo(40);
+    own.close();
+    assertThat(own.stats().entries()).isEqualTo(40);
   }
 
   @Test
   void forgedEnvelopeIsNotAppended() throws Exception {
     byte[] forged =
         Messages.sealed(REQUESTER, values.outcome(REQUESTER.peerId(), WORKER))
-            .envelope()
+            .signed()
             .array()
             .clone();
     forged[forged.length - 1] ^= 1;
@@ -114,9 +114,9 @@ class LedgerSyncTest {
   @Test
   void ledgerThatRepeatsAnEntryIsRefused() throws Exception {
     byte[] sound =
-        Messages.sealed(REQUESTER, values.outcome(REQUESTER.peerId(), WORKER)).envelope().array();
+        Messages.sealed(REQUESTER, values.outcome(REQUESTER.peerId(), WORKER)).signed().array();
     lie(request -> answer(7, sound));
-    assertThatThrownBy(() -> client().fetch(hostile.id(), DAY, new HashSet<>()))
+    assertThatThrownBy(() -> client().fetch(hostile.id(), DAY))
         .isInstanceOf(MalformedException.class)
         .hasMessageContaining("repeats");
   }
@@ -137,10 +137,10 @@ class LedgerSyncTest {
     lie(request -> answer(0, few.get(0), few.get(1)));
     heard(theirs, 300, Instant.now());
     try (LedgerSync _ = LedgerSync.start(away, own, CLOCK, NetworkObserver.NONE)) {
-      await().atMost(Duration.ofSeconds(30)).until(() -> own.head().sequence() == 2);
+      await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 2);
       try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
         away.connect(neighbour.self(), neighbour.addresses(), Duration.ofSeconds(5));
-        await().atMost(Duration.ofSeconds(30)).until(() -> own.head().sequence() == 302);
+        await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 302);
       }
     }
   }
@@ -156,10 +156,10 @@ class LedgerSyncTest {
             LedgerSync.start(
                 away, own, processor, wall::get, NetworkObserver.NONE, Duration.ofMinutes(1))) {
       away.connect(neighbour.self(), neighbour.addresses(), Duration.ofSeconds(5));
-      await().atMost(Duration.ofSeconds(30)).until(() -> own.head().sequence() == 10);
+      await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 10);
       heard(theirs, 5, evening.plus(Duration.ofHours(4)));
       wall.set(Instant.now());
-      await().atMost(Duration.ofSeconds(30)).until(() -> own.head().sequence() == 15);
+      await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 15);
     }
   }
 
@@ -179,7 +179,7 @@ class LedgerSyncTest {
       await().atMost(Duration.ofSeconds(30)).until(() -> counts.malformed.get() == 1);
       try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
         away.connect(neighbour.self(), neighbour.addresses(), Duration.ofSeconds(5));
-        await().atMost(Duration.ofSeconds(30)).until(() -> own.head().sequence() == 30);
+        await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 30);
       }
     }
     assertThat(asked).hasValue(1);
@@ -206,7 +206,7 @@ class LedgerSyncTest {
                 away, own, CLOCK, CLOCK, NetworkObserver.NONE, Duration.ofMillis(500));
         LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
       away.connect(neighbour.self(), neighbour.addresses(), Duration.ofSeconds(5));
-      await().atMost(Duration.ofSeconds(30)).until(() -> own.head().sequence() == 30);
+      await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 30);
     }
   }
 
@@ -214,46 +214,18 @@ class LedgerSyncTest {
   void fetchEndsAtItsTimeLimit() throws Exception {
     lie(request -> answer(request.getFrom() + 1, envelopes(1).getFirst()));
     LedgerClient client = new LedgerClient(away, own, CLOCK, Duration.ofMillis(500));
-    assertThatThrownBy(() -> client.fetch(hostile.id(), DAY, new HashSet<>()))
-        .isInstanceOf(IOException.class);
-    assertThat(own.head().sequence()).isLessThan(LedgerClient.ANSWERS_MAX);
+    assertThatThrownBy(() -> client.fetch(hostile.id(), DAY)).isInstanceOf(IOException.class);
+    own.close();
+    assertThat(own.stats().entries()).isLessThan(LedgerClient.ANSWERS_MAX);
   }
 
   @Test
-  void forgedReceiptIsNotTheFaultOfThePeerThatServesIt() throws Exception {
-    Outcome genuine = values.outcome(REQUESTER.peerId(), WORKER);
-    while (genuine.receipt() == null) {
-      genuine = values.outcome(REQUESTER.peerId(), WORKER);
-    }
-    Receipt receipt = Objects.requireNonNull(genuine.receipt());
-    byte[] unsigned = receipt.envelope().array().clone();
-    unsigned[unsigned.length - 1] ^= 1;
-    Outcome forged =
-        new Outcome(
-            genuine.job(),
-            genuine.type(),
-            genuine.status(),
-            genuine.requester(),
-            genuine.worker(),
-            genuine.attempts(),
-            null,
-            new Receipt(
-                receipt.attempt(),
-                receipt.requester(),
-                receipt.worker(),
-                receipt.result(),
-                receipt.usage(),
-                Bytes.wrap(unsigned)));
-    theirs.append(List.of(Messages.sealed(REQUESTER, forged)), Instant.now());
-    heard(theirs, 10, Instant.now());
-    try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
-      away.connect(neighbour.self(), neighbour.addresses(), Duration.ofSeconds(5));
-      client().fetch(neighbour.self(), Duration.ofHours(1), new HashSet<>());
-    }
-    assertThat(own.head().sequence()).isEqualTo(11);
-    assertThat(own.audit(20, SELF).getFirst().receipt()).isEqualTo(ReceiptVerdict.FORGED);
-    assertThat(own.verify(1, 20).sound()).isTrue();
-    assertThat(own.verify(1, 20).firstForged()).isEqualTo(1);
+  void fetchSkipsEnvelopesThatGossipDelivered() throws Exception {
+    List<byte[]> both = envelopes(2);
+    own.append(OutcomeCodec.open(both.get(0)), Instant.now());
+    lie(request -> answer(0, both.get(0), both.get(1)));
+
+    assertThat(client().fetch(hostile.id(), DAY)).isOne();
   }
 
   private LedgerClient client() {
@@ -264,7 +236,7 @@ class LedgerSyncTest {
     List<byte[]> envelopes = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       Outcome outcome = values.outcome(REQUESTER.peerId(), WORKER);
-      envelopes.add(Messages.sealed(REQUESTER, outcome).envelope().array().clone());
+      envelopes.add(Messages.sealed(REQUESTER, outcome).signed().array().clone());
     }
     return envelopes;
   }
@@ -281,10 +253,11 @@ class LedgerSyncTest {
   private void refused(Function<LedgerRequest, LedgerAnswer> lie, String complaint)
       throws IOException {
     lie(lie);
-    assertThatThrownBy(() -> client().fetch(hostile.id(), DAY, new HashSet<>()))
+    assertThatThrownBy(() -> client().fetch(hostile.id(), DAY))
         .isInstanceOf(MalformedException.class)
         .hasMessageContaining(complaint);
-    assertThat(own.head().sequence()).isZero();
+    own.close();
+    assertThat(own.stats().entries()).isZero();
   }
 
   private void lie(Function<LedgerRequest, LedgerAnswer> lie) throws IOException {
@@ -314,16 +287,18 @@ class LedgerSyncTest {
     for (int i = 0; i < count; i++) {
       outcomes.add(values.outcome(REQUESTER.peerId(), WORKER));
     }
-    for (SignedOutcome signed : Messages.sealed(REQUESTER, outcomes)) {
-      ledger.append(List.of(signed), at);
-    }
+    long expected = ledger.stats().entries() + count;
+    OutcomeCodec.seal(REQUESTER, outcomes).forEach(envelope -> ledger.append(envelope, at));
+    await().until(() -> ledger.stats().entries() == expected);
   }
 
-  private static OutcomeLedger ledger() {
-    return new InMemoryOutcomeLedger(10_000, OutcomeCodec.VERIFIER);
+  private OutcomeLedger ledger(KeyPair owner) {
+    return SqlOutcomeLedger.open(database, owner.peerId(), 10_000, OutcomeCodec::read);
   }
 
   private static List<Outcome> outcomes(OutcomeLedger ledger) {
-    return ledger.range(1, 10_000).stream().map(entry -> entry.signed().outcome()).toList();
+    return ledger.page(new OutcomeQuery(Long.MAX_VALUE, OutcomeQuery.LIMIT_MAX)).outcomes().stream()
+        .map(entry -> entry.outcome())
+        .toList();
   }
 }

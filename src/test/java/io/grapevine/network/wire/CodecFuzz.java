@@ -3,7 +3,7 @@ package io.grapevine.network.wire;
 import com.google.protobuf.ByteString;
 import io.grapevine.job.Bid;
 import io.grapevine.job.Bytes;
-import io.grapevine.job.SignedOutcome;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.DecoderFuzz;
 import io.grapevine.libp2p.fuzz.FuzzTarget;
@@ -126,28 +126,24 @@ public final class CodecFuzz {
 
   private static void outcome(byte[] input) throws MalformedException {
     byte[] envelope = envelope(input, OutcomeCodec.DOMAIN, "/grapevine/1/outcome");
-    var signed = OutcomeCodec.open(envelope).getFirst();
+    var outcome = OutcomeCodec.open(envelope).outcomes().getFirst();
     byte[] again =
         SignedEnvelope.seal(
                 STRANGER,
                 OutcomeCodec.DOMAIN,
                 "/grapevine/1/outcome".getBytes(StandardCharsets.US_ASCII),
-                OutcomeCodec.encode(signed.outcome()).toByteArray())
+                OutcomeCodec.encode(outcome).toByteArray())
             .encoded();
-    Claims.equal(
-        signed.outcome(), trusted(() -> OutcomeCodec.open(again)).getFirst().outcome(), "outcome");
+    Claims.equal(outcome, trusted(() -> OutcomeCodec.open(again)).outcomes().getFirst(), "outcome");
   }
 
   private static void outcomes(byte[] input) throws MalformedException {
     byte[] envelope = envelope(input, OutcomeCodec.DOMAIN, "/grapevine/1/outcome");
-    List<SignedOutcome> heard = OutcomeCodec.open(envelope);
-    Claims.that(heard.size() <= OutcomeCodec.OUTCOMES_MAX, "too many outcomes");
-    for (int i = 0; i < heard.size(); i++) {
-      Claims.equal(i, heard.get(i).place(), "place");
-    }
+    OutcomeEnvelope heard = OutcomeCodec.open(envelope);
+    Claims.that(heard.outcomes().size() <= OutcomeCodec.OUTCOMES_MAX, "too many outcomes");
+
     try {
-      Claims.equal(
-          heard, OutcomeCodec.VERIFIER.read(Bytes.wrap(envelope)), "outcomes without a check");
+      Claims.equal(heard, OutcomeCodec.read(Bytes.wrap(envelope)), "outcomes without a check");
     } catch (IOException e) {
       throw new AssertionError("an envelope that was checked is refused", e);
     }

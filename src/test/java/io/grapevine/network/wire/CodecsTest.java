@@ -13,9 +13,9 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.RefusalReason;
-import io.grapevine.job.SignedOutcome;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;
@@ -96,8 +96,8 @@ class CodecsTest {
         .check(
             random -> {
               Outcome outcome = new RandomValues(random).outcome(REQUESTER.peerId(), WORKER);
-              SignedOutcome signed = Messages.sealed(REQUESTER, outcome);
-              assertThat(OutcomeCodec.open(signed.envelope().array())).containsExactly(signed);
+              OutcomeEnvelope sealed = Messages.sealed(REQUESTER, outcome);
+              assertThat(OutcomeCodec.open(sealed.signed().array())).isEqualTo(sealed);
             });
   }
 
@@ -154,7 +154,7 @@ class CodecsTest {
   void outcomeThatItsRequesterDidNotSignIsMalformed() {
     RandomValues values = new RandomValues(Randomised.ofSeed(12));
     byte[] genuine =
-        Messages.sealed(REQUESTER, values.outcome(REQUESTER.peerId(), WORKER)).envelope().array();
+        Messages.sealed(REQUESTER, values.outcome(REQUESTER.peerId(), WORKER)).signed().array();
     byte[] forged = signedBy(WORKER, OutcomeCodec.DOMAIN, "outcome", statement(genuine, false));
     assertThatThrownBy(() -> OutcomeCodec.open(forged))
         .isInstanceOf(MalformedException.class)
@@ -191,7 +191,7 @@ class CodecsTest {
             1,
             null,
             forOther);
-    byte[] envelope = Messages.sealed(REQUESTER, boast).envelope().array();
+    byte[] envelope = Messages.sealed(REQUESTER, boast).signed().array();
     assertThatThrownBy(() -> OutcomeCodec.open(envelope))
         .isInstanceOf(MalformedException.class)
         .hasMessageContaining("another requester");

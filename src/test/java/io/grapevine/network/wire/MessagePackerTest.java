@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.job.Bytes;
+import com.google.protobuf.UnknownFieldSet;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.SignedOutcome;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;
@@ -15,10 +15,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class MessagePackerTest {
@@ -26,44 +23,35 @@ class MessagePackerTest {
   private static final KeyPair WORKER = KeyPair.generate(new SecureRandom());
 
   @Test
-  void manyOutcomesShareAnEnvelopeAndEachKnowsItsPlace() throws IOException {
+  void manyOutcomesShareAnEnvelope() throws IOException {
     RandomValues values = new RandomValues(Randomised.ofSeed(5));
-    List<Outcome> outcomes = outcomes(values, 100);
-    List<SignedOutcome> sealed = Messages.sealed(REQUESTER, outcomes);
+    List<Outcome> outcomes = outcomes(values, 600);
+
+    List<OutcomeEnvelope> sealed = OutcomeCodec.seal(REQUESTER, outcomes);
+
     assertThat(sealed)
-        .extracting(signed -> signed.outcome().job())
+        .hasSizeBetween(3, 4)
+        .flatExtracting(OutcomeEnvelope::outcomes)
+        .extracting(Outcome::job)
         .containsExactlyElementsOf(outcomes.stream().map(Outcome::job).toList());
-    Set<Bytes> envelopes = new LinkedHashSet<>();
-    sealed.forEach(signed -> envelopes.add(signed.envelope()));
-    assertThat(envelopes).hasSizeLessThan(70);
-    List<SignedOutcome> heard = new ArrayList<>();
-    for (Bytes envelope : envelopes) {
-      heard.addAll(OutcomeCodec.open(envelope.array()));
-      assertThat(OutcomeCodec.open(envelope.array()))
-          .isEqualTo(OutcomeCodec.VERIFIER.read(envelope));
+    for (OutcomeEnvelope envelope : sealed) {
+      assertThat(OutcomeCodec.open(envelope.signed().array())).isEqualTo(envelope);
+      assertThat(OutcomeCodec.read(envelope.signed())).isEqualTo(envelope);
     }
-    assertThat(heard).isEqualTo(sealed);
   }
 
   @Test
-  void receiptWithoutTheWorkersSignatureIsFoundByItsCheck() throws MalformedException {
-    RandomValues values = new RandomValues(Randomised.ofSeed(6));
-    Outcome genuine = succeeded(values);
-    var message = OutcomeCodec.encode(genuine);
-    byte[] receipt = message.getReceipt().toByteArray();
-    receipt[receipt.length - 1] ^= 1;
-    byte[] envelope = sealed(message.toBuilder().setReceipt(ByteString.copyFrom(receipt)).build());
-    assertThat(OutcomeCodec.open(envelope))
-        .singleElement()
-        .satisfies(
-            heard -> {
-              assertThat(heard.outcome().job()).isEqualTo(genuine.job());
-              assertThat(
-                      OutcomeCodec.VERIFIER.isSigned(
-                          Objects.requireNonNull(heard.outcome().receipt())))
-                  .isFalse();
-            });
-    assertThat(ReceiptCodec.isSigned(Objects.requireNonNull(genuine.receipt()))).isTrue();
+  void paddedEnvelopeIsMalformed() {
+    var message = OutcomeCodec.encode(succeeded(new RandomValues(Randomised.ofSeed(6))));
+    var padding =
+        UnknownFieldSet.Field.newBuilder()
+            .addLengthDelimited(ByteString.copyFrom(new byte[SignedEnvelope.MAX_BYTES]));
+    var unknown = UnknownFieldSet.newBuilder().addField(99, padding.build()).build();
+    byte[] envelope = sealed(message.toBuilder().setUnknownFields(unknown).build());
+
+    assertThatThrownBy(() -> OutcomeCodec.open(envelope))
+        .isInstanceOf(MalformedException.class)
+        .hasMessageContaining("too long for its outcomes");
   }
 
   @Test
@@ -96,7 +84,8 @@ class MessagePackerTest {
 
   private static byte[] sealed(io.grapevine.network.wire.Outcome statement) {
     byte[] type = "/grapevine/1/outcome".getBytes(StandardCharsets.US_ASCII);
-    return SignedEnvelope.seal(REQUESTER, OutcomeCodec.DOMAIN, type, statement.toByteArray())
+    return SignedEnvelope.seal(
+            REQUESTER, OutcomeCodec.DOMAIN, type, statement.toByteArray(), OutcomeCodec.BYTES_MAX)
         .encoded();
   }
 }

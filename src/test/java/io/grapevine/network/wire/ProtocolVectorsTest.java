@@ -118,9 +118,9 @@ class ProtocolVectorsTest {
                 + "b0255a5e7917032a40299bf82bfc3503daf8e723713cf678c88cb870d84a9ed856fba3f925e053b7"
                 + "b0e3398cb1ff411253d3a70764020af0db42babfe7e3629d6aa19fb938ef006d0b");
 
-    assertThat(OutcomeCodec.open(stored))
+    assertThat(OutcomeCodec.open(stored).outcomes())
         .singleElement()
-        .extracting(signed -> signed.outcome().receipt())
+        .extracting(signed -> signed.receipt())
         .extracting("attempt", "usage")
         .containsExactly(ATTEMPT, USAGE);
   }
@@ -212,7 +212,7 @@ class ProtocolVectorsTest {
             1,
             null,
             receipt(requester, worker));
-    byte[] envelope = Messages.sealed(requester, outcome).envelope().array();
+    byte[] envelope = Messages.sealed(requester, outcome).signed().array();
     assertThat(SignedEnvelope.open(envelope, OutcomeCodec.DOMAIN).peerId())
         .isEqualTo(requester.peerId());
     gossip("outcome", requester, Topics.OUTCOMES, envelope);

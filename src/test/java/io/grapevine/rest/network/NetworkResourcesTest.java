@@ -11,7 +11,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.Load;
 import io.grapevine.job.Model;
-import io.grapevine.job.SignedOutcome;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService.Peers;
@@ -115,7 +115,7 @@ class NetworkResourcesTest extends RestTest {
     Job job = service.given("echo", "1", Map.of());
     for (Job each :
         List.of(service.given("echo", "2", Map.of()), service.given("echo", "3", Map.of()), job)) {
-      service.ledger().append(List.of(succeeded(each)), JobStories.NOW);
+      service.ledger().append(succeeded(each), JobStories.NOW);
     }
 
     JsonNode first = json(get("/api/v1/outcomes?limit=2"));
@@ -130,7 +130,9 @@ class NetworkResourcesTest extends RestTest {
     assertThat(outcome.path("status").asString("")).isEqualTo("SUCCEEDED");
     assertThat(outcome.path("requester").asString("")).isEqualTo(Peers.SELF.toString());
     assertThat(outcome.path("worker").asString("")).isEqualTo(Peers.numbered(1).toString());
-    assertThat(outcome.path("envelope").asString("")).isEqualTo("BwgJ");
+    assertThat(get("/api/v1/outcomes/envelopes/" + outcome.path("envelope")).body())
+        .isEqualTo("abc");
+    problem(get("/api/v1/outcomes/envelopes/4"), 404, "not-found", "Not found");
     assertThat(outcome.path("usage").toString())
         .isEqualTo("{\"runTime\":\"PT0.012S\",\"payloadSize\":1,\"resultSize\":2}");
   }
@@ -145,8 +147,7 @@ class NetworkResourcesTest extends RestTest {
         "/api/v1/outcomes?status=QUEUED",
         "/api/v1/outcomes?worker=nobody",
         "/api/v1/outcomes?since=yesterday",
-        "/api/v1/outcomes/verification?from=0",
-        "/api/v1/outcomes/verification?limit=10001",
+        "/api/v1/outcomes/envelopes/x",
         "/api/v1/outcomes/totals",
         "/api/v1/outcomes/totals?by=everybody",
         "/api/v1/workers?cursor=dzE",
@@ -158,26 +159,13 @@ class NetworkResourcesTest extends RestTest {
   }
 
   @Test
-  void ledgerIsVerifiedAndSummedUp() throws Exception {
+  void ledgerIsSummedUp() throws Exception {
     Job job = service.given("echo", "1", Map.of());
-    service.ledger().append(List.of(succeeded(job)), JobStories.NOW);
+    service.ledger().append(succeeded(job), JobStories.NOW);
 
-    JsonNode unsound = json(get("/api/v1/outcomes/verification"));
-    JsonNode beyond = json(get("/api/v1/outcomes/verification?from=2&limit=5"));
-    JsonNode before = json(get("/api/v1/outcomes/totals?by=worker"));
-    service.ledger().audit(9, Peers.SELF);
     JsonNode byWorker = json(get("/api/v1/outcomes/totals?by=worker"));
     JsonNode byRequester = json(get("/api/v1/outcomes/totals?by=requester&limit=1"));
 
-    assertThat(unsound.path("sound").asBoolean(true)).isFalse();
-    assertThat(unsound.path("broken").asInt(0)).isEqualTo(1);
-    assertThat(unsound.path("reason").asString("")).contains("nobody sealed this");
-    assertThat(beyond.path("sound").asBoolean(false)).isTrue();
-    assertThat(beyond.path("from").asInt(0)).isEqualTo(2);
-    assertThat(beyond.path("head").asInt(0)).isEqualTo(1);
-    assertThat(before.path("unchecked").asInt(0)).isEqualTo(1);
-    assertThat(before.path("items").size()).isZero();
-    assertThat(byWorker.path("unchecked").asInt(1)).isZero();
     assertThat(byWorker.at("/items/0").toString())
         .isEqualTo(
             "{\"peerId\":\"%s\",\"name\":null,\"jobs\":1,\"runTime\":\"PT0.012S\",\"payloadSize\":1,\"resultSize\":2}"
@@ -202,10 +190,14 @@ class NetworkResourcesTest extends RestTest {
         self);
   }
 
-  private static SignedOutcome succeeded(Job job) {
-    return new SignedOutcome(
-        JobStories.succeeded(
-            job, new AttemptId(job.id(), 1), 1, Content.of(Content.JSON, new byte[] {'{', '}'})),
-        Bytes.wrap(new byte[] {7, 8, 9}));
+  private static OutcomeEnvelope succeeded(Job job) {
+    return new OutcomeEnvelope(
+        Bytes.wrap(new byte[] {'a', 'b', 'c'}),
+        List.of(
+            JobStories.succeeded(
+                job,
+                new AttemptId(job.id(), 1),
+                1,
+                Content.of(Content.JSON, new byte[] {'{', '}'}))));
   }
 }

@@ -16,18 +16,27 @@ import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.ReservationId;
+import io.grapevine.ledger.LedgerEntry;
+import io.grapevine.ledger.OutcomeLedger;
+import io.grapevine.storage.ledger.SqlOutcomeLedger;
+import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.Dialect;
+import io.grapevine.testing.CoordinationSamples;
 import java.io.IOException;
 import java.io.InputStream;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.flywaydb.core.Flyway;
@@ -101,18 +110,51 @@ abstract class MigrationContract {
     }
   }
 
+  @Test
+  void ledgerWithAHashChainIsReadable() throws Exception {
+    String url = url();
+    String blob = bytes("07");
+
+    List<Outcome> outcomes =
+        List.of(
+            CoordinationSamples.refused(job(1), SELF), CoordinationSamples.refused(job(2), SELF));
+    List<String> rows = new ArrayList<>();
+    rows.add("INSERT INTO ledger_envelopes VALUES ('%s', 5, %s)".formatted(SELF, blob));
+    for (int place = 0; place < outcomes.size(); place++) {
+      String id = bytes(HexFormat.of().formatHex(Columns.id(outcomes.get(place).job())));
+      rows.add(
+          ("INSERT INTO ledger_entries VALUES ('%1$s', %2$d, %3$s, %3$s, 9, 5, %4$d, 0, %5$s,"
+                  + " '%1$s', NULL, 'echo', 'REFUSED', NULL)")
+              .formatted(SELF, 5 + place, blob, place, id));
+    }
+    make(url, "5", rows);
+
+    try (Database database = Database.open(DatabaseConfig.of(url));
+        OutcomeLedger ledger =
+            SqlOutcomeLedger.open(
+                database, SELF, 10, signed -> new OutcomeEnvelope(signed, outcomes))) {
+      assertThat(ledger.find(SELF, job(2)))
+          .contains(new LedgerEntry(6, Instant.ofEpochSecond(0, 9), outcomes.get(1), 5, 1, false));
+      assertThat(ledger.stats().entries()).isEqualTo(2);
+    }
+  }
+
   private void makeFirstVersion(String url) throws SQLException, IOException {
+    make(url, "1", rows());
+  }
+
+  private void make(String url, String version, List<String> rows) throws SQLException {
     Flyway.configure(MigrationContract.class.getClassLoader())
         .dataSource(url, null, null)
         .locations("classpath:db/migration")
         .placeholders(dialect().placeholders())
         .table("grapevine_schema")
-        .target("1")
+        .target(version)
         .load()
         .migrate();
     try (Connection connection = DriverManager.getConnection(url);
         Statement statement = connection.createStatement()) {
-      for (String row : rows()) {
+      for (String row : rows) {
         statement.execute(row);
       }
     }

@@ -1,129 +1,245 @@
 package io.grapevine.storage.ledger;
 
+import static io.grapevine.testing.CoordinationSamples.ECHO;
+import static io.grapevine.testing.CoordinationSamples.SELF;
+import static io.grapevine.testing.CoordinationSamples.T0;
+import static io.grapevine.testing.CoordinationSamples.content;
+import static io.grapevine.testing.CoordinationSamples.job;
+import static io.grapevine.testing.CoordinationSamples.peer;
+import static io.grapevine.testing.CoordinationSamples.refused;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.job.Bytes;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.ledger.LedgerEntry;
-import io.grapevine.ledger.LedgerLink;
-import io.grapevine.ledger.LedgerVerification;
+import io.grapevine.ledger.LedgerStats;
 import io.grapevine.ledger.OutcomeLedger;
-import io.grapevine.ledger.OutcomeLedgerContract;
-import io.grapevine.ledger.ReceiptVerdict;
+import io.grapevine.ledger.OutcomePage;
+import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.WorkRole;
 import io.grapevine.ledger.WorkTotal;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
-import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.CoordinationSamples;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a ledger in SQL promises beside what every ledger does. */
-abstract class SqlOutcomeLedgerContract extends OutcomeLedgerContract {
-  private static final PeerId SELF = JobSamples.peer(1);
+/** What the ledger promises in every database. */
+abstract class SqlOutcomeLedgerContract {
+  private static final int KEPT = 40;
+
+  private final Map<Bytes, OutcomeEnvelope> sealed = new ConcurrentHashMap<>();
+  private final List<LedgerEntry> appended = new CopyOnWriteArrayList<>();
   private final Database database = Database.open(DatabaseConfig.of(freshUrl()));
+  private OutcomeLedger ledger = open(SELF);
 
   abstract String freshUrl();
 
-  @Override
-  protected OutcomeLedger open() {
-    return open(SELF);
-  }
-
-  private OutcomeLedger open(PeerId self) {
-    return SqlOutcomeLedger.open(database, self, KEPT, seals);
-  }
-
   @AfterEach
-  void closeDatabase() {
+  void close() {
+    ledger.close();
     database.close();
   }
 
   @Test
-  void ledgerContinuesAfterARestart() {
-    append(seals.seal(succeeded(1, 1), succeeded(2, 2)));
-    awaitHead(2);
-    audit(1);
-    List<LedgerEntry> before = ledger().range(1, 10);
-    ledger().close();
-    try (OutcomeLedger again = open(SELF)) {
-      assertThat(again.range(1, 10)).isEqualTo(before);
-      assertThat(again.head()).isEqualTo(new LedgerLink(2, before.getLast().hash()));
-      assertThat(again.totals(WorkRole.WORKER)).extracting(WorkTotal::jobs).containsExactly(1L);
-      again.append(seals.seal(succeeded(1, 1), succeeded(3, 1)), before.getLast().receivedAt());
-      await().atMost(Duration.ofSeconds(10)).until(() -> again.head().sequence() == 3);
-      assertThat(again.stats().unchecked()).isEqualTo(2);
-      again.audit(9, SELF);
-      assertThat(again.totals(WorkRole.WORKER)).extracting(WorkTotal::jobs).containsExactly(2L, 1L);
-      assertThat(again.verify(1, 10)).isEqualTo(new LedgerVerification(1, 3, null, null));
+  void firstOutcomeOfAJobAndRequesterIsKept() {
+    append(seal(refused(job(1), peer(1))));
+    append(seal(refused(job(1), peer(1))));
+    append(seal(refused(job(1), peer(2))));
+    awaitEntry(2);
+
+    assertThat(ledger.find(peer(1), job(1))).map(LedgerEntry::sequence).contains(1L);
+    assertThat(ledger.find(peer(2), job(1))).map(LedgerEntry::sequence).contains(2L);
+    assertThat(ledger.find(peer(3), job(1))).isEmpty();
+    assertThat(ledger.stats()).isEqualTo(new LedgerStats(2, 0, 0));
+  }
+
+  @Test
+  void secondDifferentOutcomeIsMarkedAndNotCounted() {
+    append(seal(succeeded(1, 1), succeeded(1, 2)));
+    awaitEntry(2);
+    append(seal(succeeded(1, 3), succeeded(1, 1)));
+    awaitEntry(3);
+
+    assertThat(entries())
+        .isEqualTo(appended)
+        .extracting(LedgerEntry::conflicting)
+        .containsExactly(false, true, true);
+    assertThat(ledger.find(SELF, job(1))).map(LedgerEntry::sequence).contains(1L);
+    assertThat(ledger.stats().conflicting()).isEqualTo(2);
+    assertThat(ledger.totals(WorkRole.WORKER)).extracting(WorkTotal::jobs).containsExactly(1L);
+  }
+
+  @Test
+  void envelopeCostsOneCommit() {
+    append(seal(IntStream.range(0, KEPT).mapToObj(i -> succeeded(i, i)).toArray(Outcome[]::new)));
+    awaitEntry(KEPT);
+
+    assertThat(database.writer().stats().groups()).isOne();
+  }
+
+  @Test
+  void envelopesAreReadOnceEachUpToACountAndASize() {
+    OutcomeEnvelope first = seal(succeeded(1, 1), succeeded(2, 1));
+    append(first);
+    append(seal(succeeded(3, 1)));
+    append(seal(succeeded(4, 1)));
+    awaitEntry(4);
+
+    assertThat(ledger.envelopes(1, 1, 999)).isEqualTo(Map.of(1L, first.signed()));
+    assertThat(ledger.envelopes(2, 9, 999)).containsOnlyKeys(3L, 4L);
+    assertThat(ledger.envelopes(1, 9, 2 * first.signed().size())).containsOnlyKeys(1L, 3L);
+  }
+
+  @Test
+  void totalsAreByWorkerAndByRequester() {
+    append(seal(succeeded(1, 1), succeeded(2, 2), succeeded(3, 2)));
+    append(seal(refused(job(4), peer(3))));
+    awaitEntry(4);
+
+    Duration one = Duration.ofMillis(5);
+    assertThat(ledger.totals(WorkRole.WORKER))
+        .containsExactly(
+            new WorkTotal(peer(2), 2, one.multipliedBy(2), 20, 4),
+            new WorkTotal(peer(1), 1, one, 10, 2));
+    assertThat(ledger.totals(WorkRole.REQUESTER))
+        .containsExactly(new WorkTotal(SELF, 3, one.multipliedBy(3), 30, 6));
+  }
+
+  @Test
+  void pagesBeginWithTheNewestEntryAndAreFiltered() {
+    for (int i = 1; i <= 6; i++) {
+      ledger.append(
+          seal(i % 2 == 0 ? succeeded(i, 1) : refused(job(i), peer(7))), T0.plusSeconds(i));
     }
+    awaitEntry(6);
+    OutcomePage first = ledger.page(new OutcomeQuery(Long.MAX_VALUE, 4));
+    assertThat(sequences(first)).containsExactly(6L, 5L, 4L, 3L);
+    assertThat(first.next()).isEqualTo(3L);
+    OutcomePage last = ledger.page(new OutcomeQuery(3, 4));
+    assertThat(sequences(last)).containsExactly(2L, 1L);
+    assertThat(last.next()).isNull();
+    long all = Long.MAX_VALUE;
+    assertThat(
+            sequences(
+                ledger.page(new OutcomeQuery(all, 9, JobStatus.SUCCEEDED, null, null, null, null))))
+        .containsExactly(6L, 4L, 2L);
+    assertThat(sequences(ledger.page(new OutcomeQuery(all, 9, null, peer(7), null, null, null))))
+        .containsExactly(5L, 3L, 1L);
+    assertThat(
+            sequences(
+                ledger.page(
+                    new OutcomeQuery(all, 9, null, null, peer(1), ECHO, T0.plusSeconds(4)))))
+        .containsExactly(6L, 4L);
+    assertThat(ledger.firstSince(T0.plusSeconds(4))).isEqualTo(4);
+    assertThat(ledger.firstSince(T0.plusSeconds(7))).isEqualTo(7);
+  }
+
+  @Test
+  void ledgerContinuesAfterARestart() {
+    append(seal(succeeded(1, 1), succeeded(2, 2)));
+    restart();
+    append(seal(succeeded(1, 1), succeeded(3, 1)));
+    awaitEntry(4);
+
+    assertThat(entries()).hasSize(3).isEqualTo(appended);
+    assertThat(ledger.totals(WorkRole.WORKER)).extracting(WorkTotal::jobs).containsExactly(2L, 1L);
   }
 
   @Test
   void peersThatShareADatabaseHaveLedgersOfTheirOwn() {
-    append(seals.seal(succeeded(1, 1)));
-    awaitHead(1);
-    try (OutcomeLedger other = open(JobSamples.peer(2))) {
-      assertThat(other.head()).isEqualTo(LedgerLink.START);
-      assertThat(other.range(1, 10)).isEmpty();
-      assertThat(other.totals(WorkRole.WORKER)).isEmpty();
-    }
+    append(seal(succeeded(1, 1)));
+    ledger.close();
+    ledger = open(peer(2));
+
+    assertThat(entries()).isEmpty();
+    assertThat(ledger.find(SELF, job(1))).isEmpty();
+    assertThat(ledger.totals(WorkRole.WORKER)).isEmpty();
   }
 
   @Test
-  void changesInTheDatabaseAreReported() {
-    for (int i = 1; i <= 5; i++) {
-      append(seals.seal(succeeded(i, 1)));
-    }
-    awaitHead(5);
-    change("UPDATE ledger_entries SET place = 1 WHERE sequence = 4");
-    assertThat(ledger().verify(1, 10).broken()).isEqualTo(4);
-    change("DELETE FROM ledger_entries WHERE sequence = 3");
-    assertThat(ledger().verify(1, 10).broken()).isEqualTo(3);
-    change(
-        "UPDATE ledger_envelopes SET content = (SELECT content FROM ledger_envelopes WHERE"
-            + " first_sequence = 1) WHERE first_sequence = 2");
-    assertThat(ledger().verify(1, 10).broken()).isEqualTo(2);
-    assertThat(ledger().verify(5, 10).sound()).isTrue();
-  }
-
-  @Test
-  void droppedOutcomeIsNotCountedAgainAfterARestart() {
+  void oldestOutcomesAreDroppedAndNotCountedAgain() {
     for (int i = 1; i <= 2 * KEPT; i++) {
-      append(seals.seal(succeeded(i, 1)));
+      append(seal(succeeded(i, 1)));
     }
-    awaitHead(2 * KEPT);
-    audit(2 * KEPT);
-    append(seals.seal(succeeded(2 * KEPT + 1, 1)));
-    await().atMost(Duration.ofSeconds(10)).until(() -> ledger().checkpoint().sequence() > 0);
-    ledger().close();
-    try (OutcomeLedger again = open(SELF)) {
-      again.append(seals.seal(succeeded(1, 1)), JobSamples.START);
-      await().atMost(Duration.ofSeconds(10)).until(() -> again.head().sequence() == 2 * KEPT + 2);
-      assertThat(again.audit(9, SELF))
-          .extracting(LedgerEntry::receipt)
-          .containsExactly(ReceiptVerdict.SIGNED, ReceiptVerdict.STALE);
-      assertThat(again.totals(WorkRole.WORKER)).extracting(WorkTotal::jobs).containsExactly(81L);
-    }
+    restart();
+    assertThat(entries())
+        .hasSizeBetween(KEPT, KEPT + KEPT / 8)
+        .hasSize(ledger.envelopes(1, 999, 9_999).size());
+    assertThat(ledger.find(SELF, job(1))).isEmpty();
+
+    append(seal(succeeded(1, 1), succeeded(99, 1)));
+    awaitEntry(2 * KEPT + 2);
+    assertThat(ledger.totals(WorkRole.WORKER))
+        .extracting(WorkTotal::jobs)
+        .containsExactly(2L * KEPT + 1);
   }
 
   @Test
-  void entriesAreKeptUntilTheyAreCounted() {
-    for (int i = 1; i <= 2 * KEPT; i++) {
-      append(seals.seal(succeeded(i, 1)));
-    }
-    awaitHead(2 * KEPT);
-    assertThat(ledger().checkpoint()).isEqualTo(LedgerLink.START);
-    audit(KEPT / 2);
-    append(seals.seal(succeeded(2 * KEPT + 1, 1)));
+  void damagedEnvelopeIsLeftOut() {
+    append(seal(succeeded(1, 1)));
+    sealed.clear();
+    awaitEntry(1);
+
+    assertThat(entries()).isEmpty();
+  }
+
+  private OutcomeLedger open(PeerId self) {
+    OutcomeLedger opened =
+        SqlOutcomeLedger.open(
+            database,
+            self,
+            KEPT,
+            signed -> Optional.ofNullable(sealed.get(signed)).orElseThrow(IOException::new));
+    opened.subscribe(appended::addAll);
+    return opened;
+  }
+
+  private void restart() {
+    ledger.close();
+    ledger = open(SELF);
+  }
+
+  private OutcomeEnvelope seal(Outcome... outcomes) {
+    return sealed.computeIfAbsent(
+        content("envelope " + sealed.size()).bytes(),
+        signed -> new OutcomeEnvelope(signed, List.of(outcomes)));
+  }
+
+  private void append(OutcomeEnvelope envelope) {
+    ledger.append(envelope, T0);
+  }
+
+  private void awaitEntry(long sequence) {
     await()
-        .atMost(Duration.ofSeconds(10))
-        .until(() -> ledger().checkpoint().sequence() == KEPT / 2);
+        .pollInterval(Duration.ofMillis(5))
+        .until(() -> appended.stream().anyMatch(entry -> entry.sequence() == sequence));
   }
 
-  private void change(String sql) {
-    database.writer().submit(rows -> rows.add(sql)).join();
+  private List<LedgerEntry> entries() {
+    return ledger
+        .page(new OutcomeQuery(Long.MAX_VALUE, OutcomeQuery.LIMIT_MAX))
+        .outcomes()
+        .reversed();
+  }
+
+  private static Outcome succeeded(int number, int worker) {
+    return CoordinationSamples.succeeded(job(number), peer(worker), content("ok"));
+  }
+
+  private static List<Long> sequences(OutcomePage page) {
+    return page.outcomes().stream().map(LedgerEntry::sequence).toList();
   }
 }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,15 @@ class SqliteDatabaseTest extends DatabaseContract {
         .hasMessageContaining("is used by another peer");
     first.close();
     Database.open(DatabaseConfig.of(url)).close();
+  }
+
+  @Test
+  void fileIsReadableByItsOwnerOnly() throws IOException {
+    Path file = directory.resolve("private.db");
+    Database.open(DatabaseConfig.of("jdbc:sqlite:" + file)).close();
+
+    assertThat(Files.getPosixFilePermissions(file))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
   }
 
   @Test

@@ -9,23 +9,20 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** One job in the in-memory journal. Guarded by the journal. */
-final class JobFile {
+/** A job with its history and result, in memory. Safe for use by many threads. */
+final class JobInMemory {
   private final List<JobEvent> history = new ArrayList<>();
-  private final @Nullable String key;
+
   private Job job;
   private @Nullable Content result;
 
-  /**
-   * @param key the idempotency key; absent if there is none
-   */
-  JobFile(JobEvent.Submitted first, @Nullable String key) {
-    this.key = key;
+  JobInMemory(JobEvent.Submitted first) {
+
     this.job = Job.submitted(first);
     history.add(first);
   }
 
-  void append(JobEvent event, @Nullable Content delivered) {
+  synchronized void append(JobEvent event, @Nullable Content delivered) {
     job = job.apply(event);
     if (delivered != null) {
       result = delivered;
@@ -35,23 +32,19 @@ final class JobFile {
     }
   }
 
-  Job job() {
+  synchronized Job job() {
     return job;
   }
 
-  Optional<String> key() {
-    return Optional.ofNullable(key);
-  }
-
-  Optional<Content> result() {
+  synchronized Optional<Content> result() {
     return Optional.ofNullable(result);
   }
 
-  List<JobEvent> history() {
+  synchronized List<JobEvent> history() {
     return List.copyOf(history);
   }
 
-  long bytes() {
+  synchronized long bytes() {
     return job.spec().payload().size() + (result == null ? 0L : result.size());
   }
 }

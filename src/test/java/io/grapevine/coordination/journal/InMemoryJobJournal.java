@@ -8,44 +8,26 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.health.contributor.Health;
 
-/**
- * A journal in memory, which is lost when the process ends. Unfinished jobs and the one that
- * finished last are always kept. When there are too many jobs or bytes, the job that finished first
- * is removed, with its idempotency key. The shares of a batch are removed with the batch.
- */
+/** A journal for simulations and unit tests: it needs no thread, and keeps every job. */
 public final class InMemoryJobJournal implements JobJournal {
-  private final int jobsMax;
-  private final long bytesMax;
-  private final ReentrantLock lock = new ReentrantLock();
-  private final NavigableMap<JobId, JobFile> files = new TreeMap<>();
-  private final Map<String, KeyUse> keys = new HashMap<>();
-  private final Queue<JobId> finished = new ArrayDeque<>();
-  private final Map<JobId, List<JobId>> shares = new HashMap<>();
-  private long bytes;
 
-  /**
-   * @param jobsMax most jobs kept, as far as finished ones can go
-   * @param bytesMax most bytes of payloads and results kept, as far as finished jobs can go
-   */
-  public InMemoryJobJournal(int jobsMax, long bytesMax) {
-    this.jobsMax = jobsMax;
-    this.bytesMax = bytesMax;
-  }
+  private final ReentrantLock lock = new ReentrantLock();
+  private final NavigableMap<JobId, JobInMemory> files = new TreeMap<>();
+  private final Map<String, KeyUse> keys = new HashMap<>();
 
   @Override
   public CompletableFuture<Admission> admit(
@@ -56,7 +38,7 @@ public final class InMemoryJobJournal implements JobJournal {
       if (earlier.isPresent()) {
         return CompletableFuture.completedFuture(earlier.get());
       }
-      JobFile file = new JobFile(event, key == null ? null : key.value());
+      JobInMemory file = new JobInMemory(event);
       if (files.putIfAbsent(event.job(), file) != null) {
         return CompletableFuture.failedFuture(
             new IllegalStateException("job " + event.job() + " is in the journal already"));
@@ -64,12 +46,7 @@ public final class InMemoryJobJournal implements JobJournal {
       if (key != null) {
         keys.put(key.value(), new KeyUse(key, event.job()));
       }
-      bytes += file.bytes();
-      batchOf(file).ifPresent(batch -> batch.add(event.job()));
-      if (event.spec().isBatch()) {
-        shares.put(event.job(), new ArrayList<>());
-      }
-      dropFinished();
+
       return CompletableFuture.completedFuture(new Admission.Admitted(file.job()));
     } finally {
       lock.unlock();
@@ -81,7 +58,7 @@ public final class InMemoryJobJournal implements JobJournal {
     lock.lock();
     try {
       KeyUse use = keys.get(key.value());
-      JobFile file = use == null ? null : files.get(use.job());
+      JobInMemory file = use == null ? null : files.get(use.job());
       if (use == null || file == null) {
         return Optional.empty();
       }
@@ -98,21 +75,14 @@ public final class InMemoryJobJournal implements JobJournal {
   public CompletableFuture<Void> append(JobEvent event, @Nullable Content result) {
     lock.lock();
     try {
-      JobFile file = files.get(event.job());
+      JobInMemory file = files.get(event.job());
       if (file == null) {
         return CompletableFuture.failedFuture(
             new JournalException("job " + event.job() + " is not in the journal"));
       }
-      long before = file.bytes();
+
       file.append(event, result);
-      bytes += file.bytes() - before;
-      if (event instanceof JobEvent.Concluded) {
-        // This job stays, since its client has yet to read the result.
-        dropFinished();
-        if (batchOf(file).isEmpty()) {
-          finished.add(event.job());
-        }
-      }
+
       return CompletableFuture.completedFuture(null);
     } finally {
       lock.unlock();
@@ -121,12 +91,12 @@ public final class InMemoryJobJournal implements JobJournal {
 
   @Override
   public Optional<Job> find(JobId id) {
-    return read(id, JobFile::job);
+    return read(id, JobInMemory::job);
   }
 
   @Override
   public List<JobEvent> history(JobId id) {
-    return read(id, JobFile::history).orElse(List.of());
+    return read(id, JobInMemory::history).orElse(List.of());
   }
 
   @Override
@@ -136,7 +106,7 @@ public final class InMemoryJobJournal implements JobJournal {
 
   @Override
   public Optional<Content> result(JobId id) {
-    return read(id, JobFile::result).flatMap(result -> result);
+    return read(id, JobInMemory::result).flatMap(result -> result);
   }
 
   @Override
@@ -144,9 +114,10 @@ public final class InMemoryJobJournal implements JobJournal {
     lock.lock();
     try {
       JobId before = query.before();
-      NavigableMap<JobId, JobFile> older = before == null ? files : files.headMap(before, false);
+      NavigableMap<JobId, JobInMemory> older =
+          before == null ? files : files.headMap(before, false);
       List<Job> page = new ArrayList<>();
-      for (JobFile file : older.descendingMap().values()) {
+      for (JobInMemory file : older.descendingMap().values()) {
         if (!query.matches(file.job())) {
           continue;
         }
@@ -168,7 +139,7 @@ public final class InMemoryJobJournal implements JobJournal {
       return files.values().stream()
           .filter(file -> !file.job().status().isFinal())
           .filter(file -> wanted.test(file.job().id()))
-          .map(JobFile::history)
+          .map(JobInMemory::history)
           .toList();
     } finally {
       lock.unlock();
@@ -192,40 +163,13 @@ public final class InMemoryJobJournal implements JobJournal {
   @Override
   public void close() {}
 
-  private <T> Optional<T> read(JobId id, Function<JobFile, T> part) {
+  private <T> Optional<T> read(JobId id, Function<JobInMemory, T> part) {
     lock.lock();
     try {
-      JobFile file = files.get(id);
+      JobInMemory file = files.get(id);
       return file == null ? Optional.empty() : Optional.of(part.apply(file));
     } finally {
       lock.unlock();
-    }
-  }
-
-  /** The shares of the batch to which this share belongs; empty if the batch was removed. */
-  private Optional<List<JobId>> batchOf(JobFile file) {
-    JobId batch = file.job().spec().batch();
-    return batch == null || file.job().spec().isBatch()
-        ? Optional.empty()
-        : Optional.ofNullable(shares.get(batch));
-  }
-
-  private void dropFinished() {
-    while ((files.size() > jobsMax || bytes > bytesMax) && !finished.isEmpty()) {
-      JobId first = finished.remove();
-      drop(first);
-      List<JobId> parts = shares.remove(first);
-      if (parts != null) {
-        parts.forEach(this::drop);
-      }
-    }
-  }
-
-  private void drop(JobId job) {
-    JobFile dropped = files.remove(job);
-    if (dropped != null) {
-      bytes -= dropped.bytes();
-      dropped.key().ifPresent(keys::remove);
     }
   }
 

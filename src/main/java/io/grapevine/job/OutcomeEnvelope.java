@@ -1,0 +1,17 @@
+package io.grapevine.job;
+
+import io.grapevine.libp2p.peer.PeerId;
+import java.util.List;
+
+/**
+ * Outcomes of one requester under one signature.
+ *
+ * @param signed the envelope as it is sent and stored
+ * @param outcomes at least one, in the order of the envelope
+ */
+public record OutcomeEnvelope(Bytes signed, List<Outcome> outcomes) {
+  /** The signer. */
+  public PeerId requester() {
+    return outcomes.getFirst().requester();
+  }
+}

@@ -1,0 +1,62 @@
+package io.grapevine.storage.jobs;
+
+import static io.grapevine.testing.CoordinationSamples.SELF;
+import static io.grapevine.testing.CoordinationSamples.T0;
+import static io.grapevine.testing.CoordinationSamples.content;
+import static io.grapevine.testing.CoordinationSamples.job;
+import static io.grapevine.testing.CoordinationSamples.peer;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grapevine.coordination.ResultStore;
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Content;
+import io.grapevine.job.ReservationId;
+import io.grapevine.job.Usage;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.storage.sql.TestPostgres;
+import io.grapevine.worker.Assignment;
+import io.grapevine.worker.StoredResult;
+import java.time.Duration;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+@Tag("slow")
+class SqlResultStoreTest {
+  static Stream<String> urls() {
+    return Stream.of(Database.MEMORY, TestPostgres.freshUrl());
+  }
+
+  @ParameterizedTest
+  @MethodSource("urls")
+  void resultIsKeptForItsWorkerUntilItIsForgotten(String url) {
+    try (Database database = Database.open(DatabaseConfig.of(url))) {
+      ResultStore results = new SqlResultStore(database, SELF);
+      Content picture = Content.of("image/png", new byte[300_000]);
+      StoredResult forgotten = store(results, 1, content("one"));
+      results.forget(forgotten.assignment());
+      StoredResult large = store(results, 2, picture);
+      StoredResult empty = store(results, 3, content(""));
+
+      assertThat(results.recall().join()).containsExactlyInAnyOrder(large, empty);
+      assertThat(results.load(large.assignment()).join()).isEqualTo(picture);
+      assertThat(results.load(empty.assignment()).join()).isEqualTo(content(""));
+      assertThatThrownBy(results.load(forgotten.assignment())::join)
+          .isInstanceOf(CompletionException.class);
+      assertThat(new SqlResultStore(database, peer(1)).recall().join()).isEmpty();
+    }
+  }
+
+  private static StoredResult store(ResultStore results, int number, Content result) {
+    Assignment assignment =
+        new Assignment(peer(7), new AttemptId(job(number), number), new ReservationId(-number));
+    Usage usage = new Usage(Duration.ofMillis(5), 10, result.size());
+    StoredResult about = new StoredResult(assignment, result.digest(), result.size(), usage, T0);
+    results.store(about, result).join();
+    return about;
+  }
+}

@@ -1,0 +1,40 @@
+package io.grapevine.testing;
+
+import io.grapevine.coordination.ResultStore;
+import io.grapevine.job.Content;
+import io.grapevine.worker.Assignment;
+import io.grapevine.worker.StoredResult;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Results in a map. */
+public final class FakeResultStore implements ResultStore {
+  private final Map<StoredResult, Content> results = new HashMap<>();
+
+  @Override
+  public synchronized CompletableFuture<List<StoredResult>> recall() {
+    return CompletableFuture.completedFuture(List.copyOf(results.keySet()));
+  }
+
+  @Override
+  public synchronized CompletableFuture<Void> store(StoredResult about, Content result) {
+    results.put(about, result);
+    return CompletableFuture.completedFuture(null);
+  }
+
+  @Override
+  public synchronized CompletableFuture<Content> load(Assignment assignment) {
+    return results.entrySet().stream()
+        .filter(kept -> kept.getKey().assignment().equals(assignment))
+        .map(kept -> CompletableFuture.completedFuture(kept.getValue()))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Override
+  public synchronized void forget(Assignment assignment) {
+    results.keySet().removeIf(about -> about.assignment().equals(assignment));
+  }
+}
