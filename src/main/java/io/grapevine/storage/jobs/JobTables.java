@@ -274,6 +274,10 @@ final class JobTables {
           where.and("batch = ?", Columns.id(batch)).and("id <> ?", Columns.id(batch));
     }
     JobStatus status = query.status();
+    if (status != null && status.isFinal() && status != JobStatus.SUCCEEDED) {
+      // SQLite uses a partial index only if the query repeats its condition.
+      where.and("outcome <> 'SUCCEEDED'");
+    }
     where
         .andIfPresent(
             status != null && status.isFinal() ? "outcome = ?" : "outcome IS NULL AND status = ?",
