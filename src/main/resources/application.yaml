@@ -48,6 +48,7 @@ logging:
     org.flywaydb: warn
     # Why a start failed is said at its end, in a sentence.
     org.springframework.boot.web.server.servlet.context: error
+    org.hibernate.validator: error
     org.springframework.boot.autoconfigure.logging.ConditionEvaluationReportLogger: warn
     # Says at each stop that it stops twice.
     io.opentelemetry: warn

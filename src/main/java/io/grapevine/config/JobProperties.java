@@ -64,7 +64,6 @@ public record JobProperties(
 
   private static final long ACTIVE_BYTES_MAX = 256L << 20;
   private static final int CLIENTS_MAX = 10_000;
-  private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
   @AssertTrue(message = "{default-timeout} is longer than {max-timeout}")
   boolean isTimeoutInOrder() {
@@ -87,8 +86,7 @@ public record JobProperties(
             requests ? activeMax : 0,
             Math.max(ACTIVE_BYTES_MAX, payloadSizeMax.toBytes()),
             queueMax,
-            queueSizeMax.toBytes(),
-            RETRY_AFTER),
+            queueSizeMax.toBytes()),
         new ClientLimits(clientOpenMax, clientRate, 2 * clientRate, CLIENTS_MAX),
         MAILBOX_CAPACITY,
         drainLimit);

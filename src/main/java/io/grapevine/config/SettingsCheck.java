@@ -72,6 +72,7 @@ final class SettingsCheck
 
   private static final Logger LOG = LoggerFactory.getLogger(SettingsCheck.class);
   private static final String TOKENS = "spring.security.oauth2.resourceserver.jwt.";
+  private static final int PORT_MAX = 65_535;
 
   /** First words of the settings of Spring Boot, which are not checked. */
   private static final Set<String> OF_SPRING =
@@ -106,6 +107,9 @@ final class SettingsCheck
             environment.getConversionService());
     RECORDS.forEach(type -> checkValues(type, binder, validator));
     sources.forEach(this::checkNames);
+    if (binder.bind("server.port", Integer.class).orElse(0) > PORT_MAX) {
+      mistakes.add("server.port must be at most %d.".formatted(PORT_MAX));
+    }
     // Without an audience the peer would accept tokens that are meant for another service.
     if ((environment.containsProperty(TOKENS + "issuer-uri")
             || environment.containsProperty(TOKENS + "jwk-set-uri"))

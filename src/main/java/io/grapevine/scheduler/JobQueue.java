@@ -211,7 +211,8 @@ final class JobQueue {
    */
   Duration retryAfter(Instant now) {
     int others = (entries.size() - active.jobs - batches.jobs) / 10 + 1;
-    return rate.timeFor(others, now, limits.retryAfter(), JobQueueLimits.RETRY_AFTER_MAX);
+    return rate.timeFor(
+        others, now, JobQueueLimits.RETRY_AFTER_MIN, JobQueueLimits.RETRY_AFTER_MAX);
   }
 
   /** Whether this is an unfinished job. */

@@ -9,10 +9,11 @@ import java.time.Duration;
  * @param activeBytesMax bytes of the payloads of all active jobs
  * @param queueMax waiting jobs of each priority; 0 for none
  * @param queueBytesMax bytes of the payloads of the waiting jobs of each priority
- * @param retryAfter shortest time after which a rejected client should submit again
  */
-public record JobQueueLimits(
-    int activeMax, long activeBytesMax, int queueMax, long queueBytesMax, Duration retryAfter) {
+public record JobQueueLimits(int activeMax, long activeBytesMax, int queueMax, long queueBytesMax) {
+  /** Shortest time that a rejected client is asked to wait. */
+  public static final Duration RETRY_AFTER_MIN = Duration.ofSeconds(1);
+
   /** Longest time that a rejected client is asked to wait. */
   public static final Duration RETRY_AFTER_MAX = Duration.ofMinutes(1);
 }

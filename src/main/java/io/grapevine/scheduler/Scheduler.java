@@ -204,9 +204,9 @@ public final class Scheduler {
   private void submit(JobEvent.Submitted entry, String client) {
     JobSpec spec = entry.spec();
     if (draining) {
-      reject(spec, Rejection.STOPPING, config.queue().retryAfter());
+      reject(spec, Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN);
     } else if (needsStore(spec) && (effects.isBehind() || !owned)) {
-      reject(spec, Rejection.STORE_UNAVAILABLE, config.queue().retryAfter());
+      reject(spec, Rejection.STORE_UNAVAILABLE, JobQueueLimits.RETRY_AFTER_MIN);
     } else {
       switch (quotas.enter(client, effects.now())) {
         case ClientQuotas.Answer.Entered(String account) -> {

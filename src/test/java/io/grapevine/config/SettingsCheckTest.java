@@ -214,6 +214,12 @@ class SettingsCheckTest {
   }
 
   @Test
+  void portOutOfRangeIsRefused() {
+    assertThat(mistakes("server.port=65536")).isEqualTo("server.port must be at most 65535.");
+    assertThat(mistakes("server.port=65535")).isEmpty();
+  }
+
+  @Test
   void issuerNeedsAnAudience() {
     String issuer = "spring.security.oauth2.resourceserver.jwt.issuer-uri=https://a.example.com";
     String audiences = "spring.security.oauth2.resourceserver.jwt.audiences";

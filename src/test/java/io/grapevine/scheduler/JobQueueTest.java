@@ -23,7 +23,7 @@ class JobQueueTest {
   private static final Duration LEAST = Duration.ofSeconds(1);
 
   /** Two active jobs with 100 bytes, and for each priority one that waits, with 40 bytes. */
-  private final JobQueue queue = new JobQueue(new JobQueueLimits(2, 100, 1, 40, LEAST));
+  private final JobQueue queue = new JobQueue(new JobQueueLimits(2, 100, 1, 40));
 
   @Test
   void activeAndWaitingJobsAreLimited() {
@@ -97,7 +97,7 @@ class JobQueueTest {
 
   @Test
   void batchTakesTurnsWithJobsOfOthers() {
-    JobQueue large = new JobQueue(new JobQueueLimits(100, 10_000, 100, 10_000, LEAST));
+    JobQueue large = new JobQueue(new JobQueueLimits(100, 10_000, 100, 10_000));
     JobSpec batch = batch(9);
     large.enter(batch, "batch");
     large.await(batch.id(), Line.of(batch, Set.of()), 1_000);
@@ -135,7 +135,7 @@ class JobQueueTest {
 
   @Test
   void retryAfterFollowsTheRateAtWhichJobsEnd() {
-    JobQueue large = new JobQueue(new JobQueueLimits(10, 100, 1_000, 1_000, LEAST));
+    JobQueue large = new JobQueue(new JobQueueLimits(10, 100, 1_000, 1_000));
     assertThat(large.retryAfter(START)).as("nothing is known").isEqualTo(LEAST);
     for (int number = 0; number < 110; number++) {
       assertThat(large.enter(spec(number, Priority.NORMAL, 0), "c")).isTrue();

@@ -252,7 +252,7 @@ class SchedulerTest {
                 usual.dialTimeout(),
                 usual.lease(),
                 usual.reconnect(),
-                new JobQueueLimits(2, 10_000, 100, 10_000, SECOND),
+                new JobQueueLimits(2, 10_000, 100, 10_000),
                 usual.clients(),
                 true,
                 10_000));

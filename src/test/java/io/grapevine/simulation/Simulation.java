@@ -60,7 +60,6 @@ final class Simulation {
 
   private static final int POISON_EVERY = 7;
   private static final double LOSS_OF_DISK = 0.1;
-  private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
   /** Time in which jobs end that are past theirs when a store works again. */
   private static final Duration RECOVERY = Duration.ofSeconds(8);
@@ -206,7 +205,7 @@ final class Simulation {
         world.between(300, 3_000),
         random.nextBoolean() ? ReconnectPolicy.defaults() : anyReattachment(),
         small
-            ? new JobQueueLimits(1 + random.nextInt(3), 1_000, random.nextInt(3), 500, RETRY_AFTER)
+            ? new JobQueueLimits(1 + random.nextInt(3), 1_000, random.nextInt(3), 500)
             : Settings.queue(),
         random.nextInt(8) == 0 ? new ClientLimits(1, 1, 1, 10) : Settings.clients(),
         true,

@@ -45,7 +45,7 @@ public final class Settings {
   }
 
   public static JobQueueLimits queue() {
-    return new JobQueueLimits(1_000, 256L << 20, 10_000, 32L << 20, Duration.ofSeconds(1));
+    return new JobQueueLimits(1_000, 256L << 20, 10_000, 32L << 20);
   }
 
   public static ClientLimits clients() {

@@ -16,6 +16,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.scheduler.JobQueueLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +48,7 @@ final class RequestAdmission {
     if (config.queue().activeMax() == 0) {
       return Optional.of(
           new Submission.NotAccepting(
-              "This peer accepts no jobs. Use another peer.", config.queue().retryAfter()));
+              "This peer accepts no jobs. Use another peer.", JobQueueLimits.RETRY_AFTER_MIN));
     }
     JobOptions options = request.options();
     if (isTooLong(options.timeout())) {

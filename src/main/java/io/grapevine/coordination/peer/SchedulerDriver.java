@@ -17,6 +17,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.WaitReason;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.ClientLimits;
+import io.grapevine.scheduler.JobQueueLimits;
 import io.grapevine.scheduler.ReconnectPolicy;
 import io.grapevine.scheduler.Scheduler;
 import io.grapevine.scheduler.SchedulerConfig;
@@ -138,7 +139,8 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     submissions.put(entry.job(), new Pending(key, answer));
     if (!tell(new SchedulerEvent.Submitted(entry, client))) {
       submissions.remove(entry.job());
-      answer.complete(rejection(SchedulerEffect.Rejection.STOPPING, config.queue().retryAfter()));
+      answer.complete(
+          rejection(SchedulerEffect.Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN));
     }
     return answer.join();
   }
@@ -155,7 +157,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
       }
       return earlier;
     } catch (JournalException _) {
-      return Optional.of(new Submission.StorageUnavailable(config.queue().retryAfter()));
+      return Optional.of(new Submission.StorageUnavailable(JobQueueLimits.RETRY_AFTER_MIN));
     }
   }
 
@@ -323,7 +325,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
                       .complete(
                           failure == null
                               ? answer(admission)
-                              : new Submission.StorageUnavailable(config.queue().retryAfter())));
+                              : new Submission.StorageUnavailable(JobQueueLimits.RETRY_AFTER_MIN)));
     }
   }
 

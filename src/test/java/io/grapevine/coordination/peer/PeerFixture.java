@@ -97,8 +97,7 @@ final class PeerFixture implements AutoCloseable {
         d.policy(),
         dialTimeout,
         d.lease(),
-        new JobQueueLimits(
-            activeJobsMax, q.activeBytesMax(), queueMax, q.queueBytesMax(), q.retryAfter()),
+        new JobQueueLimits(activeJobsMax, q.activeBytesMax(), queueMax, q.queueBytesMax()),
         clients,
         mailboxCapacity,
         drainLimit);
