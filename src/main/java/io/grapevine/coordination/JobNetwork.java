@@ -1,16 +1,43 @@
 package io.grapevine.coordination;
 
 import io.grapevine.job.Announcement;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEffect;
+import java.io.IOException;
 import java.util.Set;
 
 /**
- * Port: messages between this peer and others, itself included. No method waits for the network.
- * Answers arrive at the {@link NetworkEvents} of {@link #start}.
+ * Port: messages between this peer and others, itself included. Only {@link #sendOutput} waits for
+ * the network. Answers arrive at the {@link NetworkEvents} of {@link #start}. A message to a peer
+ * that cannot be reached is dropped and counted, unless its effect names an answer.
  */
-public interface JobNetwork extends RequesterNetwork, WorkerNetwork, AutoCloseable {
+public interface JobNetwork extends AutoCloseable {
+  /** This peer. */
+  PeerId self();
+
   /** Starts to listen for offers of these types, bids, awards, outcomes and announcements. */
   void start(Set<WorkType> workTypes, NetworkEvents events);
+
+  /** Sends a message of the requester. */
+  void send(SchedulerEffect.ToNetwork effect);
+
+  /** Sends a message of the worker. */
+  void send(WorkerEffect.ToRequester effect);
+
+  /** Whether the client of this attempt reads the output while it is made. */
+  boolean isLive(Assignment assignment);
+
+  /**
+   * Sends a piece of the result of a live job, and waits while the client reads slowly.
+   *
+   * @throws IOException if the client, or its requester, does not read any more
+   */
+  void sendOutput(Assignment assignment, String mediaType, Bytes piece)
+      throws IOException, InterruptedException;
 
   /** Broadcasts the work types and the load of this peer. */
   void announce(Announcement announcement);

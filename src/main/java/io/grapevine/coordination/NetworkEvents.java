@@ -5,7 +5,6 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.Offer;
 import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.worker.WorkerEvent;
 
@@ -17,15 +16,6 @@ import io.grapevine.worker.WorkerEvent;
 public interface NetworkEvents {
   /** A valid offer arrived. */
   void offerHeard(Offer offer);
-
-  /**
-   * Something happened to an attempt that this peer awarded.
-   *
-   * @return false if the mailbox is full
-   */
-  default boolean schedulerEvent(AttemptEvent event) {
-    return schedulerEvent(new SchedulerEvent.Attempt(event));
-  }
 
   /**
    * The scheduler of this peer has news.

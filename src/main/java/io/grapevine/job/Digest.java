@@ -42,13 +42,6 @@ public record Digest(String hex) {
     }
   }
 
-  /** Digests the content with a key, see {@link KeyedDigest}. */
-  public static Digest keyed(Bytes key, Bytes content) {
-    KeyedDigest digest = new KeyedDigest(key);
-    digest.add(content);
-    return digest.finish();
-  }
-
   /** The digest with these 32 bytes. */
   public static Digest ofDigest(byte[] digest) {
     return new Digest(HexFormat.of().formatHex(digest));

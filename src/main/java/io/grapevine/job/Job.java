@@ -11,8 +11,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of a job after all entries of its history. Immutable: each entry gives a new job.
  *
- * @param progress of the latest live attempt, absent until it reports one
- * @param progressAt when that was reported, absent until then
  * @param outcome absent until the job is over
  * @param finishedAt absent until the job is over
  */
@@ -23,8 +21,6 @@ public record Job(
     JobStatus status,
     List<Refusal> refusals,
     List<Attempt> attempts,
-    @Nullable Progress progress,
-    @Nullable Instant progressAt,
     @Nullable Outcome outcome,
     @Nullable Instant finishedAt) {
 
@@ -41,9 +37,16 @@ public record Job(
         List.of(),
         List.of(),
         null,
-        null,
-        null,
         null);
+  }
+
+  /** The state of the job after its history, which begins with the submission. */
+  public static Job of(List<JobEvent> history) {
+    Job job = submitted((JobEvent.Submitted) history.getFirst());
+    for (JobEvent event : history.subList(1, history.size())) {
+      job = job.apply(event);
+    }
+    return job;
   }
 
   /** The id in the specification. */
@@ -56,108 +59,58 @@ public record Job(
     return attempts.isEmpty() ? null : attempts.getLast().worker();
   }
 
-  /** The job after one more entry of its history. */
-  public Job apply(JobEvent event) {
-    if (event instanceof JobEvent.Submitted submitted) {
-      return submitted(submitted);
-    }
-    Draft next = new Draft(this);
-    next.apply(event);
-    return next.toJob();
+  /** The latest attempt that is not over. */
+  public Optional<Attempt> liveAttempt() {
+    return attempts.reversed().stream().filter(attempt -> attempt.end() == null).findFirst();
   }
 
-  /** A job that is being changed. */
-  private static final class Draft {
-    private final Job job;
-    private PeerId requester;
-    private JobStatus status;
-    private List<Refusal> refusals;
-    private List<Attempt> attempts;
-    private @Nullable Outcome outcome;
-    private @Nullable Instant finishedAt;
-
-    Draft(Job job) {
-      this.job = job;
-      requester = job.requester;
-      status = job.status;
-      refusals = job.refusals;
-      attempts = job.attempts;
-      outcome = job.outcome;
-      finishedAt = job.finishedAt;
+  /**
+   * The job after one more entry of its history.
+   *
+   * @throws IllegalStateException if an attempt begins after the outcome
+   */
+  public Job apply(JobEvent event) {
+    if (status.isFinal()
+        && (event instanceof JobEvent.Awarded || event instanceof JobEvent.AttemptStarted)) {
+      throw new IllegalStateException("job " + id() + " is over, but there is " + event);
     }
-
-    void apply(JobEvent event) {
-      switch (event) {
-        case JobEvent.Submitted _ -> {}
-        case JobEvent.Resumed resumed -> requester = resumed.requester();
-        case JobEvent.OfferAnnounced offer ->
-            status = offer.recipients() > 0 ? JobStatus.SOLICITING : status;
-        case JobEvent.BidRefused refused -> refusals = plus(refusals, refused.refusal());
-        case JobEvent.Awarded awarded -> {
-          become(JobStatus.DIALING, event);
-          attempts = plus(attempts, Attempt.of(awarded));
-        }
-        case JobEvent.AttemptStarted started -> {
-          become(JobStatus.RUNNING, event);
-          change(started.attempt(), attempt -> attempt.started(started.at()));
-        }
-        case JobEvent.ProgressReported reported ->
-            change(
-                reported.attempt(),
-                attempt -> attempt.reported(reported.progress(), reported.at()));
-        case JobEvent.AttemptEnded ended -> {
-          change(
-              ended.attempt(), attempt -> attempt.ended(ended.at(), ended.end(), ended.detail()));
-          boolean isRetried = ended.verdict() != null && ended.verdict().retryable();
-          if (isRetried && live().isEmpty()) {
-            status = JobStatus.QUEUED;
-          }
-        }
-        case JobEvent.Concluded concluded -> {
-          status = concluded.outcome().status();
-          outcome = concluded.outcome();
-          finishedAt = concluded.at();
-        }
+    return switch (event) {
+      case JobEvent.Submitted submitted -> submitted(submitted);
+      case JobEvent.Resumed(var _, var _, PeerId next) ->
+          new Job(spec, next, submittedAt, status, refusals, attempts, outcome, finishedAt);
+      case JobEvent.OfferAnnounced offer ->
+          offer.recipients() > 0 ? with(JobStatus.SOLICITING, attempts) : this;
+      case JobEvent.BidRefused refused -> {
+        List<Refusal> more = plus(refusals, refused.refusal());
+        yield new Job(spec, requester, submittedAt, status, more, attempts, outcome, finishedAt);
       }
-    }
-
-    private void become(JobStatus next, JobEvent cause) {
-      if (status.isFinal()) {
-        throw new IllegalStateException("job " + job.id() + " is over, but there is " + cause);
+      case JobEvent.Awarded awarded -> with(JobStatus.DIALING, plus(attempts, Attempt.of(awarded)));
+      case JobEvent.AttemptStarted(var _, Instant at, AttemptId id) ->
+          with(JobStatus.RUNNING, change(id, attempt -> attempt.started(at)));
+      case JobEvent.ProgressReported(var _, Instant at, AttemptId id, Progress progress) ->
+          with(status, change(id, attempt -> attempt.reported(progress, at)));
+      case JobEvent.AttemptEnded ended -> {
+        List<Attempt> all =
+            change(ended.attempt(), one -> one.ended(ended.at(), ended.end(), ended.detail()));
+        boolean isRetried = ended.verdict() != null && ended.verdict().retryable();
+        boolean waits = isRetried && all.stream().allMatch(attempt -> attempt.end() != null);
+        yield with(waits ? JobStatus.QUEUED : status, all);
       }
-      status = next;
-    }
+      case JobEvent.Concluded(var _, Instant at, Outcome end) ->
+          new Job(spec, requester, submittedAt, end.status(), refusals, attempts, end, at);
+    };
+  }
 
-    private void change(AttemptId id, UnaryOperator<Attempt> change) {
-      attempts =
-          attempts.stream()
-              .map(attempt -> attempt.id().equals(id) ? change.apply(attempt) : attempt)
-              .toList();
-    }
+  private Job with(JobStatus next, List<Attempt> changed) {
+    return new Job(spec, requester, submittedAt, next, refusals, changed, outcome, finishedAt);
+  }
 
-    /** The latest attempt that is not over. */
-    private Optional<Attempt> live() {
-      return attempts.reversed().stream().filter(attempt -> attempt.end() == null).findFirst();
-    }
+  private List<Attempt> change(AttemptId id, UnaryOperator<Attempt> change) {
+    return attempts.stream().map(one -> one.id().equals(id) ? change.apply(one) : one).toList();
+  }
 
-    private static <T> List<T> plus(List<T> list, T element) {
-      return Stream.concat(list.stream(), Stream.of(element)).toList();
-    }
-
-    Job toJob() {
-      Attempt live = live().orElse(null);
-      return new Job(
-          job.spec,
-          requester,
-          job.submittedAt,
-          status,
-          refusals,
-          attempts,
-          live == null ? null : live.progress(),
-          live == null ? null : live.progressAt(),
-          outcome,
-          finishedAt);
-    }
+  private static <T> List<T> plus(List<T> list, T element) {
+    return Stream.concat(list.stream(), Stream.of(element)).toList();
   }
 
   /**

@@ -31,11 +31,6 @@ public record Requirements(List<Requirement> hard, List<Requirement> soft) {
     }
   }
 
-  /** Whether a worker with these attributes may have the job. */
-  public boolean areMetBy(Attributes attributes) {
-    return hard.stream().allMatch(requirement -> requirement.isMetBy(attributes));
-  }
-
   /** Share of the soft requirements that are met, 0 to 1; 1 if there are none. */
   public double score(Attributes attributes) {
     long met = soft.stream().filter(requirement -> requirement.isMetBy(attributes)).count();

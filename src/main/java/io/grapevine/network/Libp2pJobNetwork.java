@@ -7,26 +7,15 @@ import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.job.Announcement;
-import io.grapevine.job.AttemptEnd;
-import io.grapevine.job.AttemptId;
-import io.grapevine.job.Bid;
 import io.grapevine.job.Bytes;
-import io.grapevine.job.Content;
-import io.grapevine.job.DeclineReason;
-import io.grapevine.job.Failure;
-import io.grapevine.job.JobId;
-import io.grapevine.job.Offer;
-import io.grapevine.job.Outcome;
-import io.grapevine.job.Progress;
-import io.grapevine.job.Refusal;
 import io.grapevine.job.SharedPace;
-import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.host.PeerListener;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.BidMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEffect;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -139,13 +128,37 @@ public final class Libp2pJobNetwork implements JobNetwork {
   }
 
   @Override
-  public void publishOffer(Offer offer) {
-    parts().publisher().publish(offer);
+  public void send(SchedulerEffect.ToNetwork effect) {
+    OutgoingAttempts outgoing = parts().outgoing();
+    switch (effect) {
+      case SchedulerEffect.PublishOffer(var offer) -> parts().publisher().publish(offer);
+      case SchedulerEffect.Publish(var outcome) -> parts().publisher().publish(outcome);
+      case SchedulerEffect.Dial award -> outgoing.dial(award);
+      case SchedulerEffect.SendPayload(var id, var payload) ->
+          outgoing.sendPayload(id, payload, tracing.ofAttempt(id).orElse(null));
+      case SchedulerEffect.AbandonAttempt(var id, var reason) -> outgoing.abandon(id, reason);
+      case SchedulerEffect.AcknowledgeResult(var id) -> outgoing.acknowledge(id);
+      case SchedulerEffect.Detach(var job) -> outgoing.detach(job);
+    }
   }
 
   @Override
-  public void publishOutcome(Outcome outcome) {
-    parts().publisher().publish(outcome);
+  public void send(WorkerEffect.ToRequester effect) {
+    IncomingAttempts incoming = parts().incoming();
+    switch (effect) {
+      case WorkerEffect.SendBid(var to, var bid) -> answerOffer(to, new BidMessage.Placed(bid));
+      case WorkerEffect.SendRefusal(var to, var refusal) ->
+          answerOffer(to, new BidMessage.Refused(refusal));
+      case WorkerEffect.ConfirmAward(var to) -> incoming.with(to, IncomingAttempt::confirm);
+      case WorkerEffect.DeclineAward(var to, var reason, var detail) ->
+          incoming.with(to, attempt -> attempt.decline(reason, detail));
+      case WorkerEffect.SendHeartbeat(var to, var progress) ->
+          incoming.with(to, attempt -> attempt.sendHeartbeat(progress));
+      case WorkerEffect.SendResult(var to, var result, var usage, var slotFor) ->
+          incoming.with(to, attempt -> attempt.sendResult(result, usage, slotFor));
+      case WorkerEffect.SendFailure(var to, var failure, var started, var slotFor) ->
+          incoming.with(to, attempt -> attempt.sendFailure(failure, started, slotFor));
+    }
   }
 
   @Override
@@ -153,63 +166,13 @@ public final class Libp2pJobNetwork implements JobNetwork {
     parts().publisher().publish(announcement);
   }
 
-  @Override
-  public void sendBid(PeerId requester, Bid bid) {
-    send(requester, new BidMessage.Placed(bid));
-  }
-
-  @Override
-  public void sendRefusal(PeerId requester, Refusal refusal) {
-    send(requester, new BidMessage.Refused(refusal));
-  }
-
   /** Messages of this peer to itself need no stream. */
-  private void send(PeerId peer, BidMessage message) {
+  private void answerOffer(PeerId peer, BidMessage message) {
     if (peer.equals(self())) {
       parts().bidReceiver().receive(peer, message);
     } else {
       parts().bidSenders().send(peer, message);
     }
-  }
-
-  @Override
-  public void dial(SchedulerEffect.Dial award) {
-    parts().outgoing().dial(award);
-  }
-
-  @Override
-  public void sendPayload(AttemptId id, Content payload) {
-    parts().outgoing().sendPayload(id, payload, tracing.ofAttempt(id).orElse(null));
-  }
-
-  @Override
-  public void abandon(AttemptId id, AttemptEnd reason) {
-    parts().outgoing().abandon(id, reason);
-  }
-
-  @Override
-  public void detach(JobId job) {
-    parts().outgoing().detach(job);
-  }
-
-  @Override
-  public void acknowledge(AttemptId id) {
-    parts().outgoing().acknowledge(id);
-  }
-
-  @Override
-  public void confirmAward(Assignment assignment) {
-    parts().incoming().with(assignment, IncomingAttempt::confirm);
-  }
-
-  @Override
-  public void declineAward(Assignment assignment, DeclineReason reason, String detail) {
-    parts().incoming().with(assignment, attempt -> attempt.decline(reason, detail));
-  }
-
-  @Override
-  public void sendHeartbeat(Assignment assignment, @Nullable Progress progress) {
-    parts().incoming().with(assignment, attempt -> attempt.sendHeartbeat(progress));
   }
 
   @Override
@@ -225,16 +188,6 @@ public final class Libp2pJobNetwork implements JobNetwork {
         .find(assignment)
         .orElseThrow(() -> new IOException("the attempt is over"))
         .sendOutput(mediaType, piece);
-  }
-
-  @Override
-  public void sendResult(Assignment assignment, Content result, Usage usage, Duration slotFor) {
-    parts().incoming().with(assignment, attempt -> attempt.sendResult(result, usage, slotFor));
-  }
-
-  @Override
-  public void sendFailure(Assignment assignment, Failure failure, boolean begun, Duration slotFor) {
-    parts().incoming().with(assignment, attempt -> attempt.sendFailure(failure, begun, slotFor));
   }
 
   @Override

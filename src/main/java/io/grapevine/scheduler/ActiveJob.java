@@ -7,10 +7,12 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.Kind;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.ScoredBid;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +45,10 @@ final class ActiveJob implements WaitingJob, JobAttempts.Actions {
   private final JobAttempts attempts;
   private final CommitQueue commits;
   private final Effects effects;
-  private final Owner owner;
+  private final Dispatcher dispatcher;
+
+  /** Called when the outcome is durable, and everything before it is done. */
+  private final Consumer<JobSpec> finished;
 
   /** Attempts that have not ended, or are asked for their result again. */
   private final Set<AttemptId> live = new LinkedHashSet<>();
@@ -57,33 +63,23 @@ final class ActiveJob implements WaitingJob, JobAttempts.Actions {
   /** Whether the job was not accepted, so that nothing of it is written. */
   private boolean isWithdrawn;
 
-  /** Whether the offers for this job reached anyone; absent before the first. */
+  /** Whether the offers for this job reached a peer; absent before the first. */
   private @Nullable Boolean isOffered;
-
-  /** What the job needs from the scheduler. */
-  interface Owner {
-    /** The outcome is durable, and everything before it is done. */
-    void finished(ActiveJob job);
-
-    /** The latest refusals of such jobs. */
-    Collection<Refusal> refusals(JobSpec job);
-
-    /** How many peers got the latest offer of such jobs. */
-    int recipients(JobSpec job);
-  }
 
   ActiveJob(
       JobSpec spec,
       Instant submittedAt,
       SchedulerConfig config,
-      WorkerPool pool,
+      Dispatcher dispatcher,
       Effects effects,
-      Owner owner) {
+      Consumer<JobSpec> finished) {
     this.spec = spec;
     this.commits = new CommitQueue(effects);
     this.effects = effects;
-    this.owner = owner;
-    this.attempts = new JobAttempts(spec, submittedAt, config, pool, this);
+    this.dispatcher = dispatcher;
+    this.finished = finished;
+    this.attempts =
+        new JobAttempts(spec, submittedAt, config, dispatcher.pool(Kind.of(spec)), this);
   }
 
   JobId id() {
@@ -191,7 +187,7 @@ final class ActiveJob implements WaitingJob, JobAttempts.Actions {
     change.run();
     if (attempts.isOver() && !isFinishing) {
       isFinishing = true;
-      commits.inOrder(() -> owner.finished(this));
+      commits.inOrder(() -> finished.accept(spec));
     }
   }
 
@@ -283,11 +279,11 @@ final class ActiveJob implements WaitingJob, JobAttempts.Actions {
 
   @Override
   public Collection<Refusal> refusals() {
-    return owner.refusals(spec);
+    return dispatcher.refusals(spec, effects.now());
   }
 
   @Override
   public int recipients() {
-    return owner.recipients(spec);
+    return dispatcher.recipients(Kind.of(spec));
   }
 }

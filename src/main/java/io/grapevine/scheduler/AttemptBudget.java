@@ -5,13 +5,14 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WellFormedText;
 import io.grapevine.libp2p.peer.PeerId;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -32,7 +33,7 @@ final class AttemptBudget {
   private final JobId job;
   private final int startsMax;
   private final List<Attempt> attempts = new ArrayList<>();
-  private final Map<AttemptId, Instant> started = new LinkedHashMap<>();
+  private final Set<AttemptId> started = new LinkedHashSet<>();
 
   /** How the latest attempt at each worker ended, the latest last. */
   private final SequencedMap<PeerId, End> ends = new LinkedHashMap<>();
@@ -63,12 +64,12 @@ final class AttemptBudget {
   }
 
   /** Counts the attempt as a start; false if it counted before. */
-  boolean started(AttemptId id, Instant at) {
-    return started.putIfAbsent(id, at) == null;
+  boolean started(AttemptId id) {
+    return started.add(id);
   }
 
   boolean isStarted(AttemptId id) {
-    return started.containsKey(id);
+    return started.contains(id);
   }
 
   /** Remembers how an attempt ended. An attempt that did not begin is no start. */

@@ -8,7 +8,6 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
-import io.grapevine.job.JobSpec;
 import io.grapevine.job.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
@@ -31,15 +30,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class AttemptHistory {
   private final Job job;
-  private final Instant submittedAt;
   private final Map<AttemptId, PeerId> requesters = new LinkedHashMap<>();
   private final Map<AttemptId, ReservationId> reservations = new LinkedHashMap<>();
 
   /** Attempts that were awarded since the latest restart before this one. */
   private final Set<AttemptId> latest = new LinkedHashSet<>();
 
-  /** When a search after a restart ended without the worker: the attempt may have been started. */
-  private final Map<AttemptId, Instant> lost = new LinkedHashMap<>();
+  /** Attempts whose worker was not found after a restart: they may have been started. */
+  private final Set<AttemptId> lost = new LinkedHashSet<>();
 
   /** What workers reported of attempts whose work failed. */
   private final Map<AttemptId, Failure> failures = new LinkedHashMap<>();
@@ -80,7 +78,6 @@ final class AttemptHistory {
       throw new IllegalArgumentException("job " + folded.id() + " is over");
     }
     job = folded;
-    submittedAt = submitted.at();
   }
 
   private void read(JobEvent event, PeerId requester) {
@@ -98,7 +95,7 @@ final class AttemptHistory {
         boolean isLost =
             ended.end() == AttemptEnd.CONNECTION_LOST || ended.end() == AttemptEnd.DECLINED;
         if (isLost && !latest.contains(ended.attempt())) {
-          lost.put(ended.attempt(), ended.at());
+          lost.add(ended.attempt());
         }
       }
       case JobEvent.Resumed _ -> latest.clear();
@@ -111,12 +108,8 @@ final class AttemptHistory {
     }
   }
 
-  JobSpec spec() {
-    return job.spec();
-  }
-
   Instant submittedAt() {
-    return submittedAt;
+    return job.submittedAt();
   }
 
   /** Whether a worker may have the job, or still has its result. */
@@ -129,9 +122,8 @@ final class AttemptHistory {
     for (Job.Attempt past : job.attempts()) {
       Attempt attempt = attemptOf(past);
       attempts.add(attempt);
-      Instant startedAt = past.startedAt() == null ? lost.get(past.id()) : past.startedAt();
-      if (startedAt != null) {
-        attempts.started(past.id(), startedAt);
+      if (past.startedAt() != null || lost.contains(past.id())) {
+        attempts.started(past.id());
       }
       if (past.end() != null) {
         attempts.ended(attempt, past.end(), past.detail());
@@ -179,7 +171,7 @@ final class AttemptHistory {
 
   /** The attempt whose failure ended the job before the restart, if one did. */
   Optional<Decision> decisiveFailure() {
-    boolean isRetried = spec().options().delivery() == Delivery.AT_LEAST_ONCE;
+    boolean isRetried = job.spec().options().delivery() == Delivery.AT_LEAST_ONCE;
     return job.attempts().stream()
         .filter(attempt -> failures.containsKey(attempt.id()))
         .map(one -> new Decision(attemptOf(one), Objects.requireNonNull(failures.get(one.id()))))

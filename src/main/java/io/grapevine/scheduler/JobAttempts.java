@@ -21,6 +21,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.AttemptState.Dialing;
 import io.grapevine.scheduler.AttemptState.Reconnecting;
 import io.grapevine.scheduler.AttemptState.Running;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -633,7 +634,7 @@ final class JobAttempts {
       backoff.declined(attempt.worker(), now, timeLeft());
     }
     if (mayHaveStarted) {
-      attempts.started(attempt.id(), now);
+      attempts.started(attempt.id());
     }
     if (hasOutput) {
       end(outcomes.outputBroken(attempt), null);
@@ -660,7 +661,7 @@ final class JobAttempts {
 
   /** Records that the worker has begun, or may have; once per attempt. */
   private void recordStart(Attempt attempt) {
-    if (attempts.started(attempt.id(), now)) {
+    if (attempts.started(attempt.id())) {
       actions.record(new JobEvent.AttemptStarted(spec.id(), now, attempt.id()));
     }
   }

@@ -5,15 +5,20 @@ import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
 
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
+import io.grapevine.job.Usage;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.Collection;
@@ -32,6 +37,53 @@ final class OutcomeFactory {
     this.spec = spec;
     this.requester = requester;
     this.attempts = attempts;
+  }
+
+  /** A job failed because of a defect of this software. */
+  static Outcome faulted(Job job) {
+    return new Outcome(
+        job.id(),
+        job.spec().type(),
+        JobStatus.FAILED,
+        job.requester(),
+        job.worker(),
+        job.attempts().size(),
+        new Failure(
+            FailureCode.INTERNAL,
+            "The job failed because of a defect of Grapevine. The log of this peer has the cause,"
+                + " with the job's id.",
+            job.spec().options().delivery() == Delivery.AT_LEAST_ONCE),
+        null);
+  }
+
+  /**
+   * The outcome of a batch. It is for clients and is not published, because the outcomes of the
+   * shares are. So the receipt names the requester itself and is not signed.
+   *
+   * @param failure absent if the batch succeeded
+   * @param shares that were started
+   * @param result the progress at the end
+   */
+  static Outcome ofBatch(
+      JobSpec batch,
+      PeerId self,
+      JobStatus status,
+      @Nullable Failure failure,
+      int shares,
+      Content result) {
+    boolean succeeded = status == JobStatus.SUCCEEDED;
+    @Nullable Receipt receipt =
+        succeeded
+            ? new Receipt(
+                new AttemptId(batch.id(), 1),
+                self,
+                self,
+                result.digest(),
+                new Usage(Duration.ZERO, batch.payload().size(), result.size()),
+                Bytes.wrap(new byte[0]))
+            : null;
+    return new Outcome(
+        batch.id(), batch.type(), status, self, succeeded ? self : null, shares, failure, receipt);
   }
 
   Outcome succeeded(Attempt attempt, Receipt receipt) {

@@ -1,5 +1,6 @@
 package io.grapevine.scheduler;
 
+import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Content;
@@ -12,18 +13,17 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
-import io.grapevine.job.Refusal;
 import io.grapevine.job.ScoredBid;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.Rejection;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.batch.BatchContext;
 import io.grapevine.scheduler.batch.BatchScheduler;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -121,7 +121,7 @@ public final class Scheduler {
         withdraw(job);
         batches.shareRejected(job);
       }
-      case SchedulerEvent.Attempt(var news) ->
+      case AttemptEvent news ->
           step(news.attempt().job(), news.getClass().getSimpleName(), job -> job.handle(news));
       case SchedulerEvent.OfferPublished(long offer, int recipients, int subscribers) ->
           dispatcher
@@ -248,8 +248,7 @@ public final class Scheduler {
   }
 
   private ActiveJob add(JobSpec spec, Instant submittedAt) {
-    WorkerPool pool = dispatcher.pool(Kind.of(spec));
-    ActiveJob job = new ActiveJob(spec, submittedAt, config, pool, effects, new Owner());
+    ActiveJob job = new ActiveJob(spec, submittedAt, config, dispatcher, effects, this::finish);
     jobs.put(spec.id(), job);
     return job;
   }
@@ -534,8 +533,8 @@ public final class Scheduler {
   }
 
   private void concludeFaulted(List<JobEvent> history) {
-    Job job = FaultedJobs.fold(history);
-    Outcome outcome = FaultedJobs.outcome(job);
+    Job job = Job.of(history);
+    Outcome outcome = OutcomeFactory.faulted(job);
     conclude(
         job.spec(),
         outcome,
@@ -543,7 +542,7 @@ public final class Scheduler {
         () -> {
           for (Job.Attempt attempt : job.attempts()) {
             if (attempt.end() == null) {
-              effects.add(FaultedJobs.abandon(attempt));
+              effects.add(new SchedulerEffect.AbandonAttempt(attempt.id(), AttemptEnd.CANCELLED));
             }
           }
           effects.add(new SchedulerEffect.Publish(outcome));
@@ -554,24 +553,6 @@ public final class Scheduler {
   private void conclude(JobSpec spec, Outcome outcome, @Nullable Content result, Runnable then) {
     JobEvent.Concluded event = new JobEvent.Concluded(spec.id(), effects.now(), outcome);
     conclusions.put(spec.id(), new Conclusion(spec, effects.write(event, result), event, then));
-  }
-
-  /** Gives active jobs what they need. */
-  private final class Owner implements ActiveJob.Owner {
-    @Override
-    public void finished(ActiveJob job) {
-      finish(job.spec());
-    }
-
-    @Override
-    public Collection<Refusal> refusals(JobSpec job) {
-      return dispatcher.refusals(job, effects.now());
-    }
-
-    @Override
-    public int recipients(JobSpec job) {
-      return dispatcher.recipients(Kind.of(job));
-    }
   }
 
   /** A batch in the queue. Its items have their own sizes and attempts. */
@@ -726,7 +707,7 @@ public final class Scheduler {
         JobSpec batch, JobStatus status, @Nullable Failure failure, BatchProgress progress) {
       Content result = progress.toContent();
       Outcome outcome =
-          BatchOutcomes.outcome(batch, config.self(), status, failure, progress.shares(), result);
+          OutcomeFactory.ofBatch(batch, config.self(), status, failure, progress.shares(), result);
       Scheduler.this.conclude(batch, outcome, result, () -> {});
     }
   }

@@ -12,6 +12,7 @@ import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -36,11 +37,14 @@ public sealed interface SchedulerEffect {
   /** An entry is durable: notify watchers and meters. */
   record Notify(JobEvent event) implements SchedulerEffect {}
 
+  /** An effect that the network carries out. */
+  sealed interface ToNetwork extends SchedulerEffect {}
+
   /** Gossip an offer; answered by {@link SchedulerEvent.OfferPublished}. */
-  record PublishOffer(Offer offer) implements SchedulerEffect {}
+  record PublishOffer(Offer offer) implements ToNetwork {}
 
   /** An effect on one attempt. If it fails because of a defect, only its job ends. */
-  sealed interface AttemptEffect extends SchedulerEffect {
+  sealed interface AttemptEffect extends ToNetwork {
     AttemptId attempt();
   }
 
@@ -68,6 +72,7 @@ public sealed interface SchedulerEffect {
 
   /**
    * Send the payload after the award. The stream may not be open yet, and the award not confirmed.
+   * It is dropped if the attempt is over by then.
    */
   record SendPayload(AttemptId attempt, Content payload) implements AttemptEffect {
     /**
@@ -85,10 +90,10 @@ public sealed interface SchedulerEffect {
   record AcknowledgeResult(AttemptId attempt) implements AttemptEffect {}
 
   /** End the work streams of a job without a reason; the workers continue. */
-  record Detach(JobId job) implements SchedulerEffect {}
+  record Detach(JobId job) implements ToNetwork {}
 
-  /** Sign and broadcast an outcome, which is durable. */
-  record Publish(Outcome outcome) implements SchedulerEffect {}
+  /** Sign and broadcast an outcome, which is durable. This peer receives it as well. */
+  record Publish(Outcome outcome) implements ToNetwork {}
 
   /** A submission is not accepted; nothing of it is written. */
   record Rejected(JobId job, Rejection reason, Duration retryAfter) implements SchedulerEffect {}

@@ -15,18 +15,21 @@ import org.jspecify.annotations.Nullable;
 /** An action that a {@link Worker} asks its driver to carry out, in this order. */
 public sealed interface WorkerEffect {
 
+  /** A message to a requester, which may be this peer. */
+  sealed interface ToRequester extends WorkerEffect {}
+
   /** Answer an offer with a bid. */
-  record SendBid(PeerId requester, Bid bid) implements WorkerEffect {}
+  record SendBid(PeerId requester, Bid bid) implements ToRequester {}
 
   /** Answer an offer with a refusal. */
-  record SendRefusal(PeerId requester, Refusal refusal) implements WorkerEffect {}
+  record SendRefusal(PeerId requester, Refusal refusal) implements ToRequester {}
 
   /** Accept an award; the payload may come. */
-  record ConfirmAward(Assignment assignment) implements WorkerEffect {}
+  record ConfirmAward(Assignment assignment) implements ToRequester {}
 
   /** Decline an award, and end the work stream. */
   record DeclineAward(Assignment assignment, DeclineReason reason, String detail)
-      implements WorkerEffect {}
+      implements ToRequester {}
 
   /**
    * Start the handler.
@@ -40,8 +43,7 @@ public sealed interface WorkerEffect {
   record StopRun(Assignment assignment) implements WorkerEffect {}
 
   /** Renew the lease, with the latest progress if the requester does not know it. */
-  record SendHeartbeat(Assignment assignment, @Nullable Progress progress)
-      implements WorkerEffect {}
+  record SendHeartbeat(Assignment assignment, @Nullable Progress progress) implements ToRequester {}
 
   /**
    * Sign a receipt, and deliver the result.
@@ -49,7 +51,7 @@ public sealed interface WorkerEffect {
    * @param slotFor how long the slot is held for the next award; zero if it is not
    */
   record SendResult(Assignment assignment, Content result, Usage usage, Duration slotFor)
-      implements WorkerEffect {}
+      implements ToRequester {}
 
   /**
    * Deliver a failure.
@@ -58,7 +60,7 @@ public sealed interface WorkerEffect {
    * @param slotFor as for {@link SendResult}
    */
   record SendFailure(Assignment assignment, Failure failure, boolean started, Duration slotFor)
-      implements WorkerEffect {}
+      implements ToRequester {}
 
   /** An effect on the results that are stored on disk; carried out one after the other. */
   sealed interface StorageEffect extends WorkerEffect {}

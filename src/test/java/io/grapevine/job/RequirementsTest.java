@@ -42,11 +42,9 @@ class RequirementsTest {
   }
 
   @Test
-  void hardRequirementsAreAllNeededAndSoftOnesAreCounted() {
+  void scoreIsTheShareOfSoftRequirementsThatAreMet() {
     Requirement met = new Requirement("region", Comparison.EQUALS, "eu-west");
     Requirement unmet = new Requirement("region", Comparison.EQUALS, "mars");
-    assertThat(new Requirements(List.of(met), List.of(unmet)).areMetBy(WORKER)).isTrue();
-    assertThat(new Requirements(List.of(met, unmet), List.of()).areMetBy(WORKER)).isFalse();
     assertThat(new Requirements(List.of(), List.of(met, unmet, unmet)).score(WORKER))
         .isEqualTo(1.0 / 3, within(1e-9));
     assertThat(Requirements.NONE.score(WORKER)).isEqualTo(1);

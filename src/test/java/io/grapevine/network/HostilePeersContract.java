@@ -30,6 +30,7 @@ import io.grapevine.network.wire.OutcomeCodec;
 import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -252,7 +253,8 @@ abstract class HostilePeersContract {
     assertThat(second.input().readNBytes((int) result.size())).isEqualTo(PAYLOAD.bytes().array());
     Receipt receipt = ReceiptCodec.open(result.receipt().array());
     assertThat(receipt.worker()).isEqualTo(worker.id());
-    assertThat(receipt.result()).isEqualTo(Digest.keyed(award.digestKey(), PAYLOAD.bytes()));
+    assertThat(receipt.result())
+        .isEqualTo(JobSamples.keyedDigest(award.digestKey(), PAYLOAD.bytes()));
     RawPeer.send(second, new WorkMessage.Acknowledgement());
     second.close();
   }
@@ -323,7 +325,7 @@ abstract class HostilePeersContract {
             hostile.host.keyPair(),
             award.attempt(),
             requester.id(),
-            Digest.keyed(award.digestKey(), Bytes.wrap(new byte[] {1})),
+            JobSamples.keyedDigest(award.digestKey(), Bytes.wrap(new byte[] {1})),
             new Usage(Duration.ZERO, payload.size(), 1));
     RawPeer.send(
         stream, new WorkMessage.Result("text/plain", 1, receipt.envelope(), Duration.ZERO));

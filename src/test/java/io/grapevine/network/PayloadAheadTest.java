@@ -10,7 +10,7 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.network.wire.WorkMessage;
-import io.grapevine.scheduler.AttemptEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;

@@ -7,8 +7,8 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.Offer;
 import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.worker.WorkerEvent;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -30,7 +30,7 @@ final class RecordedEvents implements NetworkEvents {
 
   /** The next event, which has to be one of an attempt. */
   AttemptEvent nextOfAttempt() throws InterruptedException {
-    return ((SchedulerEvent.Attempt) next(schedulerEvents)).event();
+    return (AttemptEvent) next(schedulerEvents);
   }
 
   WorkerEvent nextOfWorker() throws InterruptedException {

@@ -15,7 +15,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.network.wire.WorkMessage;
-import io.grapevine.scheduler.AttemptEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;

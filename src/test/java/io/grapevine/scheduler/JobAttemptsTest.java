@@ -17,6 +17,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.SendPayload;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

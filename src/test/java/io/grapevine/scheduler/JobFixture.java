@@ -20,6 +20,7 @@ import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Settings;
 import java.time.Duration;
@@ -112,7 +113,7 @@ final class JobFixture implements JobAttempts.Actions {
   }
 
   JobFixture dialFailed(int attempt) {
-    return send(new AttemptEvent.DialFailed(attempt(attempt), "refused"));
+    return send(new AttemptEvent.DialFailed(attempt(attempt), "refused", false));
   }
 
   JobFixture heartbeat(int attempt) {

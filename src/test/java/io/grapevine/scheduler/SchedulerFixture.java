@@ -32,6 +32,7 @@ import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.Comparables;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.batch.FoundItems;
 import io.grapevine.scheduler.batch.ShareResult;
 import io.grapevine.testing.Settings;
@@ -192,7 +193,7 @@ final class SchedulerFixture {
   }
 
   void news(AttemptEvent event) {
-    handle(new SchedulerEvent.Attempt(event));
+    handle(event);
   }
 
   /** Lets this time pass, with everything that happens meanwhile. */
@@ -273,7 +274,7 @@ final class SchedulerFixture {
     awards.add(job + " at " + number(dial.worker()));
     Machine machine = machines.get(dial.worker());
     if (machine == null) {
-      later(LATENCY, () -> news(new AttemptEvent.DialFailed(dial.attempt(), "refused")));
+      later(LATENCY, () -> news(new AttemptEvent.DialFailed(dial.attempt(), "refused", false)));
     } else if (machine.used >= machine.slots) {
       later(
           LATENCY,

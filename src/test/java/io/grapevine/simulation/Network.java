@@ -1,7 +1,7 @@
 package io.grapevine.simulation;
 
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.AttemptEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
 import java.time.Instant;

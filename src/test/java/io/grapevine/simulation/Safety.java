@@ -15,9 +15,9 @@ import io.grapevine.job.Load;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect;
 import java.time.Duration;
@@ -167,7 +167,7 @@ final class Safety {
       SimulatedPeer requester, SchedulerEvent event, List<SchedulerEffect> effects) {
     seen.add(event.getClass());
     effects.forEach(effect -> seen.add(effect.getClass()));
-    if (event instanceof SchedulerEvent.Attempt(AttemptEvent news)) {
+    if (event instanceof AttemptEvent news) {
       seen.add(news.getClass());
       heard(observed(news.attempt().job()), news);
       slotKept(requester, news);

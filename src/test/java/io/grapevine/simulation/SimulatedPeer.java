@@ -1,9 +1,8 @@
 package io.grapevine.simulation;
 
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerConfig;
-import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import io.grapevine.worker.Worker;
@@ -130,7 +129,7 @@ final class SimulatedPeer {
 
   /** A worker has news of an attempt. */
   void tellAttempt(AttemptEvent event) {
-    requester.handle(new SchedulerEvent.Attempt(event));
+    requester.handle(event);
   }
 
   void tellWorker(WorkerEvent event) {

@@ -8,11 +8,11 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Readiness;
-import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.Scheduler;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
@@ -249,9 +249,7 @@ final class SimulatedRequester {
         wait,
         () -> {
           boolean payloadLeft = streams.containsKey(attempt) && payloadsSent.contains(attempt);
-          hear(
-              life,
-              new SchedulerEvent.Attempt(new AttemptEvent.DialFailed(attempt, why, payloadLeft)));
+          hear(life, new AttemptEvent.DialFailed(attempt, why, payloadLeft));
         });
   }
 

@@ -52,9 +52,13 @@ class SimulationTest {
     expected.addAll(List.of(SchedulerEvent.class.getPermittedSubclasses()));
     expected.addAll(List.of(SchedulerEffect.class.getPermittedSubclasses()));
     expected.addAll(List.of(SchedulerEffect.AttemptEffect.class.getPermittedSubclasses()));
+    expected.addAll(List.of(SchedulerEffect.ToNetwork.class.getPermittedSubclasses()));
+    expected.addAll(List.of(SchedulerEvent.AttemptEvent.class.getPermittedSubclasses()));
+    expected.removeIf(Class::isInterface);
     expected.removeAll(
         Set.of(
-            SchedulerEffect.AttemptEffect.class,
+            // Of live jobs, which no world has.
+            SchedulerEvent.AttemptEvent.OutputBegun.class,
             SchedulerEvent.EffectFailed.class,
             SchedulerEffect.Faulted.class,
             // With a store that does not outlive the process.

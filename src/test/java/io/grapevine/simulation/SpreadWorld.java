@@ -25,10 +25,10 @@ import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.Scheduler;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
@@ -398,10 +398,7 @@ final class SpreadWorld {
         List.copyOf(assignments.values()).stream()
             .filter(each -> each.requester().equals(requester.id))
             .forEach(
-                each ->
-                    requester.tell(
-                        new SchedulerEvent.Attempt(
-                            new AttemptEvent.ConnectionLost(each.attempt(), "reset"))));
+                each -> requester.tell(new AttemptEvent.ConnectionLost(each.attempt(), "reset")));
       }
     }
 
@@ -469,7 +466,7 @@ final class SpreadWorld {
     }
 
     private void news(Assignment to, AttemptEvent event) {
-      requester(to.requester()).tell(new SchedulerEvent.Attempt(event));
+      requester(to.requester()).tell(event);
     }
 
     /** Work done in a second for each run. */

@@ -4,9 +4,11 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.KeyedDigest;
 import io.grapevine.job.Load;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.ReservationId;
@@ -79,5 +81,12 @@ public final class JobSamples {
   /** What a result cost. */
   public static Usage usage(Content result) {
     return new Usage(Duration.ofMillis(5), 0, result.size());
+  }
+
+  /** Digests the content with a key, see {@link KeyedDigest}. */
+  public static Digest keyedDigest(Bytes key, Bytes content) {
+    KeyedDigest digest = new KeyedDigest(key);
+    digest.add(content);
+    return digest.finish();
   }
 }

@@ -8,7 +8,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
-import io.grapevine.scheduler.AttemptEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

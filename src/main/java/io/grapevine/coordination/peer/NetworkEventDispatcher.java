@@ -13,8 +13,8 @@ import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.worker.WorkerEvent;
 import java.time.InstantSource;
 import java.util.List;
@@ -68,10 +68,9 @@ final class NetworkEventDispatcher implements NetworkEvents {
 
   @Override
   public boolean schedulerEvent(SchedulerEvent event) {
-    Object news = event instanceof SchedulerEvent.Attempt(AttemptEvent attempt) ? attempt : event;
     EventPriority priority =
-        news instanceof AttemptEvent ? EventPriority.ATTEMPTS : EventPriority.GOSSIP;
-    return post(priority, news.getClass().getSimpleName(), () -> scheduler.handle(event));
+        event instanceof AttemptEvent ? EventPriority.ATTEMPTS : EventPriority.GOSSIP;
+    return post(priority, event.getClass().getSimpleName(), () -> scheduler.handle(event));
   }
 
   @Override

@@ -118,7 +118,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             components,
             ids::next,
             peer -> recentWork.of(peer).toNanos() / 1e9,
-            new WorkerCounts(directory),
+            type -> directory.capable(type, clock.instant()),
             watches,
             batches,
             listener,

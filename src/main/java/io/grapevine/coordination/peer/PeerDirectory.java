@@ -39,6 +39,9 @@ final class PeerDirectory {
   /** Times of the latest announcements, also of peers that are not listed any more. */
   private final BoundedMap<PeerId, Instant> lastSeen;
 
+  private final Map<WorkType, Integer> counts = new HashMap<>();
+  private Instant recountAt = Instant.MIN;
+
   /**
    * @param names keep the name of a peer after it is removed here
    * @param sizeMax most peers that are kept; the one that has been silent longest is removed first,
@@ -113,13 +116,16 @@ final class PeerDirectory {
     return Optional.ofNullable(lastSeen.get(peer));
   }
 
-  /** The number of peers that announce each work type. */
-  synchronized Map<WorkType, Integer> countByType() {
-    Map<WorkType, Integer> counts = new HashMap<>();
-    for (KnownPeer known : peers.values()) {
-      known.announcement().workTypes().forEach(type -> counts.merge(type, 1, Integer::sum));
+  /** The number of peers that announce a work type, counted at most once a second. */
+  synchronized int capable(WorkType type, Instant now) {
+    if (!now.isBefore(recountAt)) {
+      recountAt = now.plusSeconds(1);
+      counts.clear();
+      for (KnownPeer known : peers.values()) {
+        known.announcement().workTypes().forEach(one -> counts.merge(one, 1, Integer::sum));
+      }
     }
-    return counts;
+    return counts.getOrDefault(type, 0);
   }
 
   synchronized int size() {

@@ -15,6 +15,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WaitReason;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.JobQueueLimits;
@@ -39,6 +40,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -87,7 +89,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
       PeerComponents components,
       Supplier<JobId> ids,
       ToDoubleFunction<PeerId> workDone,
-      WorkerCounts counts,
+      ToIntFunction<WorkType> capable,
       JobWatches watches,
       BatchRegistry batches,
       CoordinationListener listener,
@@ -112,7 +114,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
             config,
             ids,
             workDone,
-            type -> counts.capable(type, components.clock().instant()),
+            capable,
             batch -> components.catalog().plan(batch.type(), batch.payload()));
     this.writer = new JournalWriter(journal, this::post, this::handle);
     this.shares = new ShareResultReader(journal);
@@ -267,15 +269,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     switch (effect) {
       case SchedulerEffect.Write write -> write(write);
       case SchedulerEffect.Notify(JobEvent event) -> notify(event);
-      case SchedulerEffect.PublishOffer(var offer) -> network.publishOffer(offer);
-      case SchedulerEffect.Dial dial -> network.dial(dial);
-      case SchedulerEffect.SendPayload(var attempt, var payload) ->
-          network.sendPayload(attempt, payload);
-      case SchedulerEffect.AbandonAttempt(var attempt, var reason) ->
-          network.abandon(attempt, reason);
-      case SchedulerEffect.AcknowledgeResult(var attempt) -> network.acknowledge(attempt);
-      case SchedulerEffect.Detach(JobId job) -> network.detach(job);
-      case SchedulerEffect.Publish(var outcome) -> network.publishOutcome(outcome);
+      case SchedulerEffect.ToNetwork message -> network.send(message);
       case SchedulerEffect.Rejected(JobId job, var reason, Duration retryAfter) -> {
         Pending client = submissions.remove(job);
         if (client != null) {

@@ -1,10 +1,10 @@
 package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.CoordinationListener;
+import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.LoadProbe;
 import io.grapevine.coordination.ResultStore;
-import io.grapevine.coordination.WorkerNetwork;
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
@@ -63,7 +63,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   private final PeerId self;
   private final WorkerConfig config;
-  private final WorkerNetwork network;
+  private final JobNetwork network;
   private final JobRunner runner;
   private final ResultStore results;
   private final LoadProbe probe;
@@ -239,19 +239,9 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private void carryOut(List<WorkerEffect> effects) {
     for (WorkerEffect effect : effects) {
       switch (effect) {
-        case WorkerEffect.SendBid send -> network.sendBid(send.requester(), send.bid());
-        case WorkerEffect.SendRefusal send -> network.sendRefusal(send.requester(), send.refusal());
-        case WorkerEffect.ConfirmAward confirm -> network.confirmAward(confirm.assignment());
-        case WorkerEffect.DeclineAward decline ->
-            network.declineAward(decline.assignment(), decline.reason(), decline.detail());
+        case WorkerEffect.ToRequester message -> network.send(message);
         case WorkerEffect.StartRun start -> start(start);
         case WorkerEffect.StopRun stop -> stop(stop.assignment());
-        case WorkerEffect.SendHeartbeat send ->
-            network.sendHeartbeat(send.assignment(), send.progress());
-        case WorkerEffect.SendResult send ->
-            network.sendResult(send.assignment(), send.result(), send.usage(), send.slotFor());
-        case WorkerEffect.SendFailure send ->
-            network.sendFailure(send.assignment(), send.failure(), send.started(), send.slotFor());
         case WorkerEffect.StorageEffect task -> carryOut(task);
         case WorkerEffect.Report report -> listener.workerReport(report.report());
       }
@@ -325,7 +315,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     List<Assignment> orphans = List.copyOf(runs);
     for (Assignment orphan : orphans) {
       stop(orphan);
-      network.sendFailure(orphan, internalFailure(), true, Duration.ZERO);
+      network.send(new WorkerEffect.SendFailure(orphan, internalFailure(), true, Duration.ZERO));
     }
     if (draining) {
       worker.handle(new WorkerEvent.DrainRequested(), clock.instant());

@@ -7,6 +7,7 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Digest;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.rest.jobs.LiveResponses;
@@ -100,9 +101,7 @@ final class InferenceController {
 
   /** Whether a worker has the job now. */
   private boolean hasWorker(JobId job) {
-    return service.find(job).stream()
-        .flatMap(found -> found.attempts().stream())
-        .anyMatch(attempt -> attempt.end() == null);
+    return service.find(job).flatMap(Job::liveAttempt).isPresent();
   }
 
   private JobRequest toJob(InferenceCall call, String client) {

@@ -109,7 +109,9 @@ public record EventView(
         }
         case JobEvent.ProgressReported reported -> {
           attempt = reported.attempt().number();
-          progress = ProgressView.of(reported.progress(), reported.at());
+          progress =
+              new ProgressView(
+                  reported.progress().percent(), reported.progress().message(), reported.at());
           yield Kind.PROGRESS_REPORTED;
         }
         case JobEvent.AttemptEnded ended -> {

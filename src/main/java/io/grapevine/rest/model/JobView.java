@@ -78,7 +78,7 @@ public record JobView(
         OptionsView.of(spec.options()),
         Views.text(waited(job)),
         waitsFor,
-        ProgressView.of(job.progress(), job.progressAt()),
+        job.liveAttempt().map(ProgressView::of).orElse(null),
         job.attempts().stream().map(attempt -> AttemptView.of(attempt, names)).toList(),
         job.attempts().stream().flatMap(attempt -> BidView.of(attempt, names)).toList(),
         job.refusals().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
@@ -141,7 +141,7 @@ public record JobView(
           attempt.endedAt(),
           attempt.end(),
           attempt.detail(),
-          ProgressView.of(attempt.progress(), attempt.progressAt()));
+          ProgressView.of(attempt));
     }
   }
 
@@ -196,7 +196,9 @@ public record JobView(
   }
 
   public record ProgressView(int percent, String message, Instant at) {
-    static @Nullable ProgressView of(@Nullable Progress progress, @Nullable Instant at) {
+    static @Nullable ProgressView of(Job.Attempt attempt) {
+      Progress progress = attempt.progress();
+      Instant at = attempt.progressAt();
       return progress == null || at == null
           ? null
           : new ProgressView(progress.percent(), progress.message(), at);

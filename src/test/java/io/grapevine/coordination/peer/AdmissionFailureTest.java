@@ -66,7 +66,7 @@ class AdmissionFailureTest {
         .isInstanceOf(Submission.StorageUnavailable.class);
     journal.admitting(Admissions.KEEP);
     bench.bidFrom(peer(1));
-    JobId job = bench.network.sent(FakeNetwork.SentPayload.class).attempt().job();
+    JobId job = bench.network.sent(SchedulerEffect.SendPayload.class).attempt().job();
     assertThat(bench.peer.submit(request("x", "key")))
         .isInstanceOfSatisfying(
             Submission.Repeated.class, again -> assertThat(again.job().id()).isEqualTo(job));

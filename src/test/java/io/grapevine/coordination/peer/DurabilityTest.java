@@ -16,9 +16,9 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
-import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -57,10 +57,10 @@ class DurabilityTest {
     SchedulerEffect.Dial dial = bench.network.sent(SchedulerEffect.Dial.class);
     assertThat(answer).isNotDone();
     assertThat(bench.peer.find(dial.attempt().job())).isEmpty();
-    assertThat(bench.network.all()).noneMatch(FakeNetwork.SentPayload.class::isInstance);
+    assertThat(bench.network.all()).noneMatch(SchedulerEffect.SendPayload.class::isInstance);
     journal.admitting(HeldJournal.Admissions.KEEP);
     assertThat(answer.get(5, TimeUnit.SECONDS)).isInstanceOf(Submission.Accepted.class);
-    assertThat(bench.network.sent(FakeNetwork.SentPayload.class).attempt())
+    assertThat(bench.network.sent(SchedulerEffect.SendPayload.class).attempt())
         .isEqualTo(dial.attempt());
     assertThat(bench.peer.history(dial.attempt().job()))
         .hasExactlyElementsOfTypes(
@@ -75,8 +75,8 @@ class DurabilityTest {
     bench.network.sent(SchedulerEffect.Dial.class);
     journal.admitting(HeldJournal.Admissions.FAIL);
     assertThat(answer.get(5, TimeUnit.SECONDS)).isInstanceOf(Submission.StorageUnavailable.class);
-    bench.network.sent(FakeNetwork.Abandoned.class);
-    assertThat(bench.network.all()).noneMatch(FakeNetwork.SentPayload.class::isInstance);
+    bench.network.sent(SchedulerEffect.AbandonAttempt.class);
+    assertThat(bench.network.all()).noneMatch(SchedulerEffect.SendPayload.class::isInstance);
     assertThat(bench.peer.snapshot().activeJobs()).isZero();
   }
 
@@ -94,7 +94,7 @@ class DurabilityTest {
     confirmInVain(dial);
     assertThat(journal.heldKinds()).doesNotContain(JobEvent.AttemptStarted.class);
     journal.release();
-    bench.network.sent(FakeNetwork.SentPayload.class);
+    bench.network.sent(SchedulerEffect.SendPayload.class);
     assertThat(bench.peer.find(job.id()).orElseThrow().status()).isEqualTo(JobStatus.RUNNING);
   }
 
@@ -104,16 +104,16 @@ class DurabilityTest {
     Job job = bench.submit("hello");
     SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     anotherGetsItsOffer();
-    assertThat(bench.network.all()).noneMatch(FakeNetwork.SentPayload.class::isInstance);
+    assertThat(bench.network.all()).noneMatch(SchedulerEffect.SendPayload.class::isInstance);
     journal.release();
-    assertThat(bench.network.sent(FakeNetwork.SentPayload.class).attempt())
+    assertThat(bench.network.sent(SchedulerEffect.SendPayload.class).attempt())
         .isEqualTo(dial.attempt());
     assertThat(bench.peer.find(job.id()).orElseThrow().status()).isEqualTo(JobStatus.DIALING);
     bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
     bench.deliver(dial, RESULT);
-    bench.network.sent(FakeNetwork.Acknowledged.class);
+    bench.network.sent(SchedulerEffect.AcknowledgeResult.class);
     assertThat(bench.network.all())
-        .filteredOn(FakeNetwork.SentPayload.class::isInstance)
+        .filteredOn(SchedulerEffect.SendPayload.class::isInstance)
         .hasSize(1);
   }
 
@@ -125,9 +125,9 @@ class DurabilityTest {
     bench.peer.cancel(job.id(), "");
     journal.awaitHeld(JobEvent.Concluded.class);
     journal.release();
-    bench.network.sent(FakeNetwork.Abandoned.class);
+    bench.network.sent(SchedulerEffect.AbandonAttempt.class);
     bench.network.sent(Outcome.class);
-    assertThat(bench.network.all()).noneMatch(FakeNetwork.SentPayload.class::isInstance);
+    assertThat(bench.network.all()).noneMatch(SchedulerEffect.SendPayload.class::isInstance);
   }
 
   @Test
@@ -137,8 +137,8 @@ class DurabilityTest {
     confirmInVain(bench.awardTo(peer(1), job));
     journal.fail();
     // The end of the stream frees the worker's slot.
-    bench.network.sent(FakeNetwork.Detached.class);
-    assertThat(bench.network.all()).noneMatch(FakeNetwork.SentPayload.class::isInstance);
+    bench.network.sent(SchedulerEffect.Detach.class);
+    assertThat(bench.network.all()).noneMatch(SchedulerEffect.SendPayload.class::isInstance);
   }
 
   @Test
@@ -155,7 +155,7 @@ class DurabilityTest {
           .atMost(LIMIT)
           .until(() -> !still.heldKinds().contains(JobEvent.AttemptEnded.class));
       still.release();
-      hasty.network.sent(FakeNetwork.SentPayload.class);
+      hasty.network.sent(SchedulerEffect.SendPayload.class);
       hasty.deliver(dial, RESULT);
       Job over = hasty.peer.await(job.id(), LIMIT).orElseThrow();
       assertThat(over.status()).isEqualTo(JobStatus.SUCCEEDED);
@@ -176,13 +176,14 @@ class DurabilityTest {
     Job other = bench.submit("other");
     bench.dialled(peer(1), other);
     assertThat(bench.network.all())
-        .noneMatch(sent -> sent instanceof FakeNetwork.Acknowledged || sent instanceof Outcome);
+        .noneMatch(
+            sent -> sent instanceof SchedulerEffect.AcknowledgeResult || sent instanceof Outcome);
     assertThat(heard).noneMatch(JobEvent.Concluded.class::isInstance);
     assertThat(bench.peer.find(job.id()).orElseThrow().status()).isEqualTo(JobStatus.RUNNING);
     journal.release();
     assertThat(bench.peer.await(job.id(), LIMIT).orElseThrow().status())
         .isEqualTo(JobStatus.SUCCEEDED);
-    bench.network.sent(FakeNetwork.Acknowledged.class);
+    bench.network.sent(SchedulerEffect.AcknowledgeResult.class);
     bench.network.sent(Outcome.class);
   }
 
@@ -198,8 +199,8 @@ class DurabilityTest {
     assertThat(bench.peer.await(job.id(), LIMIT).orElseThrow().status())
         .isEqualTo(JobStatus.CANCELLED);
     bench.network.sent(Outcome.class);
-    bench.network.sent(FakeNetwork.Abandoned.class);
-    assertThat(bench.network.all()).noneMatch(FakeNetwork.SentPayload.class::isInstance);
+    bench.network.sent(SchedulerEffect.AbandonAttempt.class);
+    assertThat(bench.network.all()).noneMatch(SchedulerEffect.SendPayload.class::isInstance);
   }
 
   @Test
@@ -220,7 +221,7 @@ class DurabilityTest {
   private void confirmInVain(SchedulerEffect.Dial dial) {
     bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
     anotherGetsItsOffer();
-    assertThat(bench.network.all()).noneMatch(FakeNetwork.SentPayload.class::isInstance);
+    assertThat(bench.network.all()).noneMatch(SchedulerEffect.SendPayload.class::isInstance);
   }
 
   private void anotherGetsItsOffer() {

@@ -4,24 +4,13 @@ import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.job.Announcement;
-import io.grapevine.job.AttemptEnd;
-import io.grapevine.job.AttemptId;
-import io.grapevine.job.Bid;
 import io.grapevine.job.Bytes;
-import io.grapevine.job.Content;
-import io.grapevine.job.DeclineReason;
-import io.grapevine.job.Failure;
-import io.grapevine.job.JobId;
-import io.grapevine.job.Offer;
-import io.grapevine.job.Outcome;
-import io.grapevine.job.Progress;
-import io.grapevine.job.Refusal;
-import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEffect;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -39,23 +28,6 @@ final class FakeNetwork implements JobNetwork {
 
   /** Whether clients read the output of this worker's attempts. */
   volatile boolean live;
-
-  /** Calls that carry no record of the domain. */
-  record SentPayload(AttemptId attempt, Content payload) {}
-
-  record Abandoned(AttemptId attempt, AttemptEnd reason) {}
-
-  record Detached(JobId job) {}
-
-  record Acknowledged(AttemptId attempt) {}
-
-  record Confirmed(Assignment assignment) {}
-
-  record Declined(Assignment assignment, DeclineReason reason) {}
-
-  record SentResult(Assignment assignment, Content result) {}
-
-  record SentFailure(Assignment assignment, Failure failure) {}
 
   record Closed() {}
 
@@ -92,7 +64,7 @@ final class FakeNetwork implements JobNetwork {
     return List.copyOf(sent);
   }
 
-  private void send(Object sending) {
+  private void record(Object sending) {
     onSend.accept(sending);
     sent.add(sending);
   }
@@ -108,57 +80,26 @@ final class FakeNetwork implements JobNetwork {
   }
 
   @Override
-  public void publishOffer(Offer offer) {
-    send(offer);
+  public void send(SchedulerEffect.ToNetwork effect) {
+    switch (effect) {
+      case SchedulerEffect.PublishOffer(var offer) -> record(offer);
+      case SchedulerEffect.Publish(var outcome) -> {
+        record(outcome);
+        events().outcomesHeard(CoordinationSamples.signed(outcome));
+      }
+      default -> record(effect);
+    }
   }
 
   @Override
-  public void sendBid(PeerId requester, Bid bid) {
-    send(bid);
+  public void send(WorkerEffect.ToRequester effect) {
+    switch (effect) {
+      case WorkerEffect.SendBid(var _, var bid) -> record(bid);
+      case WorkerEffect.SendRefusal(var _, var refusal) -> record(refusal);
+      case WorkerEffect.SendHeartbeat _ -> {}
+      default -> record(effect);
+    }
   }
-
-  @Override
-  public void sendRefusal(PeerId requester, Refusal refusal) {
-    send(refusal);
-  }
-
-  @Override
-  public void dial(SchedulerEffect.Dial award) {
-    send(award);
-  }
-
-  @Override
-  public void sendPayload(AttemptId attempt, Content payload) {
-    send(new SentPayload(attempt, payload));
-  }
-
-  @Override
-  public void abandon(AttemptId attempt, AttemptEnd reason) {
-    send(new Abandoned(attempt, reason));
-  }
-
-  @Override
-  public void detach(JobId job) {
-    send(new Detached(job));
-  }
-
-  @Override
-  public void acknowledge(AttemptId attempt) {
-    send(new Acknowledged(attempt));
-  }
-
-  @Override
-  public void confirmAward(Assignment assignment) {
-    send(new Confirmed(assignment));
-  }
-
-  @Override
-  public void declineAward(Assignment assignment, DeclineReason reason, String detail) {
-    send(new Declined(assignment, reason));
-  }
-
-  @Override
-  public void sendHeartbeat(Assignment assignment, @Nullable Progress progress) {}
 
   @Override
   public boolean isLive(Assignment assignment) {
@@ -171,24 +112,8 @@ final class FakeNetwork implements JobNetwork {
   }
 
   @Override
-  public void sendResult(Assignment assignment, Content result, Usage usage, Duration slotFor) {
-    send(new SentResult(assignment, result));
-  }
-
-  @Override
-  public void sendFailure(Assignment assignment, Failure failure, boolean begun, Duration slotFor) {
-    send(new SentFailure(assignment, failure));
-  }
-
-  @Override
-  public void publishOutcome(Outcome outcome) {
-    send(outcome);
-    events().outcomesHeard(CoordinationSamples.signed(outcome));
-  }
-
-  @Override
   public void announce(Announcement announcement) {
-    send(announcement);
+    record(announcement);
   }
 
   @Override
@@ -198,6 +123,6 @@ final class FakeNetwork implements JobNetwork {
 
   @Override
   public void close() {
-    send(new Closed());
+    record(new Closed());
   }
 }

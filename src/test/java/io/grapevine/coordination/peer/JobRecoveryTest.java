@@ -19,8 +19,8 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
-import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.PeerComponentsBuilder;
@@ -68,7 +68,7 @@ class JobRecoveryTest {
     bench.tell(new AttemptEvent.AwardConfirmed(ATTEMPT));
     bench.deliver(dial, RESULT);
     assertThat(bench.peer.await(JOB, LIMIT).orElseThrow().status()).isEqualTo(JobStatus.SUCCEEDED);
-    bench.network.sent(FakeNetwork.Acknowledged.class);
+    bench.network.sent(SchedulerEffect.AcknowledgeResult.class);
     assertThat(bench.peer.history(JOB)).hasAtLeastOneElementOfType(JobEvent.Resumed.class);
   }
 
@@ -119,9 +119,9 @@ class JobRecoveryTest {
     bench.bidFrom(peer(1));
     journal.awaitHeld(JobEvent.Awarded.class);
     journal.fail();
-    bench.network.sent(FakeNetwork.Detached.class);
+    bench.network.sent(SchedulerEffect.Detach.class);
     bench.peer.cancel(job.id(), "it takes too long");
-    assertThat(bench.network.all()).noneMatch(FakeNetwork.SentPayload.class::isInstance);
+    assertThat(bench.network.all()).noneMatch(SchedulerEffect.SendPayload.class::isInstance);
     assertThat(bench.peer.find(job.id()).orElseThrow().status().isFinal()).isFalse();
     journal.feel(JobJournal.Health.FINE);
     assertThat(bench.peer.await(job.id(), LIMIT).orElseThrow().status())
@@ -135,11 +135,12 @@ class JobRecoveryTest {
     Job job = bench.submit("hello");
     SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     journal.ownership().lost();
-    bench.network.sent(FakeNetwork.Detached.class);
+    bench.network.sent(SchedulerEffect.Detach.class);
     assertThat(bench.peer.submit(request("more")))
         .isInstanceOf(Submission.StorageUnavailable.class);
     assertThat(bench.network.all())
-        .noneMatch(sent -> sent instanceof Outcome || sent instanceof FakeNetwork.Abandoned);
+        .noneMatch(
+            sent -> sent instanceof Outcome || sent instanceof SchedulerEffect.AbandonAttempt);
     journal.ownership().regained();
     await().atMost(LIMIT).until(() -> dials(bench) == 2);
     bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
@@ -166,10 +167,11 @@ class JobRecoveryTest {
     Job job = bench.submit("hello");
     SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
-    bench.network.sent(FakeNetwork.SentPayload.class);
+    bench.network.sent(SchedulerEffect.SendPayload.class);
     bench.close();
     assertThat(bench.network.all())
-        .noneMatch(sent -> sent instanceof Outcome || sent instanceof FakeNetwork.Abandoned);
+        .noneMatch(
+            sent -> sent instanceof Outcome || sent instanceof SchedulerEffect.AbandonAttempt);
     SchedulerEffect.Dial again = start().network.sent(SchedulerEffect.Dial.class);
     assertThat(again.attempt()).isEqualTo(dial.attempt());
   }
@@ -186,7 +188,7 @@ class JobRecoveryTest {
                 bench
                     .network
                     .events()
-                    .schedulerEvent(new AttemptEvent.DialFailed(dial.attempt(), "closed")));
+                    .schedulerEvent(new AttemptEvent.DialFailed(dial.attempt(), "closed", false)));
     bench.close();
     assertThat(isHeard).isFalse();
   }

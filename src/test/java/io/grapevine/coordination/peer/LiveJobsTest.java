@@ -12,8 +12,8 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
-import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.CoordinationSamples;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
@@ -69,7 +69,7 @@ class LiveJobsTest {
     Job running = submit();
     SchedulerEffect.Dial dial = bench.awardTo(peer(1), running);
     bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
-    bench.network.sent(FakeNetwork.SentPayload.class);
+    bench.network.sent(SchedulerEffect.SendPayload.class);
     Job withoutAWorker = submit();
     bench.peer.drain();
     assertThat(end(running).job().status().isFinal()).isFalse();

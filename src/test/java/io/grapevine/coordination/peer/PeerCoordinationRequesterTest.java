@@ -22,8 +22,8 @@ import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.OutcomeQuery;
-import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -55,14 +55,14 @@ class PeerCoordinationRequesterTest {
     Job job = bench.submit("hello");
     SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
-    assertThat(bench.network.sent(FakeNetwork.SentPayload.class).payload())
+    assertThat(bench.network.sent(SchedulerEffect.SendPayload.class).payload())
         .isEqualTo(content("hello"));
     deliver(dial);
     Job over = bench.peer.await(job.id(), LIMIT).orElseThrow();
     assertThat(over.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(over.worker()).isEqualTo(peer(1));
     assertThat(bench.peer.result(job.id())).contains(RESULT);
-    bench.network.sent(FakeNetwork.Acknowledged.class);
+    bench.network.sent(SchedulerEffect.AcknowledgeResult.class);
     assertThat(bench.network.sent(Outcome.class).status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(bench.peer.ledger().page(new OutcomeQuery(Long.MAX_VALUE, 10)).outcomes())
         .hasSize(1);
@@ -75,7 +75,7 @@ class PeerCoordinationRequesterTest {
     AtomicBoolean early = new AtomicBoolean();
     bench.network.onSend(
         sending -> {
-          if (sending instanceof FakeNetwork.Acknowledged
+          if (sending instanceof SchedulerEffect.AcknowledgeResult
               && bench.peer.result(job.id()).isEmpty()) {
             early.set(true);
           }
@@ -83,7 +83,7 @@ class PeerCoordinationRequesterTest {
     SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
     deliver(dial);
-    bench.network.sent(FakeNetwork.Acknowledged.class);
+    bench.network.sent(SchedulerEffect.AcknowledgeResult.class);
     assertThat(early).isFalse();
   }
 
@@ -94,7 +94,7 @@ class PeerCoordinationRequesterTest {
     assertThat(bench.peer.cancel(job.id(), "changed my mind").orElseThrow().tooLate()).isFalse();
     assertThat(bench.peer.await(job.id(), LIMIT).orElseThrow().status())
         .isEqualTo(JobStatus.CANCELLED);
-    assertThat(bench.network.sent(FakeNetwork.Abandoned.class).reason())
+    assertThat(bench.network.sent(SchedulerEffect.AbandonAttempt.class).reason())
         .isEqualTo(AttemptEnd.CANCELLED);
     assertThat(bench.peer.cancel(job.id(), "again").orElseThrow().tooLate()).isTrue();
     assertThat(bench.peer.cancel(job(99), "unknown")).isEmpty();
@@ -209,7 +209,7 @@ class PeerCoordinationRequesterTest {
           bench.close();
           closed.countDown();
         });
-    bench.network.sent(FakeNetwork.SentPayload.class);
+    bench.network.sent(SchedulerEffect.SendPayload.class);
     await()
         .atMost(LIMIT)
         .until(() -> bench.peer.submit(request("late")) instanceof Submission.NotAccepting);

@@ -24,6 +24,7 @@ import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.FakeResultStore;
 import io.grapevine.testing.Settings;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
 import java.util.List;
@@ -63,14 +64,15 @@ class PeerCoordinationWorkerTest {
     assertThat(bid.load().cpu()).isEqualTo(0.5);
     first = new Assignment(REQUESTER, ATTEMPT, bid.reservation());
     tell(award(first));
-    bench.network.sent(FakeNetwork.Confirmed.class);
+    bench.network.sent(WorkerEffect.ConfirmAward.class);
     tell(new WorkerEvent.PayloadReceived(first, PAYLOAD));
     FakeRunner.Run run = bench.runner.started();
     assertThat(run.payload()).isEqualTo(PAYLOAD);
     assertThat(bench.peer.snapshot().running()).isEqualTo(1);
     run.complete(content("done"));
-    assertThat(bench.network.sent(FakeNetwork.SentResult.class))
-        .isEqualTo(new FakeNetwork.SentResult(first, content("done")));
+    assertThat(bench.network.sent(WorkerEffect.SendResult.class))
+        .returns(first, WorkerEffect.SendResult::assignment)
+        .returns(content("done"), WorkerEffect.SendResult::result);
     await().atMost(Duration.ofSeconds(5)).until(() -> bench.peer.snapshot().running() == 0);
   }
 
@@ -89,7 +91,7 @@ class PeerCoordinationWorkerTest {
     bench = new PeerFixture(PeerFixture.bounds(1, Duration.ZERO), setup -> setup.results(store));
     bench.network.live = live;
     startRun().complete(content("done"));
-    bench.network.sent(FakeNetwork.SentResult.class);
+    bench.network.sent(WorkerEffect.SendResult.class);
     bench.close();
     assertThat(store.recall().join()).hasSize(live ? 0 : 1);
   }
@@ -97,8 +99,9 @@ class PeerCoordinationWorkerTest {
   @Test
   void awardWithoutABidIsDeclined() {
     tell(award(first));
-    assertThat(bench.network.sent(FakeNetwork.Declined.class))
-        .isEqualTo(new FakeNetwork.Declined(first, DeclineReason.NO_BID));
+    assertThat(bench.network.sent(WorkerEffect.DeclineAward.class))
+        .returns(first, WorkerEffect.DeclineAward::assignment)
+        .returns(DeclineReason.NO_BID, WorkerEffect.DeclineAward::reason);
   }
 
   @Test
@@ -106,13 +109,13 @@ class PeerCoordinationWorkerTest {
     startRun();
     bench.network.onSend(
         sending -> {
-          if (sending instanceof FakeNetwork.Declined) {
+          if (sending instanceof WorkerEffect.DeclineAward) {
             throw new IllegalStateException("broken on purpose");
           }
         });
     tell(award(new Assignment(REQUESTER, new AttemptId(job(2), 1), ReservationId.NONE)));
     assertThat(bench.runner.stopped()).isEqualTo(first);
-    assertThat(bench.network.sent(FakeNetwork.SentFailure.class).failure().retryable()).isTrue();
+    assertThat(bench.network.sent(WorkerEffect.SendFailure.class).failure().retryable()).isTrue();
     bench.network.onSend(sending -> {});
     bench.network.events().offerHeard(offer());
     bench.network.sent(Bid.class);
@@ -135,7 +138,7 @@ class PeerCoordinationWorkerTest {
                     instanceof Submission.NotAccepting);
     assertThat(closed.getCount()).isEqualTo(1);
     run.complete(content("done"));
-    bench.network.sent(FakeNetwork.SentResult.class);
+    bench.network.sent(WorkerEffect.SendResult.class);
     tell(new WorkerEvent.ResultAcknowledged(first));
     assertThat(closed.await(5, TimeUnit.SECONDS)).isTrue();
   }
@@ -145,7 +148,7 @@ class PeerCoordinationWorkerTest {
     startRun();
     bench.close();
     assertThat(bench.runner.stopped()).isEqualTo(first);
-    assertThat(bench.network.sent(FakeNetwork.SentFailure.class).failure())
+    assertThat(bench.network.sent(WorkerEffect.SendFailure.class).failure())
         .satisfies(
             failure -> {
               assertThat(failure.code()).isEqualTo(FailureCode.WORKER_STOPPING);

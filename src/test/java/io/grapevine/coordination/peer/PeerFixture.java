@@ -23,11 +23,11 @@ import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.AttemptEvent;
 import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.JobQueueLimits;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.PeerComponentsBuilder;
 import io.grapevine.testing.Randomised;
@@ -149,10 +149,6 @@ final class PeerFixture implements AutoCloseable {
     return network.sent(
         SchedulerEffect.Dial.class,
         dial -> dial.attempt().job().equals(job.id()) && dial.worker().equals(worker));
-  }
-
-  void tell(AttemptEvent event) {
-    tell(new SchedulerEvent.Attempt(event));
   }
 
   void tell(SchedulerEvent event) {

@@ -27,6 +27,7 @@ import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.network.Topics;
+import io.grapevine.testing.JobSamples;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -69,7 +70,7 @@ class ProtocolVectorsTest {
   private static final Duration SLOT_TIME = Duration.ofSeconds(3);
   private static final ReservationId RESERVATION = new ReservationId(0x0123456789abcdefL);
   private static final Bytes DIGEST_KEY = Bytes.wrap(HEX.parseHex("0f1e2d3c4b5a6978".repeat(4)));
-  private static final Digest RESULT_DIGEST = Digest.keyed(DIGEST_KEY, PAYLOAD.bytes());
+  private static final Digest RESULT_DIGEST = JobSamples.keyedDigest(DIGEST_KEY, PAYLOAD.bytes());
   private static final AttemptId ATTEMPT = new AttemptId(JOB, 1);
   private static final Usage USAGE =
       new Usage(Duration.ofMillis(2), PAYLOAD.size(), PAYLOAD.size());
