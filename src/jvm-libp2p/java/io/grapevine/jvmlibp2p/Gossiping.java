@@ -1,9 +1,10 @@
 package io.grapevine.jvmlibp2p;
 
-import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.network.TopicReader;
+import io.grapevine.libp2p.pubsub.GossipService;
+import io.grapevine.libp2p.pubsub.TopicReader;
+import io.grapevine.libp2p.pubsub.TopicSnapshot;
 import io.libp2p.core.crypto.PrivKey;
 import io.libp2p.core.pubsub.MessageApi;
 import io.libp2p.core.pubsub.PubsubPublisherApi;
@@ -19,23 +20,21 @@ import io.libp2p.pubsub.gossip.builders.GossipParamsBuilder;
 import io.libp2p.pubsub.gossip.builders.GossipRouterBuilder;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * numbers begin at the time of day, own messages go to all subscribers, and subscriptions have a
  * limit.
  */
-final class Gossiping implements AutoCloseable {
+final class Gossiping implements GossipService {
   private static final Logger LOG = LoggerFactory.getLogger(Gossiping.class);
 
   private static final Duration CALL_WAIT = Duration.ofSeconds(5);
@@ -94,7 +93,8 @@ final class Gossiping implements AutoCloseable {
     return gossip;
   }
 
-  void subscribe(String topic, TopicReader reader) {
+  @Override
+  public void subscribe(String topic, TopicReader reader) {
     if (!joined.add(topic)) {
       throw new IllegalStateException("already subscribed to " + topic);
     }
@@ -104,12 +104,16 @@ final class Gossiping implements AutoCloseable {
   }
 
   /** Tells to how many subscribers; the library only tells whether to any. */
-  int publish(String topic, byte[] message) {
+  @Override
+  public int publish(String topic, byte[] message) {
     int subscribers = subscribers(topic).size();
     try {
-      await(publisher.publish(Unpooled.wrappedBuffer(message), new Topic(topic)));
+      Answers.await(
+          publisher.publish(Unpooled.wrappedBuffer(message), new Topic(topic)),
+          CALL_WAIT,
+          "publish");
       return Math.max(1, subscribers);
-    } catch (ExecutionException failure) {
+    } catch (IOException failure) {
       if (failure.getCause() instanceof NoPeersForOutboundMessageException) {
         return 0;
       }
@@ -117,49 +121,38 @@ final class Gossiping implements AutoCloseable {
     }
   }
 
-  List<PeerId> subscribers(String topic) {
+  @Override
+  public Set<PeerId> subscribers(String topic) {
     Topic wanted = new Topic(topic);
-    return peerTopics().entrySet().stream()
+    return answer(gossip.getPeerTopics()).entrySet().stream()
         .filter(entry -> entry.getValue().contains(wanted))
         .map(entry -> Translations.peerId(entry.getKey()))
+        .collect(Collectors.toSet());
+  }
+
+  @Override
+  public List<TopicSnapshot> topics() {
+    return joined.stream()
         .sorted()
+        .map(
+            topic ->
+                new TopicSnapshot(
+                    topic,
+                    answer(router.submitOnEventThread(() -> mesh(topic))),
+                    subscribers(topic)))
         .toList();
   }
 
-  /** The joined topics with their subscribers and their mesh. */
-  List<NetworkSnapshot.Topic> topics() {
-    Map<String, List<PeerId>> meshes = answer(router.submitOnEventThread(this::meshes));
-    return meshes.entrySet().stream()
-        .map(
-            entry ->
-                new NetworkSnapshot.Topic(
-                    entry.getKey(), subscribers(entry.getKey()), entry.getValue()))
-        .toList();
+  private Set<PeerId> mesh(String topic) {
+    return router.getMesh().getOrDefault(topic, Set.of()).stream()
+        .map(peer -> Translations.peerId(peer.getPeerId()))
+        .collect(Collectors.toSet());
   }
 
   @Override
   public void close() {
     routerThread.shutdownNow();
     readers.shutdownNow();
-  }
-
-  private Map<String, List<PeerId>> meshes() {
-    Map<String, List<PeerId>> meshes = new TreeMap<>();
-    router
-        .getMesh()
-        .forEach(
-            (topic, peers) ->
-                meshes.put(
-                    topic,
-                    peers.stream()
-                        .map(peer -> Translations.peerId(peer.getPeerId()))
-                        .sorted()
-                        .toList()));
-    return meshes;
-  }
-
-  private Map<io.libp2p.core.PeerId, Set<Topic>> peerTopics() {
-    return answer(gossip.getPeerTopics());
   }
 
   private CompletableFuture<ValidationResult> validated(
@@ -189,20 +182,9 @@ final class Gossiping implements AutoCloseable {
 
   private static <T> T answer(CompletableFuture<T> answer) {
     try {
-      return await(answer);
-    } catch (ExecutionException failure) {
+      return Answers.await(answer, CALL_WAIT, "ask the gossip router");
+    } catch (IOException failure) {
       throw new IllegalStateException("the gossip router failed", failure);
-    }
-  }
-
-  private static <T> T await(CompletableFuture<T> answer) throws ExecutionException {
-    try {
-      return answer.get(CALL_WAIT.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (TimeoutException late) {
-      throw new IllegalStateException("the gossip router did not answer within " + CALL_WAIT, late);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while waiting for the router", interrupted);
     }
   }
 }

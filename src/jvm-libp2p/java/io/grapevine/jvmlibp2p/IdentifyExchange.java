@@ -4,12 +4,14 @@ import com.google.protobuf.ByteString;
 import identify.pb.IdentifyOuterClass;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
-import io.grapevine.libp2p.peer.PeerId;
 import io.libp2p.core.Connection;
 import io.libp2p.core.ConnectionHandler;
 import io.libp2p.core.Host;
 import io.libp2p.protocol.Identify;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -22,13 +24,12 @@ final class IdentifyExchange implements ConnectionHandler {
 
   private final KeyPair keyPair;
   private final String agent;
-  private final AddressBook addressBook;
+  private final Map<Connection, String> agents = Collections.synchronizedMap(new WeakHashMap<>());
   private final Identify identify;
 
-  IdentifyExchange(KeyPair keyPair, String agent, AddressBook addressBook) {
+  IdentifyExchange(KeyPair keyPair, String agent) {
     this.keyPair = keyPair;
     this.agent = agent;
-    this.addressBook = addressBook;
     this.identify = new Identify(message(List.of(), List.of()));
   }
 
@@ -36,7 +37,12 @@ final class IdentifyExchange implements ConnectionHandler {
     return identify;
   }
 
-  /** Says from now on what holds now. */
+  /** The name that the other end gives its software; empty if unknown. */
+  String agent(Connection connection) {
+    return agents.getOrDefault(connection, "");
+  }
+
+  /** Updates the addresses and protocols in the answer. */
   void refresh(Host host, List<Multiaddr> addresses) {
     List<String> protocols =
         host.getProtocols().stream()
@@ -48,16 +54,13 @@ final class IdentifyExchange implements ConnectionHandler {
 
   @Override
   public void handleConnection(Connection connection) {
-    PeerId peer = Translations.peerId(connection.secureSession().getRemoteId());
-    addressBook.met(peer);
-    var _ = connection.closeFuture().thenRun(() -> addressBook.lost(peer));
     var asking = connection.muxerSession().createStream(List.of(identify));
     var _ =
         asking
             .getController()
             .thenCompose(controller -> controller.id())
             .orTimeout(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
-            .thenAccept(answer -> addressBook.identified(peer, answer.getAgentVersion()));
+            .thenAccept(answer -> agents.put(connection, answer.getAgentVersion()));
   }
 
   private IdentifyOuterClass.Identify message(List<Multiaddr> addresses, List<String> protocols) {

@@ -1,21 +1,23 @@
 package io.grapevine.jvmlibp2p;
 
-import io.grapevine.coordination.NetworkSnapshot;
+import io.grapevine.libp2p.host.ConnectionSnapshot;
 import io.grapevine.libp2p.host.ListenAddresses;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.PeerRecord;
+import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.AddressScope;
 import io.grapevine.network.PeerNetwork;
-import io.grapevine.network.TopicReader;
 import io.libp2p.core.Connection;
 import io.libp2p.core.Host;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -26,29 +28,21 @@ import org.slf4j.LoggerFactory;
  * bound stays unbounded: connections, half-open handshakes, streams of protocols that are not
  * Grapevine's, and the router's queue.
  */
-public final class JvmLibp2pNetwork implements PeerNetwork {
+public final class JvmLibp2pNetwork implements Swarm {
   private static final Logger LOG = LoggerFactory.getLogger(JvmLibp2pNetwork.class);
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
 
   private final KeyPair keyPair;
   private final Host host;
-  private final Gossiping gossiping;
   private final IdentifyExchange identifyExchange;
-  private final AddressBook addressBook;
+  private final AddressBook addressBook = new AddressBook();
   private volatile List<Multiaddr> addresses = List.of();
   private final Set<String> served = ConcurrentHashMap.newKeySet();
 
-  private JvmLibp2pNetwork(
-      KeyPair keyPair,
-      Host host,
-      Gossiping gossiping,
-      IdentifyExchange identifyExchange,
-      AddressBook addressBook) {
+  private JvmLibp2pNetwork(KeyPair keyPair, Host host, IdentifyExchange identifyExchange) {
     this.keyPair = keyPair;
     this.host = host;
-    this.gossiping = gossiping;
     this.identifyExchange = identifyExchange;
-    this.addressBook = addressBook;
   }
 
   /**
@@ -58,21 +52,20 @@ public final class JvmLibp2pNetwork implements PeerNetwork {
    * @param agent the name of the software that Identify tells
    * @throws IOException if it cannot listen there
    */
-  public static JvmLibp2pNetwork start(KeyPair keyPair, List<Multiaddr> listen, String agent)
+  public static PeerNetwork start(KeyPair keyPair, List<Multiaddr> listen, String agent)
       throws IOException {
     Gossiping gossiping = new Gossiping(Translations.privateKey(keyPair));
-    AddressBook addressBook = new AddressBook();
-    IdentifyExchange identifyExchange = new IdentifyExchange(keyPair, agent, addressBook);
+    IdentifyExchange identifyExchange = new IdentifyExchange(keyPair, agent);
     Host host = Hosts.build(keyPair, listen, identifyExchange, gossiping);
-    JvmLibp2pNetwork network =
-        new JvmLibp2pNetwork(keyPair, host, gossiping, identifyExchange, addressBook);
+    JvmLibp2pNetwork network = new JvmLibp2pNetwork(keyPair, host, identifyExchange);
     try {
       Answers.await(host.start(), CLOSE_LIMIT, "start");
       network.addresses = ListenAddresses.resolve(Translations.sockets(host.listenAddresses()));
       identifyExchange.refresh(host, network.addresses);
-      return network;
+      return new PeerNetwork(network, gossiping, Optional.empty());
     } catch (IOException failure) {
       network.close();
+      gossiping.close();
       throw failure;
     }
   }
@@ -88,17 +81,13 @@ public final class JvmLibp2pNetwork implements PeerNetwork {
   }
 
   @Override
-  public byte[] signedRecord() {
-    return new PeerRecord(self(), System.currentTimeMillis(), addresses()).seal(keyPair).encoded();
+  public SignedEnvelope signedRecord() {
+    return new PeerRecord(peerId(), System.currentTimeMillis(), addresses()).seal(keyPair);
   }
 
   @Override
-  public NetworkSnapshot view() {
-    List<NetworkSnapshot.Connection> connections =
-        host.getNetwork().getConnections().stream().map(this::connection).toList();
-    List<String> addresses =
-        addresses().stream().map(address -> address + "/p2p/" + self()).toList();
-    return new NetworkSnapshot(self(), addresses, connections, gossiping.topics());
+  public List<ConnectionSnapshot> connections() {
+    return host.getNetwork().getConnections().stream().map(this::connection).toList();
   }
 
   @Override
@@ -125,7 +114,7 @@ public final class JvmLibp2pNetwork implements PeerNetwork {
   }
 
   @Override
-  public void serve(ProtocolBinding binding) {
+  public void register(ProtocolBinding binding) {
     if (!served.add(binding.protocolId())) {
       throw new IllegalStateException(binding.protocolId() + " is served already");
     }
@@ -134,7 +123,7 @@ public final class JvmLibp2pNetwork implements PeerNetwork {
   }
 
   @Override
-  public Stream open(PeerId peer, String protocol, Duration limit) throws IOException {
+  public Stream open(PeerId peer, List<String> protocols, Duration limit) throws IOException {
     long deadline = System.nanoTime() + limit.toNanos();
     Connection connection =
         Answers.await(
@@ -143,31 +132,19 @@ public final class JvmLibp2pNetwork implements PeerNetwork {
                     Translations.peerId(peer), Translations.addresses(addressBook.addresses(peer))),
             limit,
             "connect with " + peer);
-    var opening = connection.muxerSession().createStream(List.of(new OpenedProtocol(protocol)));
+    var opening =
+        connection
+            .muxerSession()
+            .createStream(protocols.stream().map(OpenedProtocol::new).toList());
     try {
       return Answers.await(
           opening.getController(),
           Duration.ofNanos(Math.max(1, deadline - System.nanoTime())),
-          "open a stream of " + protocol + " to " + peer);
+          "open a stream of " + protocols + " to " + peer);
     } catch (IOException failure) {
       var _ = opening.getStream().thenCompose(io.libp2p.core.Stream::close);
       throw failure;
     }
-  }
-
-  @Override
-  public void subscribe(String topic, TopicReader reader) {
-    gossiping.subscribe(topic, reader);
-  }
-
-  @Override
-  public int publish(String topic, byte[] message) {
-    return gossiping.publish(topic, message);
-  }
-
-  @Override
-  public Set<PeerId> subscribers(String topic) {
-    return Set.copyOf(gossiping.subscribers(topic));
   }
 
   @Override
@@ -177,15 +154,14 @@ public final class JvmLibp2pNetwork implements PeerNetwork {
     } catch (IOException late) {
       LOG.warn("jvm-libp2p did not stop in order", late);
     }
-    gossiping.close();
   }
 
-  private NetworkSnapshot.Connection connection(Connection connection) {
+  private ConnectionSnapshot connection(Connection connection) {
     PeerId peer = Translations.peerId(connection.secureSession().getRemoteId());
-    return new NetworkSnapshot.Connection(
+    return new ConnectionSnapshot(
         peer,
-        Translations.address(connection.remoteAddress()).toString(),
+        Translations.address(connection.remoteAddress()),
         connection.isInitiator(),
-        addressBook.agent(peer));
+        identifyExchange.agent(connection));
   }
 }

@@ -7,7 +7,6 @@ import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.peer.PeerComponents;
 import io.grapevine.coordination.peer.PeerCoordination;
-import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.libp2p.discovery.DiscoveryConfig;
@@ -20,9 +19,9 @@ import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.resources.AccessList;
-import io.grapevine.network.HostPeerNetwork;
 import io.grapevine.network.Libp2pJobNetwork;
 import io.grapevine.network.NetworkConfig;
+import io.grapevine.network.PeerNetwork;
 import io.grapevine.network.Topics;
 import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.network.membership.Membership;
@@ -36,6 +35,7 @@ import java.security.SecureRandom;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,7 +52,6 @@ final class PeerFactory {
   private final NetworkProperties network;
   private final AccessList access;
   private final Membership membership;
-  private final PeeringProperties introductions;
   private final JobProperties jobs;
   private final WorkerProperties worker;
   private final HandlerCatalog catalog;
@@ -72,7 +71,6 @@ final class PeerFactory {
       NetworkProperties network,
       NetworkAccessProperties access,
       Membership membership,
-      PeeringProperties introductions,
       JobProperties jobs,
       WorkerProperties worker,
       HandlerCatalog catalog,
@@ -81,7 +79,6 @@ final class PeerFactory {
     this.network = network;
     this.access = access.toAccessList();
     this.membership = membership;
-    this.introductions = introductions;
     this.jobs = jobs;
     this.worker = worker;
     this.catalog = catalog;
@@ -141,9 +138,13 @@ final class PeerFactory {
 
     Host host = listen(identity, location, observers);
     PubSub pubSub = PubSub.start(host, gossip(), observers.network());
-    HostPeerNetwork peers = new HostPeerNetwork(host, pubSub);
+    Discovery discovery = new Discovery(host, pubSub::subscribers, location.discovery());
+    if (roles.contains(Role.REQUESTER)) {
+      catalog.concurrency().keySet().forEach(type -> discovery.want(Topics.offers(type)));
+    }
+    PeerNetwork peers = new PeerNetwork(host, pubSub, Optional.of(discovery));
     Libp2pJobNetwork exchange =
-        new Libp2pJobNetwork(peers, exchange(roles), observers.network(), observers.tracing());
+        new Libp2pJobNetwork(peers, exchange(), observers.network(), observers.tracing());
     PeerCoordination coordination =
         PeerCoordination.start(
             new PeerComponents(
@@ -164,10 +165,11 @@ final class PeerFactory {
     LedgerSync ledgerSync =
         LedgerSync.start(peers, ledger, new MonotonicClock(), observers.network());
     membership.serve(host, names);
+    discovery.start(observers.network()::peerDialled);
     return new Peer(
         host,
         pubSub,
-        Discovery.start(host, location.discovery()),
+        discovery,
         coordination,
         exchange.http(!network.open()),
         exchange.pace(coordination::workers),
@@ -221,14 +223,11 @@ final class PeerFactory {
         .withTopicFilter(Topics::isKnown);
   }
 
-  private NetworkConfig exchange(Set<Role> roles) {
-    Set<WorkType> requested =
-        roles.contains(Role.REQUESTER) ? catalog.concurrency().keySet() : Set.of();
+  private NetworkConfig exchange() {
     return new NetworkConfig(
         Math.toIntExact(worker.payloadSizeMax().toBytes()),
         Math.toIntExact(jobs.resultSizeMax().toBytes()),
-        jobs.allowedWorkers(),
-        introductions.toConfig(HostConfig.DEFAULT.trimming().downTo(), requested));
+        jobs.allowedWorkers());
   }
 
   private HandlerRunner runner(WorkerConfig work, PeerObservers observers) {
@@ -248,7 +247,7 @@ final class PeerFactory {
   /** Looks for at most as many peers as are left after connections were closed. */
   private DiscoveryConfig discovery(List<Multiaddr> bootstrap, boolean mdns) {
     try {
-      return DiscoveryConfig.of(bootstrap, mdns, HostConfig.DEFAULT.trimming().downTo());
+      return new DiscoveryConfig(bootstrap, mdns, HostConfig.DEFAULT.trimming().downTo());
     } catch (IllegalArgumentException wrong) {
       throw new StartupException(
           "grapevine.network.bootstrap does not fit: " + wrong.getMessage(), wrong);

@@ -64,7 +64,6 @@ final class SettingsCheck
           NetworkAccessProperties.class,
           NetworkProperties.class,
           PeerProperties.class,
-          PeeringProperties.class,
           RestProperties.class,
           StorageProperties.class,
           WebScrapeProperties.class,

@@ -1,6 +1,7 @@
 package io.grapevine.network;
 
 import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.BidCodec;
@@ -8,6 +9,7 @@ import io.grapevine.network.wire.BidMessage;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -28,13 +30,13 @@ final class BidSenders {
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(3);
   private static final Duration IDLE_LIMIT = Duration.ofSeconds(60);
 
-  private final PeerConnector connector;
+  private final Swarm host;
   private final NetworkObserver observer;
   private final Map<PeerId, Sender> senders = new HashMap<>();
   private boolean closed;
 
-  BidSenders(PeerConnector connector, NetworkObserver observer) {
-    this.connector = connector;
+  BidSenders(Swarm host, NetworkObserver observer) {
+    this.host = host;
     this.observer = observer;
   }
 
@@ -120,7 +122,7 @@ final class BidSenders {
     private void write(BidMessage message) throws IOException {
       Stream open = stream;
       if (open == null) {
-        open = connector.open(peer, Topics.BID_PROTOCOL, DIAL_LIMIT);
+        open = host.open(peer, List.of(Topics.BID_PROTOCOL), DIAL_LIMIT);
         stream = open;
       }
       open.output().write(LengthPrefixed.frame(BidCodec.encode(message)));

@@ -31,7 +31,6 @@ final class GossipPublisher {
   private static final Duration OUTCOME_INTERVAL = Duration.ofMillis(500);
 
   private final NetworkContext context;
-  private final PeerConnector connector;
   private final Set<WorkType> ownTypes;
   private final ExecutorService threads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("grapevine-gossip-", 0).factory());
@@ -41,9 +40,8 @@ final class GossipPublisher {
   private final Coalescer<Announcement> announcements =
       new Coalescer<>(threads, Duration.ZERO, 1, this::publishAnnouncements);
 
-  GossipPublisher(NetworkContext context, PeerConnector connector, Set<WorkType> ownTypes) {
+  GossipPublisher(NetworkContext context, Set<WorkType> ownTypes) {
     this.context = context;
-    this.connector = connector;
     this.ownTypes = ownTypes;
   }
 
@@ -87,12 +85,12 @@ final class GossipPublisher {
     if (own == 1) {
       context.events().offerHeard(offer);
     }
-    connector.wantWorkers(offer.type());
+    String topic = Topics.offers(offer.type());
+    context.network().discovery().ifPresent(discovery -> discovery.wantBriefly(topic));
     try {
-      String topic = Topics.offers(offer.type());
-      byte[] message = OfferCodec.encode(offer, context.network().signedRecord());
-      recipients += context.network().publish(topic, message);
-      subscribers += context.network().subscribers(topic).size();
+      byte[] message = OfferCodec.encode(offer, context.network().host().signedRecord().encoded());
+      recipients += context.network().gossip().publish(topic, message);
+      subscribers += context.network().gossip().subscribers(topic).size();
     } catch (IllegalStateException failure) {
       LOG.warn("An offer of {} could not be published", offer.type(), failure);
     }
@@ -104,14 +102,16 @@ final class GossipPublisher {
   }
 
   private void publishOutcomes(List<Outcome> batch) {
-    for (OutcomeEnvelope envelope : OutcomeCodec.seal(context.network().keyPair(), batch)) {
+    for (OutcomeEnvelope envelope : OutcomeCodec.seal(context.network().host().keyPair(), batch)) {
       context.events().outcomesHeard(envelope);
-      context.network().publish(Topics.OUTCOMES, envelope.signed().array());
+      context.network().gossip().publish(Topics.OUTCOMES, envelope.signed().array());
     }
   }
 
   private void publishAnnouncements(List<Announcement> batch) {
-    byte[] message = AnnouncementCodec.encode(batch.getLast(), context.network().signedRecord());
-    context.network().publish(Topics.PEERS, message);
+    byte[] message =
+        AnnouncementCodec.encode(
+            batch.getLast(), context.network().host().signedRecord().encoded());
+    context.network().gossip().publish(Topics.PEERS, message);
   }
 }

@@ -8,11 +8,13 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pubsub.TopicReader;
 import io.grapevine.network.wire.AnnouncementCodec;
 import io.grapevine.network.wire.OfferCodec;
 import io.grapevine.network.wire.OutcomeCodec;
 import java.time.Duration;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Receives offers, outcomes and announcements, and rejects those that break a rule. */
 final class GossipSubscriber {
@@ -20,11 +22,9 @@ final class GossipSubscriber {
   private static final Duration ADDRESS_LIFE = Duration.ofMinutes(10);
 
   private final NetworkContext context;
-  private final PeerConnector connector;
 
-  GossipSubscriber(NetworkContext context, PeerConnector connector) {
+  GossipSubscriber(NetworkContext context) {
     this.context = context;
-    this.connector = connector;
   }
 
   /** Joins the topics of these work types, of outcomes and of announcements. */
@@ -49,14 +49,26 @@ final class GossipSubscriber {
           AnnouncementCodec.Decoded decoded = AnnouncementCodec.decode(message, author);
           return () -> {
             context.events().announcementHeard(decoded.announcement());
-            connector.announced(decoded);
+            discover(decoded);
           };
         });
+  }
+
+  private void discover(AnnouncementCodec.Decoded decoded) {
+    PeerRecord signed = decoded.peerRecord();
+    if (signed != null) {
+      Set<String> topics =
+          decoded.announcement().workTypes().stream()
+              .map(Topics::offers)
+              .collect(Collectors.toSet());
+      context.network().discovery().ifPresent(discovery -> discovery.announced(signed, topics));
+    }
   }
 
   private void subscribe(String topic, TopicReader reader) {
     context
         .network()
+        .gossip()
         .subscribe(
             topic,
             (author, message) -> {
@@ -74,10 +86,10 @@ final class GossipSubscriber {
     Offer offer = decoded.offer();
     require(offer.requester().equals(author), "the offer is not its author's own");
     require(offer.type().equals(type), "the offer is on the topic of another type");
-    if (decoded.requesterRecord().size() > 0 && !context.network().isConnected(author)) {
+    if (decoded.requesterRecord().size() > 0 && !context.network().host().isConnected(author)) {
       PeerRecord peerRecord = PeerRecord.open(decoded.requesterRecord().array());
       require(peerRecord.peerId().equals(author), "the peer record is not its requester's own");
-      context.network().remember(peerRecord, ADDRESS_LIFE);
+      context.network().host().remember(peerRecord, ADDRESS_LIFE);
     }
     return offer;
   }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.transport.DeadlineInput;
@@ -18,6 +19,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
@@ -64,16 +66,14 @@ final class HttpTunnel implements PeerHttp {
   private static final Http1Config RESPONSE_LIMITS =
       Http1Config.custom().setMaxLineLength(16 << 10).setMaxHeaderCount(100).build();
 
-  private final PeerNetwork network;
-  private final PeerConnector connector;
+  private final Swarm host;
   private final boolean serves;
 
   /**
    * @param serves whether other peers may call this one
    */
-  HttpTunnel(PeerNetwork network, PeerConnector connector, boolean serves) {
-    this.network = network;
-    this.connector = connector;
+  HttpTunnel(Swarm host, boolean serves) {
+    this.host = host;
     this.serves = serves;
   }
 
@@ -85,7 +85,7 @@ final class HttpTunnel implements PeerHttp {
         new StringBuilder("%s %s HTTP/1.1\r\n".formatted(method, target))
             .append("Host: localhost\r\nConnection: close\r\n");
     headers.forEach((name, value) -> request.append("%s: %s\r\n".formatted(name, value)));
-    Stream stream = connector.open(peer, Topics.HTTP_PROTOCOL, DIAL_LIMIT);
+    Stream stream = host.open(peer, List.of(Topics.HTTP_PROTOCOL), DIAL_LIMIT);
     try {
       stream.output().write(request.append("\r\n").toString().getBytes(ISO_8859_1));
       stream.output().flush();
@@ -142,7 +142,7 @@ final class HttpTunnel implements PeerHttp {
       return;
     }
     UnixDomainSocketAddress address = UnixDomainSocketAddress.of(socket);
-    network.serve(
+    host.register(
         new ProtocolBinding(
             Topics.HTTP_PROTOCOL,
             STREAMS_PER_PEER,

@@ -34,7 +34,8 @@ final class IncomingAttempts {
   void start() {
     context
         .network()
-        .serve(
+        .host()
+        .register(
             new ProtocolBinding(
                 Topics.WORK_PROTOCOL,
                 STREAMS_PER_PEER,
@@ -43,7 +44,7 @@ final class IncomingAttempts {
 
   /** Opens a channel from this peer to its own worker. */
   WorkChannel openLocal() {
-    LocalChannel requester = new LocalChannel(context.network().self());
+    LocalChannel requester = new LocalChannel(context.network().host().peerId());
     LocalChannel worker = requester.otherEnd();
     Thread.ofVirtual()
         .name("grapevine-own-attempt")
@@ -81,7 +82,7 @@ final class IncomingAttempts {
   private void serve(WorkChannel channel, WorkMessage.Award first) throws IOException {
     // Not the attempt, which may have a second stream before the first one ends.
     String purpose = "work " + Thread.currentThread().threadId();
-    context.network().protect(channel.remotePeer(), purpose);
+    context.network().host().protect(channel.remotePeer(), purpose);
     try {
       WorkMessage.Award award = first;
       while (award != null) {
@@ -89,7 +90,7 @@ final class IncomingAttempts {
         channel.renew();
       }
     } finally {
-      context.network().unprotect(channel.remotePeer(), purpose);
+      context.network().host().unprotect(channel.remotePeer(), purpose);
     }
   }
 

@@ -36,7 +36,6 @@ public final class Libp2pJobNetwork implements JobNetwork {
 
   /** What exists from the start on. */
   private record Parts(
-      PeerConnector connector,
       BidReceiver bidReceiver,
       BidSenders bidSenders,
       OutgoingAttempts outgoing,
@@ -58,45 +57,48 @@ public final class Libp2pJobNetwork implements JobNetwork {
 
   @Override
   public PeerId self() {
-    return network.self();
+    return network.host().peerId();
   }
 
   @Override
   public void start(Set<WorkType> workTypes, NetworkEvents events) {
     Set<WorkType> ownTypes = Set.copyOf(workTypes);
     NetworkContext context = new NetworkContext(network, config, events, observer, tracing);
-    PeerConnector connector = new PeerConnector(network, config.peering(), ownTypes, observer);
+    for (WorkType type : ownTypes) {
+      network.discovery().ifPresent(discovery -> discovery.want(Topics.offers(type)));
+    }
     IncomingAttempts incoming = new IncomingAttempts(context);
     Parts started =
         new Parts(
-            connector,
             new BidReceiver(context),
-            new BidSenders(connector, observer),
+            new BidSenders(network.host(), observer),
             new OutgoingAttempts(
                 context,
                 (worker, limit) ->
                     worker.equals(self())
                         ? incoming.openLocal()
-                        : new StreamChannel(connector.open(worker, Topics.WORK_PROTOCOL, limit))),
+                        : new StreamChannel(
+                            network.host().open(worker, List.of(Topics.WORK_PROTOCOL), limit))),
             incoming,
-            new GossipPublisher(context, connector, ownTypes));
+            new GossipPublisher(context, ownTypes));
     parts = started;
-    network.addListener(
-        new PeerListener() {
-          @Override
-          public void peerConnected(PeerId peer) {
-            events.connectionChanged(peer, true);
-          }
+    network
+        .host()
+        .addListener(
+            new PeerListener() {
+              @Override
+              public void peerConnected(PeerId peer) {
+                events.connectionChanged(peer, true);
+              }
 
-          @Override
-          public void peerDisconnected(PeerId peer) {
-            events.connectionChanged(peer, false);
-          }
-        });
+              @Override
+              public void peerDisconnected(PeerId peer) {
+                events.connectionChanged(peer, false);
+              }
+            });
     started.bidReceiver().start();
     incoming.start();
-    new GossipSubscriber(context, connector).start(ownTypes);
-    connector.start();
+    new GossipSubscriber(context).start(ownTypes);
   }
 
   private Parts parts() {
@@ -113,7 +115,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
    * @param serves whether other peers may call this one
    */
   public PeerHttp http(boolean serves) {
-    return new HttpTunnel(network, parts().connector(), serves);
+    return new HttpTunnel(network.host(), serves);
   }
 
   /**
@@ -122,8 +124,8 @@ public final class Libp2pJobNetwork implements JobNetwork {
    * @param workers that have announced themselves recently
    */
   public SharedPace pace(Supplier<List<KnownPeer>> workers) {
-    PaceKeepers keepers = new PaceKeepers(self(), parts().connector(), workers);
-    network.serve(keepers.binding(observer));
+    PaceKeepers keepers = new PaceKeepers(self(), network.host(), workers);
+    network.host().register(keepers.binding(observer));
     return keepers;
   }
 
@@ -199,7 +201,6 @@ public final class Libp2pJobNetwork implements JobNetwork {
   public void close() {
     Parts started = parts;
     if (started != null) {
-      started.connector().close();
       started.publisher().close();
       long deadline = System.nanoTime() + CLOSE_LIMIT.toNanos();
       started.outgoing().close(deadline);

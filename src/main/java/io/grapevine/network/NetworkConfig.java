@@ -1,7 +1,6 @@
 package io.grapevine.network;
 
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.network.peering.PeeringConfig;
 import java.util.Set;
 
 /**
@@ -10,10 +9,8 @@ import java.util.Set;
  * @param payloadSizeMax largest payload that this peer accepts as a worker, in bytes
  * @param resultSizeMax largest result that this peer accepts as a requester, in bytes
  * @param allowedWorkers the only peers that may work for this one; empty for all
- * @param peering limits for dialling peers that announce themselves
  */
-public record NetworkConfig(
-    int payloadSizeMax, int resultSizeMax, Set<PeerId> allowedWorkers, PeeringConfig peering) {
+public record NetworkConfig(int payloadSizeMax, int resultSizeMax, Set<PeerId> allowedWorkers) {
   /** Copies the set. */
   public NetworkConfig {
     allowedWorkers = Set.copyOf(allowedWorkers);

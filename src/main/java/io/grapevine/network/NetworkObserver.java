@@ -20,7 +20,7 @@ public interface NetworkObserver extends HostObserver, PubSubObserver {
   /** Outcomes were read from the ledger of another peer, known ones included. */
   default void outcomesFetched(int outcomes) {}
 
-  /** The dial of a peer that had announced itself ended. */
+  /** A dial of discovery ended. */
   default void peerDialled(boolean reached) {}
 
   /** A bid, refusal or rejection could not be sent, or a bid came from a peer that may not work. */

@@ -10,6 +10,7 @@ import io.grapevine.job.SharedPace;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
@@ -60,7 +61,7 @@ final class PaceKeepers implements SharedPace {
   private static final Duration SILENCE = Duration.ofMinutes(1);
 
   private final PeerId self;
-  private final PeerConnector connector;
+  private final Swarm host;
   private final Supplier<List<KnownPeer>> workers;
   private final InstantSource clock = new MonotonicClock();
   private final Turns<Digest> turns = new Turns<>(SUBJECTS_MAX);
@@ -75,9 +76,9 @@ final class PaceKeepers implements SharedPace {
   /**
    * @param workers those that have announced themselves recently
    */
-  PaceKeepers(PeerId self, PeerConnector connector, Supplier<List<KnownPeer>> workers) {
+  PaceKeepers(PeerId self, Swarm host, Supplier<List<KnownPeer>> workers) {
     this.self = self;
-    this.connector = connector;
+    this.host = host;
     this.workers = workers;
   }
 
@@ -161,7 +162,7 @@ final class PaceKeepers implements SharedPace {
   }
 
   private Duration ask(PeerId keeper, Digest subject, Duration interval) throws IOException {
-    try (Stream stream = connector.open(keeper, Topics.PACE_PROTOCOL, ANSWER_LIMIT)) {
+    try (Stream stream = host.open(keeper, List.of(Topics.PACE_PROTOCOL), ANSWER_LIMIT)) {
       stream.readTimeout(ANSWER_LIMIT);
       TurnRequest request =
           TurnRequest.newBuilder()

@@ -1,7 +1,6 @@
 /**
  * Jobs over libp2p. {@link io.grapevine.network.Libp2pJobNetwork} is the adapter between the
- * coordination of jobs and a libp2p network, which is behind the port {@link
- * io.grapevine.network.PeerNetwork}.
+ * coordination of jobs and a libp2p stack, the {@link io.grapevine.network.PeerNetwork}.
  *
  * <ul>
  *   <li>{@code GossipPublisher} and {@code GossipSubscriber}: offers, outcomes and announcements
@@ -9,8 +8,6 @@
  *   <li>{@code OutgoingAttempts} and {@code IncomingAttempts}: one {@code WorkChannel} for each
  *       attempt, seen by the requester and by the worker
  *   <li>{@code HttpTunnel}: HTTP between peers
- *   <li>{@code PeerConnector}: connections with peers that announced themselves; {@code peering}
- *       decides with which ones
  *   <li>{@code wire}: codecs; {@code ledgersync}: outcomes that gossip did not deliver; {@code
  *       membership}: the key of a private network
  * </ul>

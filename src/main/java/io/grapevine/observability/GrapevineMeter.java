@@ -61,7 +61,7 @@ public enum GrapevineMeter {
   OUTCOMES_READ(COUNTER, "Outcomes read from the ledgers of other peers, known ones included"),
   OUTCOMES_DROPPED(COUNTER, "Outcomes that came faster than the ledger could be written"),
   PEERS_KNOWN(GAUGE, "Peers in the directory"),
-  INTRODUCTIONS(COUNTER, "Dials of peers that had announced themselves: reached or failed", "end"),
+  DISCOVERY_DIALS(COUNTER, "Dials of peers that discovery has found: reached or failed", "end"),
   WATCHES(GAUGE, "Jobs that clients watch"),
   EVENTS_WAITING(GAUGE, "Events that wait for the loop thread"),
   EVENTS_DROPPED(COUNTER, "Events that were dropped because the mailbox was full", "kind"),

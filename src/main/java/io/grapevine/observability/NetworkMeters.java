@@ -2,9 +2,9 @@ package io.grapevine.observability;
 
 import static io.grapevine.observability.GrapevineMeter.ANSWERS_DROPPED;
 import static io.grapevine.observability.GrapevineMeter.CONNECTIONS_OPENED;
+import static io.grapevine.observability.GrapevineMeter.DISCOVERY_DIALS;
 import static io.grapevine.observability.GrapevineMeter.GOSSIP;
 import static io.grapevine.observability.GrapevineMeter.GOSSIP_MESH_SIZE;
-import static io.grapevine.observability.GrapevineMeter.INTRODUCTIONS;
 import static io.grapevine.observability.GrapevineMeter.NETWORK;
 import static io.grapevine.observability.GrapevineMeter.NETWORK_REFUSALS;
 import static io.grapevine.observability.GrapevineMeter.OUTCOMES_READ;
@@ -112,7 +112,7 @@ public final class NetworkMeters implements NetworkObserver {
 
   @Override
   public void peerDialled(boolean reached) {
-    INTRODUCTIONS.increment(registry, reached ? "reached" : "failed");
+    DISCOVERY_DIALS.increment(registry, reached ? "reached" : "failed");
   }
 
   @Override

@@ -129,7 +129,7 @@ class PackageArrowsArchTest {
           with(
               STACK,
               "libp2p.pubsub",
-              "libp2p.gossip",
+              "libp2p.discovery",
               "coordination",
               "ledger",
               "scheduler",
@@ -143,10 +143,6 @@ class PackageArrowsArchTest {
   @ArchTest
   static final ArchRule membershipSeesKeys =
       only("membership", "job", "libp2p.peer", "libp2p.pnet", "libp2p.multiformats");
-
-  @ArchTest
-  static final ArchRule peeringSeesJob =
-      only("network.peering", "job", "libp2p.peer", "libp2p.multiformats", "libp2p.resources");
 
   @ArchTest
   static final ArchRule workIsAnAdapterOnHandlers =

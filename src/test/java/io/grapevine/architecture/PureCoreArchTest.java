@@ -35,7 +35,6 @@ class PureCoreArchTest {
     "io.grapevine.job..",
     "io.grapevine.limits..",
     "io.grapevine.membership..",
-    "io.grapevine.network.peering..",
     "io.grapevine.libp2p.gossip..",
     "io.grapevine.libp2p.multistream..",
     "io.grapevine.libp2p.noise..",

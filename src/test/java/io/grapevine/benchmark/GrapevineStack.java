@@ -11,7 +11,6 @@ import io.grapevine.libp2p.multiformats.Multihash;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
-import io.grapevine.libp2p.pubsub.Verdict;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -110,8 +109,7 @@ public final class GrapevineStack implements Stack {
     @Override
     public void join(String topic, Consumer<byte[]> received) {
       PubSub started = PubSub.start(host, GossipConfig.DEFAULT, PubSubObserver.NOOP);
-      started.subscribe(
-          topic, message -> Verdict.ACCEPT, message -> received.accept(message.payload()));
+      started.subscribe(topic, (_, message) -> () -> received.accept(message));
       pubSub = started;
     }
 

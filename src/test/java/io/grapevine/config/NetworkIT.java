@@ -14,7 +14,6 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
-import io.grapevine.libp2p.pubsub.Verdict;
 import io.grapevine.testing.DocumentedCode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -374,8 +373,7 @@ class NetworkIT {
                 .build();
         host.start();
         pubSub = PubSub.start(host, GossipConfig.DEFAULT, PubSubObserver.NOOP);
-        pubSub.subscribe(
-            topic, message -> Verdict.ACCEPT, message -> overheard.add(message.payload()));
+        pubSub.subscribe(topic, (_, message) -> () -> overheard.add(message));
         host.connect(requester.peerId(), requester.addresses(), PATIENCE);
       } catch (IOException broken) {
         throw new UncheckedIOException(broken);

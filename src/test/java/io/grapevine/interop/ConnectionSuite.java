@@ -3,6 +3,7 @@ package io.grapevine.interop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.libp2p.host.HostProbe;
 import io.grapevine.libp2p.host.HostRefusal;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import java.io.IOException;
@@ -130,7 +131,7 @@ abstract class ConnectionSuite extends InteropSuite {
   }
 
   private void pingBothWays(OwnPeer own) throws IOException {
-    assertThat(own.host().ping(foreign().id(), LIMIT)).isPositive();
+    assertThat(HostProbe.ping(own.host(), foreign().id(), LIMIT)).isPositive();
     JsonNode answer = foreign().command("ping", own.id(), Map.of());
     assertThat(answer.path("roundTripMillis").asInt(-1)).isNotNegative();
     assertThat(own.refusals())

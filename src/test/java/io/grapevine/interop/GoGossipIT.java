@@ -2,7 +2,10 @@ package io.grapevine.interop;
 
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.libp2p.host.ConnectionSnapshot;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 /** {@link GossipSuite} with go-libp2p. */
@@ -24,16 +27,19 @@ class GoGossipIT extends GossipSuite {
       bothDial(own, foreign);
       meet(own, foreign);
       talk(own, foreign, " at once " + round);
-      await().atMost(LIMIT).until(() -> isSettled(own));
+      awaitSettled(own);
       awaitMesh(own, foreign);
       talk(own, foreign, " in the end " + round);
       own.close();
     }
   }
 
-  /** By now a connection that is not needed has been given up and is gone. */
-  private static boolean isSettled(OwnPeer own) {
-    return own.host().connections().stream()
-        .allMatch(connection -> connection.age().compareTo(SETTLED) > 0);
+  /** Waits until a connection that is not needed has been given up and is gone. */
+  private static void awaitSettled(OwnPeer own) {
+    AtomicReference<List<ConnectionSnapshot>> before = new AtomicReference<>(List.of());
+    await()
+        .atMost(LIMIT)
+        .during(SETTLED)
+        .until(own.host()::connections, now -> now.equals(before.getAndSet(now)));
   }
 }

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.libp2p.host.DialException;
+import io.grapevine.libp2p.host.HostProbe;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.libp2p.pnet.PrivateNetwork;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -22,19 +24,19 @@ class JsPrivateNetworkIT extends InteropSuite {
   @Test
   void membersDialEachOther() throws IOException {
     PeerProcess foreign = member(key);
-    OwnPeer dialling = closing(OwnPeer.start(PrivateNetwork.of(key)));
+    OwnPeer dialling = closing(OwnPeer.start(networkOf(key)));
     weDial(dialling, foreign);
-    assertThat(dialling.host().ping(foreign.id(), LIMIT)).isPositive();
+    assertThat(HostProbe.ping(dialling.host(), foreign.id(), LIMIT)).isPositive();
 
-    OwnPeer listening = closing(OwnPeer.start(PrivateNetwork.of(key)));
+    OwnPeer listening = closing(OwnPeer.start(networkOf(key)));
     theyDial(foreign, listening);
-    assertThat(listening.host().ping(foreign.id(), LIMIT)).isPositive();
+    assertThat(HostProbe.ping(listening.host(), foreign.id(), LIMIT)).isPositive();
   }
 
   @Test
   void strangerIsKeptOutOnBothSides() throws IOException {
     PeerProcess foreign = member(key);
-    PrivateNetwork other = PrivateNetwork.of(PreSharedKey.generate(new SecureRandom()));
+    PrivateNetwork other = networkOf(PreSharedKey.generate(new SecureRandom()));
     OwnPeer stranger = closing(OwnPeer.start(other));
 
     assertThatThrownBy(() -> stranger.host().connect(foreign.address(), LIMIT))
@@ -51,5 +53,9 @@ class JsPrivateNetworkIT extends InteropSuite {
 
   private PeerProcess member(PreSharedKey network) throws IOException {
     return foreign(Map.of("networkKey", network.toFileText()));
+  }
+
+  private static PrivateNetwork networkOf(PreSharedKey key) {
+    return () -> List.of(key);
   }
 }

@@ -18,7 +18,6 @@ import io.grapevine.libp2p.pnet.PrivateNetwork;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
 import io.grapevine.libp2p.pubsub.ReceivedMessage;
-import io.grapevine.libp2p.pubsub.Verdict;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
@@ -112,7 +111,7 @@ final class OwnPeer implements AutoCloseable {
 
   /** Subscribes; what comes is found in {@link #received}. */
   void subscribe(String topic) {
-    gossip().subscribe(topic, message -> Verdict.ACCEPT, received::add);
+    ReceivedMessage.subscribe(gossip(), topic, received::add);
   }
 
   List<ReceivedMessage> received() {

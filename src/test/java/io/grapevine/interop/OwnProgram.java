@@ -10,7 +10,6 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.ReceivedMessage;
-import io.grapevine.libp2p.pubsub.Verdict;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -131,7 +130,7 @@ final class OwnProgram {
         yield Map.of("peerId", peer.host().connect(address, LIMIT).toString());
       }
       case "subscribe" -> {
-        peer.gossip().subscribe(topic, message -> Verdict.ACCEPT, this::emitMessage);
+        ReceivedMessage.subscribe(peer.gossip(), topic, this::emitMessage);
         yield Map.of();
       }
       case "publish" -> {
@@ -150,7 +149,6 @@ final class OwnProgram {
             "event", "message",
             "topic", message.topic(),
             "author", message.author().toString(),
-            "from", message.from().toString(),
             "payload", Base64.getEncoder().encodeToString(message.payload())));
   }
 

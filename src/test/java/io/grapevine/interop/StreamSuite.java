@@ -3,6 +3,7 @@ package io.grapevine.interop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.libp2p.host.HostProbe;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
@@ -136,7 +137,7 @@ abstract class StreamSuite extends InteropSuite {
       link.connectTo(port);
       Multiaddr address = Multiaddr.parse("/ip4/127.0.0.1/tcp/" + link.port());
       own.host().connect(foreign.id(), List.of(address), LIMIT);
-      assertThat(own.host().ping(foreign.id(), LIMIT)).isGreaterThanOrEqualTo(ONE_WAY);
+      assertThat(HostProbe.ping(own.host(), foreign.id(), LIMIT)).isGreaterThanOrEqualTo(ONE_WAY);
       assertThat(timed("we upload", () -> own.upload(foreign.id(), OwnPeer.SINK, BODY, BODY_LIMIT)))
           .isEqualTo(BODY_DIGEST);
       assertThat(
@@ -179,8 +180,8 @@ abstract class StreamSuite extends InteropSuite {
     long most = 0;
     Duration slowestPing = Duration.ZERO;
     while (!result.isDone()) {
-      most = Math.max(most, own.host().bufferedBytes());
-      Duration ping = own.host().ping(foreign().id(), LIMIT);
+      most = Math.max(most, HostProbe.bufferedBytes(own.host()));
+      Duration ping = HostProbe.ping(own.host(), foreign().id(), LIMIT);
       slowestPing = ping.compareTo(slowestPing) > 0 ? ping : slowestPing;
     }
     assertThat(result.get(1, TimeUnit.SECONDS)).isEqualTo(BODY_DIGEST);
@@ -210,8 +211,6 @@ abstract class StreamSuite extends InteropSuite {
   }
 
   private static void awaitNoStreams(OwnPeer own) {
-    await()
-        .atMost(LIMIT)
-        .untilAsserted(() -> assertThat(own.host().connections().getFirst().streams()).isZero());
+    await().atMost(LIMIT).untilAsserted(() -> assertThat(HostProbe.streams(own.host())).isZero());
   }
 }

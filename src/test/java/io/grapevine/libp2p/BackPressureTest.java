@@ -5,6 +5,7 @@ import static io.grapevine.libp2p.LoopbackPeers.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.libp2p.LoopbackPeers.LoopbackPeer;
+import io.grapevine.libp2p.host.HostProbe;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.yamux.YamuxConfig;
 import java.io.IOException;
@@ -56,7 +57,7 @@ class BackPressureTest {
     CompletableFuture<Void> writer = inBackground(() -> write(written));
     eventually(() -> assertThat(read).hasValue(BYTES / 2));
     // Nothing moves any more: all that can wait somewhere is waiting.
-    eventually(() -> assertThat(receiver.host.bufferedBytes()).isPositive());
+    eventually(() -> assertThat(HostProbe.bufferedBytes(receiver.host)).isPositive());
     long slowest = 0;
     for (int i = 0; i < 200; i++) {
       long start = System.nanoTime();
@@ -67,8 +68,8 @@ class BackPressureTest {
     long window = YamuxConfig.DEFAULT.maxReceiveWindow();
     assertThat(written.get() - read.get())
         .isBetween(YamuxConfig.WINDOW_BYTES / 2L, window + 4 * CHUNK);
-    assertThat(receiver.host.bufferedBytes()).isLessThanOrEqualTo(window);
-    assertThat(sender.host.bufferedBytes()).isLessThanOrEqualTo(4 * CHUNK);
+    assertThat(HostProbe.bufferedBytes(receiver.host)).isLessThanOrEqualTo(window);
+    assertThat(HostProbe.bufferedBytes(sender.host)).isLessThanOrEqualTo(4 * CHUNK);
     assertThat(slowest).isLessThan(TimeUnit.SECONDS.toNanos(1));
 
     readOn.countDown();
@@ -83,14 +84,14 @@ class BackPressureTest {
       stuck.add(fill(sender, receiver));
       stuck.add(fill(receiver, sender));
     }
-    eventually(() -> assertThat(sender.host.bufferedBytes()).isGreaterThan(8 * CHUNK));
-    eventually(() -> assertThat(receiver.host.bufferedBytes()).isGreaterThan(8 * CHUNK));
+    eventually(() -> assertThat(HostProbe.bufferedBytes(sender.host)).isGreaterThan(8 * CHUNK));
+    eventually(() -> assertThat(HostProbe.bufferedBytes(receiver.host)).isGreaterThan(8 * CHUNK));
 
     for (int i = 0; i < 20; i++) {
       assertThat(sender.ask(receiver, new byte[] {1})).hasSize(1);
       assertThat(receiver.ask(sender, new byte[] {2})).hasSize(1);
     }
-    assertThat(sender.host.ping(receiver.id(), SOON)).isPositive();
+    assertThat(HostProbe.ping(sender.host, receiver.id(), SOON)).isPositive();
     stuck.forEach(Stream::reset);
   }
 

@@ -14,7 +14,6 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
 import io.grapevine.libp2p.pubsub.ReceivedMessage;
-import io.grapevine.libp2p.pubsub.Verdict;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
@@ -88,7 +87,7 @@ final class LoopbackPeers implements AutoCloseable {
     }
 
     LoopbackPeer subscribe() {
-      pubSub.subscribe(TOPIC, message -> Verdict.ACCEPT, received::add);
+      ReceivedMessage.subscribe(pubSub, TOPIC, received::add);
       return this;
     }
 

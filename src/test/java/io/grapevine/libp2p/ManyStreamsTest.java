@@ -9,6 +9,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.grapevine.libp2p.LoopbackPeers.LoopbackPeer;
+import io.grapevine.libp2p.host.HostProbe;
 import io.grapevine.libp2p.host.Stream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -65,9 +66,10 @@ class ManyStreamsTest {
       }
     }
 
-    eventually(() -> assertThat(client.host.connections().getFirst().streams()).isLessThan(4));
-    eventually(() -> assertThat(server.host.connections().getFirst().streams()).isLessThan(4));
-    assertThat(client.host.bufferedBytes() + server.host.bufferedBytes()).isZero();
+    eventually(() -> assertThat(HostProbe.streams(client.host)).isLessThan(4));
+    eventually(() -> assertThat(HostProbe.streams(server.host)).isLessThan(4));
+    assertThat(HostProbe.bufferedBytes(client.host) + HostProbe.bufferedBytes(server.host))
+        .isZero();
     assertThat(client.host.connections()).hasSize(1);
     assertThat(log.list).filteredOn(e -> e.getLevel().isGreaterOrEqual(Level.INFO)).isEmpty();
   }
@@ -86,8 +88,8 @@ class ManyStreamsTest {
     }
 
     assertThat(client.ask(server, new byte[] {9})).containsExactly(9);
-    eventually(() -> assertThat(client.host.connections().getFirst().streams()).isLessThan(4));
-    eventually(() -> assertThat(server.host.connections().getFirst().streams()).isLessThan(4));
+    eventually(() -> assertThat(HostProbe.streams(client.host)).isLessThan(4));
+    eventually(() -> assertThat(HostProbe.streams(server.host)).isLessThan(4));
   }
 
   private void storm(int worker) {

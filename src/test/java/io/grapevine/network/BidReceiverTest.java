@@ -29,7 +29,7 @@ class BidReceiverTest {
       new BidReceiver(
           new NetworkContext(
               network,
-              new NetworkConfig(1, 1, Set.of(FRIEND), Networks.CONFIG.peering()),
+              new NetworkConfig(1, 1, Set.of(FRIEND)),
               events,
               new NetworkObserver() {
                 @Override

@@ -43,7 +43,7 @@ class EarlyPayloadTest {
 
   @BeforeEach
   void connect() throws IOException {
-    network.serve(new ProtocolBinding(Topics.WORK_PROTOCOL, 1, this::serve));
+    network.host().register(new ProtocolBinding(Topics.WORK_PROTOCOL, 1, this::serve));
     stream = requester.open(network, Topics.WORK_PROTOCOL);
   }
 

@@ -9,6 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
 import io.grapevine.job.JobStatus;
+import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.PeerRecord;
@@ -40,7 +41,7 @@ class HostileAnnouncementTest {
 
   private final List<AutoCloseable> open = new ArrayList<>();
   private final TestPeer hub = opened(TestPeer.requester(Networks.OWN));
-  private final Logger logger = (Logger) LoggerFactory.getLogger(PeerConnector.class);
+  private final Logger logger = (Logger) LoggerFactory.getLogger(Discovery.class);
   private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
 
   HostileAnnouncementTest() throws IOException {}
@@ -134,14 +135,14 @@ class HostileAnnouncementTest {
   /** Listens on loopback like the others, and says that it is elsewhere. */
   private PeerNetwork publicPeer() throws IOException {
     Host host = Networks.host();
-    host.connect(hub.id(), hub.network.addresses(), LIMIT);
+    host.connect(hub.id(), hub.network.host().addresses(), LIMIT);
     host.announceAddresses(List.of(Multiaddr.parse("/ip4/203.0.113.9/tcp/4001")));
     return Networks.own(host);
   }
 
   private RawPeer liar() throws IOException {
     RawPeer liar = opened(new RawPeer());
-    liar.host.connect(hub.id(), hub.network.addresses(), LIMIT);
+    liar.host.connect(hub.id(), hub.network.host().addresses(), LIMIT);
     return liar;
   }
 

@@ -23,7 +23,6 @@ import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.UnsignedVarint;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.libp2p.pubsub.Verdict;
 import io.grapevine.network.wire.BidMessage;
 import io.grapevine.network.wire.OfferCodec;
 import io.grapevine.network.wire.OutcomeCodec;
@@ -190,11 +189,14 @@ abstract class HostilePeersContract {
   void jobGoesToTheNextWorkerIfAResultDoesNotFitItsReceipt() throws Exception {
     hostile.serve(Topics.WORK_PROTOCOL, this::cheat);
     hostile.bidForEverything();
-    hostile.host.connect(requester.id(), requester.network.addresses(), LIMIT);
+    hostile.host.connect(requester.id(), requester.network.host().addresses(), LIMIT);
     mayFinish.countDown();
     await()
         .atMost(LIMIT)
-        .until(() -> requester.network.subscribers(Topics.offers(ScriptedRunner.ECHO)).size() == 2);
+        .until(
+            () ->
+                requester.network.gossip().subscribers(Topics.offers(ScriptedRunner.ECHO)).size()
+                    == 2);
     Job job = untilTheHostileOneIsTried();
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(job.worker()).isEqualTo(worker.id());
@@ -208,11 +210,14 @@ abstract class HostilePeersContract {
   void jobGoesToTheNextWorkerIfAResultComesBeforeTheConfirmation() throws Exception {
     hostile.serve(Topics.WORK_PROTOCOL, HostilePeersContract::rush);
     hostile.bidForEverything();
-    hostile.host.connect(requester.id(), requester.network.addresses(), LIMIT);
+    hostile.host.connect(requester.id(), requester.network.host().addresses(), LIMIT);
     mayFinish.countDown();
     await()
         .atMost(LIMIT)
-        .until(() -> requester.network.subscribers(Topics.offers(ScriptedRunner.ECHO)).size() == 2);
+        .until(
+            () ->
+                requester.network.gossip().subscribers(Topics.offers(ScriptedRunner.ECHO)).size()
+                    == 2);
     Job job = untilTheHostileOneIsTried();
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(job.worker()).isEqualTo(worker.id());
@@ -263,7 +268,7 @@ abstract class HostilePeersContract {
   void gossipRevealsNoDigestOfAPayloadOrResult() throws Exception {
     List<byte[]> heard = new CopyOnWriteArrayList<>();
     for (String topic : List.of(Topics.offers(ScriptedRunner.ECHO), Topics.OUTCOMES)) {
-      hostile.pubSub.subscribe(topic, _ -> Verdict.ACCEPT, message -> heard.add(message.payload()));
+      hostile.pubSub.subscribe(topic, (_, message) -> () -> heard.add(message));
     }
     meet();
     mayFinish.countDown();
@@ -287,8 +292,8 @@ abstract class HostilePeersContract {
   }
 
   private void meet() throws IOException {
-    hostile.host.connect(requester.id(), requester.network.addresses(), LIMIT);
-    hostile.host.connect(worker.id(), worker.network.addresses(), LIMIT);
+    hostile.host.connect(requester.id(), requester.network.host().addresses(), LIMIT);
+    hostile.host.connect(worker.id(), worker.network.host().addresses(), LIMIT);
   }
 
   private void jobIsDone() throws InterruptedException {

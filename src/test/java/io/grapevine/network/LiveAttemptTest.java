@@ -35,7 +35,7 @@ class LiveAttemptTest {
 
   private final RecordedEvents events = new RecordedEvents();
   private final PeerNetwork network = Networks.OWN.start();
-  private final LocalChannel requester = new LocalChannel(network.self());
+  private final LocalChannel requester = new LocalChannel(network.host().peerId());
   private final LocalChannel worker = requester.otherEnd();
   private Bytes digestKey;
 
@@ -60,7 +60,7 @@ class LiveAttemptTest {
                     null,
                     null),
                 ATTEMPT,
-                network.self(),
+                network.host().peerId(),
                 new ReservationId(7),
                 0,
                 LIMIT,
@@ -92,7 +92,8 @@ class LiveAttemptTest {
     digest.add(PIECE);
     Usage usage = new Usage(Duration.ofMillis(1), 1, digest.size());
     Bytes receipt =
-        ReceiptCodec.seal(network.keyPair(), ATTEMPT, network.self(), digest.finish(), usage)
+        ReceiptCodec.seal(
+                network.host().keyPair(), ATTEMPT, network.host().peerId(), digest.finish(), usage)
             .envelope();
     worker.send(OUTPUT);
     worker.send(

@@ -1,24 +1,24 @@
 package io.grapevine.network;
 
+import io.grapevine.libp2p.discovery.Discovery;
+import io.grapevine.libp2p.discovery.DiscoveryConfig;
 import io.grapevine.libp2p.gossip.GossipConfig;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
-import io.grapevine.network.peering.PeeringConfig;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** Starts networks, each on a port of its own on loopback, for the contract to be tried on. */
 @FunctionalInterface
 public interface Networks {
   /** The limits of a peer without settings. */
-  NetworkConfig CONFIG =
-      new NetworkConfig(
-          8 << 20, 16 << 20, Set.of(), new PeeringConfig(6, 60, 4_096, 320, Set.of()));
+  NetworkConfig CONFIG = new NetworkConfig(8 << 20, 16 << 20, Set.of());
 
   /** On the own stack. */
   Networks OWN = () -> own(KeyPair.generate(new SecureRandom()));
@@ -37,7 +37,10 @@ public interface Networks {
 
   /** On this host of the own stack. */
   static PeerNetwork own(Host host) {
-    return new HostPeerNetwork(host, PubSub.start(host, GossipConfig.DEFAULT, PubSubObserver.NOOP));
+    PubSub gossip = PubSub.start(host, GossipConfig.DEFAULT, PubSubObserver.NOOP);
+    Discovery discovery =
+        new Discovery(host, gossip::subscribers, new DiscoveryConfig(List.of(), false, 320));
+    return new PeerNetwork(host, gossip, Optional.of(discovery));
   }
 
   /** A host of the own stack, started. */

@@ -18,6 +18,7 @@ import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -38,7 +39,8 @@ final class OutgoingFixture implements AutoCloseable {
       new OutgoingAttempts(
           new NetworkContext(
               network, Networks.CONFIG, events, NetworkObserver.NONE, JobTracing.NONE),
-          (peer, limit) -> new StreamChannel(network.open(peer, Topics.WORK_PROTOCOL, limit)));
+          (peer, limit) ->
+              new StreamChannel(network.host().open(peer, List.of(Topics.WORK_PROTOCOL), limit)));
 
   /** The streams that were opened to the worker and not taken yet. */
   final BlockingQueue<Stream> opened = new LinkedBlockingQueue<>();
@@ -47,7 +49,7 @@ final class OutgoingFixture implements AutoCloseable {
 
   OutgoingFixture() throws IOException {
     worker.serve(Topics.WORK_PROTOCOL, this::serve);
-    network.connect(worker.id(), worker.host.addresses(), PATIENT);
+    network.host().connect(worker.id(), worker.host.addresses(), PATIENT);
   }
 
   private void serve(Stream stream) {
@@ -116,7 +118,11 @@ final class OutgoingFixture implements AutoCloseable {
     Usage usage = new Usage(Duration.ofMillis(1), award.payloadSize(), result.size());
     var receipt =
         ReceiptCodec.seal(
-            worker.host.keyPair(), award.attempt(), network.self(), digest.finish(), usage);
+            worker.host.keyPair(),
+            award.attempt(),
+            network.host().peerId(),
+            digest.finish(),
+            usage);
     RawPeer.send(stream, new WorkMessage.Confirmation());
     RawPeer.send(
         stream,

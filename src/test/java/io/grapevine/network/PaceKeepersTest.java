@@ -87,7 +87,8 @@ class PaceKeepersTest {
         peers
             .get(0)
             .network
-            .open(peers.get(1).id(), Topics.PACE_PROTOCOL, Duration.ofSeconds(10))) {
+            .host()
+            .open(peers.get(1).id(), List.of(Topics.PACE_PROTOCOL), Duration.ofSeconds(10))) {
       stream.output().write(LengthPrefixed.frame(greedy));
       stream.output().flush();
       assertThatThrownBy(() -> LengthPrefixed.read(stream.input(), 64))

@@ -14,6 +14,7 @@ import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pubsub.TopicReader;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -72,8 +73,8 @@ abstract class PeerNetworkContract {
     opened.output().write(1);
     opened.output().flush();
     Stream accepted = served.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
-    assertThat(opened.remotePeer()).isEqualTo(bob.self());
-    assertThat(accepted.remotePeer()).isEqualTo(alice.self());
+    assertThat(opened.remotePeer()).isEqualTo(bob.host().peerId());
+    assertThat(accepted.remotePeer()).isEqualTo(alice.host().peerId());
     assertThat(List.of(opened.protocol(), accepted.protocol())).containsOnly(PROTOCOL);
   }
 
@@ -221,7 +222,7 @@ abstract class PeerNetworkContract {
 
   @Test
   void streamsBeyondTheLimitOfTheirProtocolAreReset() throws Exception {
-    bob.serve(new ProtocolBinding(PROTOCOL, 2, PeerNetworkContract::echo));
+    bob.host().register(new ProtocolBinding(PROTOCOL, 2, PeerNetworkContract::echo));
     meet();
     Stream first = open();
     Stream second = open();
@@ -238,7 +239,8 @@ abstract class PeerNetworkContract {
     meet();
     assertThatThrownBy(
             () -> {
-              Stream stream = alice.open(bob.self(), "/unheard-of/1", LIMIT);
+              Stream stream =
+                  alice.host().open(bob.host().peerId(), List.of("/unheard-of/1"), LIMIT);
               stream.output().flush();
               stream.input().read();
             })
@@ -248,32 +250,33 @@ abstract class PeerNetworkContract {
   @Test
   void dialOfAnUnreachablePeerFailsInTime() throws Exception {
     PeerNetwork gone = start();
-    List<Multiaddr> addresses = gone.addresses();
+    List<Multiaddr> addresses = gone.host().addresses();
     gone.close();
-    assertThatThrownBy(() -> alice.connect(gone.self(), addresses, LIMIT))
+    assertThatThrownBy(() -> alice.host().connect(gone.host().peerId(), addresses, LIMIT))
         .isInstanceOf(IOException.class);
-    assertThatThrownBy(() -> alice.open(gone.self(), PROTOCOL, LIMIT))
+    assertThatThrownBy(() -> alice.host().open(gone.host().peerId(), List.of(PROTOCOL), LIMIT))
         .isInstanceOf(IOException.class);
   }
 
   @Test
   void anotherPeerAtTheAddressIsRefused() throws Exception {
     PeerNetwork carol = start();
-    assertThatThrownBy(() -> alice.connect(carol.self(), bob.addresses(), LIMIT))
+    assertThatThrownBy(
+            () -> alice.host().connect(carol.host().peerId(), bob.host().addresses(), LIMIT))
         .isInstanceOf(IOException.class);
-    assertThat(alice.isConnected(carol.self())).isFalse();
+    assertThat(alice.host().isConnected(carol.host().peerId())).isFalse();
   }
 
   @Test
   void peerIsDialledAtTheAddressesThatItSigned() throws Exception {
     serve(PeerNetworkContract::echo);
-    PeerRecord signed = PeerRecord.open(bob.signedRecord());
-    assertThat(signed.peerId()).isEqualTo(bob.self());
-    assertThat(signed.addresses()).isEqualTo(bob.addresses());
+    PeerRecord signed = PeerRecord.open(bob.host().signedRecord().encoded());
+    assertThat(signed.peerId()).isEqualTo(bob.host().peerId());
+    assertThat(signed.addresses()).isEqualTo(bob.host().addresses());
     PeerNetwork carol = start();
-    carol.remember(signed, Duration.ofMinutes(1));
-    carol.remember(new PeerRecord(bob.self(), 0, List.of()), Duration.ofMinutes(1));
-    answers(carol.open(bob.self(), PROTOCOL, LIMIT));
+    carol.host().remember(signed, Duration.ofMinutes(1));
+    carol.host().remember(new PeerRecord(bob.host().peerId(), 0, List.of()), Duration.ofMinutes(1));
+    answers(carol.host().open(bob.host().peerId(), List.of(PROTOCOL), LIMIT));
   }
 
   @Test
@@ -285,13 +288,13 @@ abstract class PeerNetworkContract {
     assertThatThrownBy(() -> stream.input().readAllBytes())
         .isInstanceOf(IOException.class)
         .isNotInstanceOf(SocketTimeoutException.class);
-    await().atMost(LIMIT).until(() -> !alice.isConnected(bob.self()));
+    await().atMost(LIMIT).until(() -> !alice.host().isConnected(bob.host().peerId()));
   }
 
   @Test
   void viewShowsConnectionsAndTopics() throws Exception {
-    alice.subscribe(TOPIC, hearing(new LinkedBlockingQueue<>()));
-    bob.subscribe(TOPIC, hearing(new LinkedBlockingQueue<>()));
+    alice.gossip().subscribe(TOPIC, hearing(new LinkedBlockingQueue<>()));
+    bob.gossip().subscribe(TOPIC, hearing(new LinkedBlockingQueue<>()));
     meet();
     await()
         .atMost(LIMIT)
@@ -302,33 +305,34 @@ abstract class PeerNetworkContract {
                   .singleElement()
                   .satisfies(
                       connection -> {
-                        assertThat(connection.peerId()).isEqualTo(bob.self());
+                        assertThat(connection.peerId()).isEqualTo(bob.host().peerId());
                         assertThat(connection.outbound()).isTrue();
                         assertThat(connection.agent()).isNotEmpty();
                       });
               assertThat(view.topics())
                   .containsExactly(
-                      new NetworkSnapshot.Topic(TOPIC, List.of(bob.self()), List.of(bob.self())));
+                      new NetworkSnapshot.Topic(
+                          TOPIC, List.of(bob.host().peerId()), List.of(bob.host().peerId())));
             });
     assertThat(alice.view().addresses())
         .isNotEmpty()
-        .allMatch(address -> address.endsWith("/p2p/" + alice.self()));
+        .allMatch(address -> address.endsWith("/p2p/" + alice.host().peerId()));
   }
 
   @Test
   void messageReachesItsSubscribersAndNotItsAuthor() throws Exception {
     BlockingQueue<HeardMessage> atAlice = new LinkedBlockingQueue<>();
     BlockingQueue<HeardMessage> atBob = new LinkedBlockingQueue<>();
-    alice.subscribe(TOPIC, hearing(atAlice));
-    bob.subscribe(TOPIC, hearing(atBob));
-    bob.subscribe(TOPIC + "/other", hearing(atBob));
+    alice.gossip().subscribe(TOPIC, hearing(atAlice));
+    bob.gossip().subscribe(TOPIC, hearing(atBob));
+    bob.gossip().subscribe(TOPIC + "/other", hearing(atBob));
     meet();
-    await().atMost(LIMIT).until(() -> alice.subscribers(TOPIC).size() == 1);
-    assertThat(alice.publish(TOPIC, "hello".getBytes(UTF_8))).isEqualTo(1);
+    await().atMost(LIMIT).until(() -> alice.gossip().subscribers(TOPIC).size() == 1);
+    assertThat(alice.gossip().publish(TOPIC, "hello".getBytes(UTF_8))).isEqualTo(1);
     HeardMessage heard = heard(atBob);
-    assertThat(heard.author()).isEqualTo(alice.self());
+    assertThat(heard.author()).isEqualTo(alice.host().peerId());
     assertThat(heard.payload()).isEqualTo("hello".getBytes(UTF_8));
-    bob.publish(TOPIC, "back".getBytes(UTF_8));
+    bob.gossip().publish(TOPIC, "back".getBytes(UTF_8));
     assertThat(heard(atAlice).payload()).isEqualTo("back".getBytes(UTF_8));
     assertThat(atAlice).isEmpty();
     assertThat(atBob).isEmpty();
@@ -337,17 +341,17 @@ abstract class PeerNetworkContract {
   @Test
   void messagePublishedRightAfterConnectingIsDelivered() throws Exception {
     BlockingQueue<HeardMessage> atBob = new LinkedBlockingQueue<>();
-    bob.subscribe(TOPIC, hearing(atBob));
+    bob.gossip().subscribe(TOPIC, hearing(atBob));
     meet();
-    await().atMost(LIMIT).until(() -> alice.publish(TOPIC, new byte[] {1}) > 0);
-    assertThat(heard(atBob).author()).isEqualTo(alice.self());
+    await().atMost(LIMIT).until(() -> alice.gossip().publish(TOPIC, new byte[] {1}) > 0);
+    assertThat(heard(atBob).author()).isEqualTo(alice.host().peerId());
   }
 
   @Test
   void messageWithoutSubscribersHasNoRecipients() throws Exception {
     meet();
-    assertThat(alice.publish(TOPIC, new byte[] {1})).isZero();
-    assertThat(alice.subscribers(TOPIC)).isEmpty();
+    assertThat(alice.gossip().publish(TOPIC, new byte[] {1})).isZero();
+    assertThat(alice.gossip().subscribers(TOPIC)).isEmpty();
   }
 
   @Test
@@ -355,41 +359,42 @@ abstract class PeerNetworkContract {
     PeerNetwork carol = start();
     BlockingQueue<HeardMessage> atCarol = new LinkedBlockingQueue<>();
     CountDownLatch rejected = new CountDownLatch(1);
-    alice.subscribe(TOPIC, hearing(new LinkedBlockingQueue<>()));
-    bob.subscribe(
-        TOPIC,
-        (_, message) -> {
-          if (message[0] == 0) {
-            rejected.countDown();
-            throw new MalformedException("not like this");
-          }
-          return () -> {};
-        });
-    carol.subscribe(TOPIC, hearing(atCarol));
+    alice.gossip().subscribe(TOPIC, hearing(new LinkedBlockingQueue<>()));
+    bob.gossip()
+        .subscribe(
+            TOPIC,
+            (_, message) -> {
+              if (message[0] == 0) {
+                rejected.countDown();
+                throw new MalformedException("not like this");
+              }
+              return () -> {};
+            });
+    carol.gossip().subscribe(TOPIC, hearing(atCarol));
     meet();
-    carol.connect(bob.self(), bob.addresses(), LIMIT);
+    carol.host().connect(bob.host().peerId(), bob.host().addresses(), LIMIT);
     await()
         .atMost(LIMIT)
         .until(
             () ->
-                alice.subscribers(TOPIC).size() == 1
+                alice.gossip().subscribers(TOPIC).size() == 1
                     && bob.view().topics().getFirst().mesh().size() == 2);
-    alice.publish(TOPIC, new byte[] {0});
+    alice.gossip().publish(TOPIC, new byte[] {0});
     assertThat(rejected.await(LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
-    alice.publish(TOPIC, new byte[] {1});
+    alice.gossip().publish(TOPIC, new byte[] {1});
     HeardMessage first = heard(atCarol);
     assertThat(first.payload()).containsExactly(1);
-    assertThat(first.author()).isEqualTo(alice.self());
+    assertThat(first.author()).isEqualTo(alice.host().peerId());
   }
 
   @Test
   void nothingIsServedOrJoinedTwice() {
-    bob.serve(new ProtocolBinding(PROTOCOL, 1, PeerNetworkContract::echo));
+    bob.host().register(new ProtocolBinding(PROTOCOL, 1, PeerNetworkContract::echo));
     assertThatIllegalStateException()
-        .isThrownBy(() -> bob.serve(new ProtocolBinding(PROTOCOL, 1, _ -> {})));
-    bob.subscribe(TOPIC, hearing(new LinkedBlockingQueue<>()));
+        .isThrownBy(() -> bob.host().register(new ProtocolBinding(PROTOCOL, 1, _ -> {})));
+    bob.gossip().subscribe(TOPIC, hearing(new LinkedBlockingQueue<>()));
     assertThatIllegalStateException()
-        .isThrownBy(() -> bob.subscribe(TOPIC, hearing(new LinkedBlockingQueue<>())));
+        .isThrownBy(() -> bob.gossip().subscribe(TOPIC, hearing(new LinkedBlockingQueue<>())));
   }
 
   final PeerNetwork start() throws IOException {
@@ -399,16 +404,16 @@ abstract class PeerNetworkContract {
   }
 
   final void meet() throws IOException {
-    alice.connect(bob.self(), bob.addresses(), LIMIT);
+    alice.host().connect(bob.host().peerId(), bob.host().addresses(), LIMIT);
   }
 
   final void serve(StreamHandler handler) throws IOException {
-    bob.serve(new ProtocolBinding(PROTOCOL, 16, handler));
+    bob.host().register(new ProtocolBinding(PROTOCOL, 16, handler));
     meet();
   }
 
   final Stream open() throws IOException {
-    Stream stream = alice.open(bob.self(), PROTOCOL, LIMIT);
+    Stream stream = alice.host().open(bob.host().peerId(), List.of(PROTOCOL), LIMIT);
     stream.readTimeout(LIMIT);
     return stream;
   }

@@ -18,7 +18,6 @@ import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
-import io.grapevine.libp2p.pubsub.Verdict;
 import io.grapevine.network.wire.BidCodec;
 import io.grapevine.network.wire.BidMessage;
 import io.grapevine.network.wire.OfferCodec;
@@ -76,8 +75,7 @@ public final class RawPeer implements AutoCloseable {
   void bidForEverything() {
     pubSub.subscribe(
         Topics.offers(ScriptedRunner.ECHO),
-        message -> Verdict.ACCEPT,
-        message -> Thread.startVirtualThread(() -> bidFor(message.payload())));
+        (_, message) -> () -> Thread.startVirtualThread(() -> bidFor(message)));
   }
 
   Stream open(PeerId peer, String protocol) throws IOException {
@@ -86,8 +84,8 @@ public final class RawPeer implements AutoCloseable {
 
   /** Connects with a peer and opens a stream. */
   Stream open(PeerNetwork peer, String protocol) throws IOException {
-    host.connect(peer.self(), peer.addresses(), Duration.ofSeconds(5));
-    return open(peer.self(), protocol);
+    host.connect(peer.host().peerId(), peer.host().addresses(), Duration.ofSeconds(5));
+    return open(peer.host().peerId(), protocol);
   }
 
   static void send(Stream stream, WorkMessage message) throws IOException {

@@ -42,7 +42,7 @@ final class TestPeer implements AutoCloseable {
   /** Protocols and topics on which something was refused. */
   final List<String> complaints = new CopyOnWriteArrayList<>();
 
-  /** When dials of peers that had announced themselves failed, by {@link System#nanoTime}. */
+  /** When dials of discovery failed, by {@link System#nanoTime}. */
   final List<Long> unreached = new CopyOnWriteArrayList<>();
 
   private TestPeer(Networks networks, UnaryOperator<PeerComponentsBuilder> change)
@@ -53,6 +53,7 @@ final class TestPeer implements AutoCloseable {
         new PeerComponentsBuilder(exchange, new InMemoryJobJournal(), new EmptyCatalog());
     coordination =
         PeerCoordination.start(change.apply(setup.bounds(draining(DRAIN_LIMIT))).build());
+    network.discovery().ifPresent(discovery -> discovery.start(new Complaints()::peerDialled));
   }
 
   static TestPeer requester(Networks networks) throws IOException {
@@ -105,11 +106,11 @@ final class TestPeer implements AutoCloseable {
   }
 
   PeerId id() {
-    return network.self();
+    return network.host().peerId();
   }
 
   void connect(TestPeer other) throws IOException {
-    network.connect(other.id(), other.network.addresses(), Duration.ofSeconds(5));
+    network.host().connect(other.id(), other.network.host().addresses(), Duration.ofSeconds(5));
   }
 
   JobId submit(WorkType type, String text, @Nullable Duration timeout) {

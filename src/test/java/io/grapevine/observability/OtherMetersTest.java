@@ -58,8 +58,8 @@ class OtherMetersTest {
     meters.peerDialled(true);
     meters.peerDialled(false);
 
-    assertThat(count("grapevine.introductions", "end", "reached")).isEqualTo(2);
-    assertThat(count("grapevine.introductions", "end", "failed")).isEqualTo(1);
+    assertThat(count("grapevine.discovery.dials", "end", "reached")).isEqualTo(2);
+    assertThat(count("grapevine.discovery.dials", "end", "failed")).isEqualTo(1);
   }
 
   @Test

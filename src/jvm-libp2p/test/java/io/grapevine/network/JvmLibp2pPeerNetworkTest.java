@@ -27,6 +27,6 @@ class JvmLibp2pPeerNetworkTest extends PeerNetworkContract {
     assertThatThrownBy(() -> writeUntilThereIsNoRoom(stream))
         .isInstanceOf(SocketException.class)
         .hasMessageContaining("reset");
-    assertThat(alice.isConnected(bob.self())).isTrue();
+    assertThat(alice.host().isConnected(bob.host().peerId())).isTrue();
   }
 }

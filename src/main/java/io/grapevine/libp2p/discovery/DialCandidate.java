@@ -1,24 +1,29 @@
 package io.grapevine.libp2p.discovery;
 
+import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A peer, or an address of an unknown peer, that can be dialled.
  *
  * @param addresses where it may be, without peer id
+ * @param topics to which it has announced to subscribe
+ * @param sequence of its announced peer record, which grows with each restart; otherwise 0
  */
-record DialCandidate(Target target, List<Multiaddr> addresses, Source source) {
+record DialCandidate(
+    Target target, List<Multiaddr> addresses, Source source, Set<String> topics, long sequence) {
 
   DialCandidate {
     addresses = List.copyOf(addresses);
   }
 
   static DialCandidate ofPeer(PeerId peer, List<Multiaddr> addresses, Source source) {
-    return new DialCandidate(new Target.ToPeer(peer), addresses, source);
+    return new DialCandidate(new Target.ToPeer(peer), addresses, source, Set.of(), 0);
   }
 
   /** The candidate at an address, with or without a peer id at its end. */
@@ -29,6 +34,19 @@ record DialCandidate(Target target, List<Multiaddr> addresses, Source source) {
         peer.isPresent()
             ? new Target.ToPeer(PeerId.decode(peer.get()))
             : new Target.ToAddress(place);
-    return new DialCandidate(target, List.of(place), source);
+    return new DialCandidate(target, List.of(place), source, Set.of(), 0);
+  }
+
+  static DialCandidate announced(PeerRecord signed, Set<String> topics) {
+    return new DialCandidate(
+        new Target.ToPeer(signed.peerId()),
+        signed.addresses(),
+        Source.ANNOUNCED,
+        Set.copyOf(topics),
+        signed.sequence());
+  }
+
+  DialCandidate at(Target other, List<Multiaddr> places) {
+    return new DialCandidate(other, places, source, topics, sequence);
   }
 }

@@ -1,21 +1,25 @@
 package io.grapevine.libp2p.discovery;
 
-import io.grapevine.libp2p.discovery.LocalPeer.Connected;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.resources.SourceAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Random;
+import java.util.SequencedMap;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -23,20 +27,39 @@ import org.jspecify.annotations.Nullable;
  * Decides which candidates to dial and when. It has no clock, thread or socket. For one caller at a
  * time.
  *
- * <p>Candidates are dialled while fewer peers than wanted are connected, in the order of their
- * {@link Source} and at random within one source, so that a thousand peers behind one name do not
- * all dial the same twenty. Configured addresses are always dialled. Each candidate has its own
- * back-off.
+ * <p>Configured addresses are always dialled. Announced peers are dialled while a wanted topic has
+ * too few subscribers, and all others while the host has too few peers. So a large network does not
+ * become a full mesh. The choice is random, so that a thousand peers do not dial the same twenty.
+ *
+ * <p>Each {@link Source} has its own entries and limits. So a flood from one source displaces no
+ * other, and an address never gains the trust of another source.
  */
 final class DialTable {
-  /** Time after which a candidate is removed if no source offers it again; configured ones stay. */
-  static final Duration FORGET_AFTER = Duration.ofMinutes(10);
+  /** Connected peers from which on names, the local network and former peers lead to no dial. */
+  static final int PEERS_WANTED = 20;
 
-  /** Pause after a dial that reached a peer of another network. */
-  static final Duration FOREIGN_PAUSE = Duration.ofMinutes(10);
+  /**
+   * Connected peers of each wanted topic, and in all, from which on no announced peer is dialled.
+   */
+  static final int SUBSCRIBERS_WANTED = 6;
+
+  /**
+   * Subscribers of a topic that this host has dialled itself. All others may belong to one
+   * attacker. Gossip has D_out for the same reason.
+   */
+  static final int OUTBOUND_MIN = 2;
+
+  /** Dials of one source at a time. */
+  static final int DIALS_MAX = 8;
+
+  /** Candidates of one source. */
+  static final int CANDIDATES_MAX = 4_096;
 
   /** Most addresses kept of one candidate; the latest ones win. */
   static final int ADDRESSES_MAX = 8;
+
+  /** Pause after a dial that reached a peer of another network. */
+  static final Duration FOREIGN_PAUSE = Duration.ofMinutes(10);
 
   /** How long the peer that answered at an address is assumed to be still there. */
   static final Duration ANSWER_TRUST = Duration.ofMinutes(5);
@@ -44,220 +67,287 @@ final class DialTable {
   /** A connection that ends sooner counts as a failure, so that flapping slows down. */
   static final Duration STABLE_AFTER = Duration.ofSeconds(30);
 
-  private final DiscoveryConfig config;
+  /** Shortest time between two new peer records that clear the failures. */
+  private static final Duration CLEARED_EVERY = Duration.ofMinutes(1);
+
+  /** One announced peer is dialled each second on average, and this many at once after a pause. */
+  private static final int ANNOUNCED_BURST = 15;
+
   private final PeerId self;
+  private final int peersMax;
   private final RandomGenerator random;
-  private final Map<Target, Entry> entries = new LinkedHashMap<>();
 
-  private static final class Entry {
+  /** Within a source, the entry with the oldest offer comes first. */
+  private final Map<Source, SequencedMap<Target, Entry>> entries = new EnumMap<>(Source.class);
+
+  private final Set<Entry> running = new LinkedHashSet<>();
+  private Instant announcedDueAt = Instant.MIN;
+
+  /**
+   * The connections of the host at one moment.
+   *
+   * @param peers all of them; true for those with a connection that this host dialled
+   * @param places addresses that need no dial, because it is known which peer listens there: the
+   *     host itself, or a connected peer that states the address and connects from its IP address
+   * @param subscribers of each wanted topic
+   */
+  record Connected(
+      Map<PeerId, Boolean> peers, Set<Multiaddr> places, Map<String, Set<PeerId>> subscribers) {}
+
+  private final class Entry {
     private DialCandidate candidate;
-    private Instant lastOffered;
-    private Instant dueAt;
-    private boolean inFlight;
+    private Instant offeredAt = Instant.MIN;
+    private Instant dueAt = Instant.MIN;
+    private Instant clearedAt = Instant.MIN;
     private int failures;
+    private @Nullable Instant connectedAt;
     private @Nullable PeerId answered;
-    private Instant answeredAt = Instant.EPOCH;
+    private Instant answeredAt = Instant.MIN;
 
-    Entry(DialCandidate candidate, Instant now) {
+    Entry(DialCandidate candidate) {
       this.candidate = candidate;
-      lastOffered = now;
+    }
+
+    /** Updates the addresses; true if a new peer record has ended the pause. */
+    boolean renew(DialCandidate next, Instant now) {
+      offeredAt = now;
+      boolean isNewer = next.sequence() > candidate.sequence();
+      if (isNewer) {
+        candidate = next;
+      } else if (next.sequence() == candidate.sequence() && !next.equals(candidate)) {
+        Set<Multiaddr> both = new LinkedHashSet<>(next.addresses());
+        both.addAll(candidate.addresses());
+        candidate = next.at(next.target(), both.stream().limit(ADDRESSES_MAX).toList());
+      }
+      if (!isNewer || now.isBefore(clearedAt.plus(CLEARED_EVERY))) {
+        return false;
+      }
+      clearedAt = now;
+      failures = 0;
       dueAt = now;
+      return true;
     }
 
-    Source source() {
-      return candidate.source();
-    }
-
-    void offered(DialCandidate again, Instant now) {
-      lastOffered = now;
-      LinkedHashSet<Multiaddr> addresses = new LinkedHashSet<>(again.addresses());
-      addresses.addAll(candidate.addresses());
-      candidate =
-          new DialCandidate(
-              candidate.target(),
-              addresses.stream().limit(ADDRESSES_MAX).toList(),
-              again.source().compareTo(source()) < 0 ? again.source() : source());
-    }
-
-    boolean isDue(Instant now) {
-      return !inFlight && !now.isBefore(dueAt);
+    /** Starts a pause if the connection has ended. */
+    void observe(Connected connected, Instant now) {
+      if (isConnected(connected, now)) {
+        connectedAt = connectedAt == null ? now : connectedAt;
+      } else if (connectedAt != null) {
+        failures = now.isBefore(connectedAt.plus(STABLE_AFTER)) ? failures + 1 : 0;
+        connectedAt = null;
+        pause(now);
+      }
     }
 
     /** Whether the peer behind this candidate is connected, or is this host. */
-    boolean isConnected(Connected connected, Instant now) {
+    private boolean isConnected(Connected connected, Instant now) {
       return switch (candidate.target()) {
-        case Target.ToPeer(PeerId peer) -> connected.peers().contains(peer);
-        case Target.ToAddress(Multiaddr address) -> {
-          PeerId peer = answered;
-          yield connected.places().contains(address)
-              || (peer != null
-                  && now.isBefore(answeredAt.plus(ANSWER_TRUST))
-                  && (peer.equals(connected.self()) || connected.peers().contains(peer)));
-        }
+        case Target.ToPeer(PeerId peer) -> connected.peers().containsKey(peer);
+        case Target.ToAddress(Multiaddr address) ->
+            connected.places().contains(address)
+                || (answered != null
+                    && now.isBefore(answeredAt.plus(ANSWER_TRUST))
+                    && (self.equals(answered) || connected.peers().containsKey(answered)));
       };
     }
 
-    boolean isBehind(PeerId peer) {
-      return switch (candidate.target()) {
-        case Target.ToPeer(PeerId wanted) -> wanted.equals(peer);
-        case Target.ToAddress ignored -> answered != null && answered.equals(peer);
-      };
+    /** The pause is random, so that peers that lost the same network do not return in step. */
+    void pause(Instant now) {
+      long longest = candidate.source().pause(failures).toMillis();
+      dueAt = now.plusMillis(random.nextLong(longest / 2, longest + 1));
+    }
+
+    boolean isIdle() {
+      return connectedAt == null && !running.contains(this);
+    }
+
+    boolean isStale(Instant now) {
+      return candidate.source() != Source.BOOTSTRAP
+          && !now.isBefore(offeredAt.plus(candidate.source().life()))
+          && !running.contains(this);
     }
   }
 
-  DialTable(DiscoveryConfig config, PeerId self, RandomGenerator random) {
-    this.config = config;
+  /**
+   * @param peersMax connected peers from which on only configured addresses are dialled
+   */
+  DialTable(PeerId self, int peersMax, RandomGenerator random) {
     this.self = self;
+    this.peersMax = peersMax;
     this.random = random;
   }
 
-  /** Adds or refreshes a candidate. A full table keeps the better ones. */
-  void offer(DialCandidate candidate, Instant now) {
+  /**
+   * Adds or refreshes a candidate. A full source loses its oldest idle one.
+   *
+   * @return whether this may lead to a dial
+   */
+  boolean offer(DialCandidate candidate, Instant now) {
     if (candidate.addresses().isEmpty()) {
-      return;
+      return false;
     }
     if (candidate.target().equals(new Target.ToPeer(self))) {
       // Perhaps another process with a copy of this host's key, which the handshake detects.
       for (Multiaddr address : candidate.addresses()) {
-        offer(
-            new DialCandidate(new Target.ToAddress(address), List.of(address), candidate.source()),
-            now);
+        offer(candidate.at(new Target.ToAddress(address), List.of(address)), now);
       }
-      return;
+      return true;
     }
-    Entry entry = entries.get(candidate.target());
-    if (entry != null) {
-      entry.offered(candidate, now);
-    } else if (entries.size() < config.candidatesMax() || makeRoom(candidate.source())) {
-      entries.put(candidate.target(), new Entry(candidate, now));
+    SequencedMap<Target, Entry> ofSource = entries(candidate.source());
+    Entry known = ofSource.get(candidate.target());
+    Entry entry = known == null ? new Entry(candidate) : known;
+    ofSource.putLast(candidate.target(), entry);
+    if (ofSource.size() > CANDIDATES_MAX) {
+      ofSource.values().stream()
+          .filter(Entry::isIdle)
+          .findFirst()
+          .ifPresent(oldest -> ofSource.remove(oldest.candidate.target()));
     }
+    return entry.renew(candidate, now) || known == null;
   }
 
   /** The candidates to dial now. Each counts as running until its result is recorded. */
   List<DialCandidate> due(Connected connected, Instant now) {
-    removeStale(now);
-    Set<Multiaddr> placesUnderWay = new HashSet<>();
-    int underWay = 0;
-    for (Entry entry : entries.values()) {
-      if (entry.inFlight) {
-        underWay++;
-        placesUnderWay.addAll(entry.candidate.addresses());
-      }
-    }
-    int wanted = config.connectionsTarget() - connected.peers().size() - underWay;
     List<DialCandidate> dials = new ArrayList<>();
-    for (Entry entry : inOrder()) {
-      List<Multiaddr> addresses = entry.candidate.addresses();
-      boolean hasRoom = underWay + dials.size() < config.dialsMax();
-      boolean isWanted = entry.source() == Source.BOOTSTRAP || dials.size() < wanted;
-      if (hasRoom
-          && isWanted
-          && entry.isDue(now)
-          && !entry.isConnected(connected, now)
-          // The same peer may be offered by address and by id: one dial of a place is enough.
-          && Collections.disjoint(placesUnderWay, addresses)) {
-        entry.inFlight = true;
-        dials.add(entry.candidate);
-        placesUnderWay.addAll(addresses);
+    for (Source source : Source.values()) {
+      entries(source).values().removeIf(entry -> entry.isStale(now));
+      entries(source).values().forEach(entry -> entry.observe(connected, now));
+      while (running(one -> one.source() == source) < DIALS_MAX) {
+        Optional<Entry> next = next(source, connected, now);
+        if (next.isEmpty()) {
+          break;
+        }
+        running.add(next.get());
+        dials.add(next.get().candidate);
       }
     }
     return dials;
   }
 
   /** Records that a peer answered, perhaps this host itself. */
-  void succeeded(Target target, PeerId answered, Instant now) {
-    Entry entry = entries.get(target);
-    if (entry != null) {
-      entry.inFlight = false;
-      entry.answered = answered;
-      entry.answeredAt = now;
-      entry.dueAt = now.plus(config.backoff().initial());
-    }
+  void succeeded(DialCandidate candidate, PeerId answered, Instant now) {
+    Entry entry = ended(candidate);
+    entry.answered = answered;
+    entry.answeredAt = now;
+    entry.connectedAt = now;
   }
 
-  /** Records a failed dial; returns the number of failures in a row. */
-  int failed(Target target, Instant now) {
-    Entry entry = entries.get(target);
-    if (entry == null) {
-      return 1;
-    }
-    entry.inFlight = false;
+  /** Records a failed dial. */
+  void failed(DialCandidate candidate, Instant now) {
+    Entry entry = ended(candidate);
     entry.failures++;
-    pause(entry, now);
-    return entry.failures;
+    entry.pause(now);
   }
 
   /**
    * Records that a peer of another network answered. It may become a member one day; a configured
-   * one probably gets its new key at this moment.
+   * or announced one probably gets its new key at this moment.
    */
-  void foreign(Target target, Instant now) {
-    failed(target, now);
-    Entry entry = entries.get(target);
-    if (entry != null && entry.source().compareTo(Source.DNS) > 0) {
-      entry.dueAt = now.plus(FOREIGN_PAUSE);
+  void foreign(DialCandidate candidate, Instant now) {
+    switch (candidate.source()) {
+      case BOOTSTRAP, DNS, ANNOUNCED -> failed(candidate, now);
+      case MDNS, KNOWN -> ended(candidate).dueAt = now.plus(FOREIGN_PAUSE);
     }
   }
 
-  /** Records that a peer is no longer connected, so that it is dialled again after a pause. */
-  void disconnected(PeerId peer, Instant now) {
-    for (Entry entry : entries.values()) {
-      if (entry.isBehind(peer)) {
-        boolean wasStable = !now.isBefore(entry.answeredAt.plus(STABLE_AFTER));
-        entry.failures = wasStable ? 0 : entry.failures + 1;
-        pause(entry, now);
+  /** When the next pause ends. A candidate that is due and was not dialled waits for an event. */
+  Optional<Instant> nextDue(Instant now) {
+    List<Instant> ends = new ArrayList<>(List.of(announcedDueAt));
+    entries.values().forEach(some -> some.values().forEach(entry -> ends.add(entry.dueAt)));
+    return ends.stream().filter(now::isBefore).min(Comparator.naturalOrder());
+  }
+
+  private Optional<Entry> next(Source source, Connected connected, Instant now) {
+    int peers = connected.peers().size() + running.size();
+    if (source == Source.ANNOUNCED) {
+      return peers < peersMax && !now.isBefore(announcedDueAt)
+          ? nextAnnounced(connected, now)
+          : Optional.empty();
+    }
+    boolean isWanted = source == Source.BOOTSTRAP || peers < Math.min(PEERS_WANTED, peersMax);
+    return isWanted ? draw(source, _ -> true, now) : Optional.empty();
+  }
+
+  /** A subscriber of the scarcest topic, else any peer if the host has very few. */
+  private Optional<Entry> nextAnnounced(Connected connected, Instant now) {
+    Optional<Entry> next = Optional.empty();
+    for (String topic : scarceTopics(connected)) {
+      next = next.or(() -> draw(Source.ANNOUNCED, one -> one.topics().contains(topic), now));
+    }
+    long peers = connected.peers().size() + running(one -> one.source() == Source.ANNOUNCED);
+    if (next.isEmpty() && peers < SUBSCRIBERS_WANTED) {
+      next = draw(Source.ANNOUNCED, _ -> true, now);
+    }
+    if (next.isPresent()) {
+      Instant rested = now.minusSeconds(ANNOUNCED_BURST - 1);
+      announcedDueAt = (rested.isAfter(announcedDueAt) ? rested : announcedDueAt).plusSeconds(1);
+    }
+    return next;
+  }
+
+  /** Wanted topics with too few connected subscribers, the scarcest first. */
+  private List<String> scarceTopics(Connected connected) {
+    Map<String, Long> scarce = new TreeMap<>();
+    connected
+        .subscribers()
+        .forEach(
+            (topic, subscribers) -> {
+              // The subscriptions of a new peer arrive a moment after its connection.
+              List<PeerId> peers =
+                  connected.peers().keySet().stream()
+                      .filter(peer -> subscribers.contains(peer) || hasAnnounced(peer, topic))
+                      .toList();
+              long dials = running(one -> one.topics().contains(topic));
+              long outbound =
+                  peers.stream()
+                      .filter(peer -> connected.peers().getOrDefault(peer, false))
+                      .count();
+              if (peers.size() + dials < SUBSCRIBERS_WANTED || outbound + dials < OUTBOUND_MIN) {
+                scarce.put(topic, peers.size() + dials);
+              }
+            });
+    return scarce.keySet().stream().sorted(Comparator.comparing(scarce::get)).toList();
+  }
+
+  private boolean hasAnnounced(PeerId peer, String topic) {
+    Entry entry = entries(Source.ANNOUNCED).get(new Target.ToPeer(peer));
+    return entry != null && entry.candidate.topics().contains(topic);
+  }
+
+  /** Draws a destination first, so that each has the same chance, however many peers claim it. */
+  private Optional<Entry> draw(Source source, Predicate<DialCandidate> wanted, Instant now) {
+    // Several sources may offer the same peer: one dial of an address is enough.
+    Set<Multiaddr> dialled = new HashSet<>();
+    running.forEach(entry -> dialled.addAll(entry.candidate.addresses()));
+    Map<Optional<SourceAddress>, List<Entry>> destinations = new LinkedHashMap<>();
+    for (Entry entry : entries(source).values()) {
+      List<Multiaddr> addresses = entry.candidate.addresses();
+      if (entry.isIdle()
+          && !now.isBefore(entry.dueAt)
+          && wanted.test(entry.candidate)
+          && Collections.disjoint(dialled, addresses)) {
+        Optional<SourceAddress> destination = addresses.getFirst().ip().map(SourceAddress::of);
+        destinations.computeIfAbsent(destination, _ -> new ArrayList<>()).add(entry);
       }
     }
+    return anyOf(List.copyOf(destinations.values())).flatMap(this::anyOf);
   }
 
-  /**
-   * When the next pause ends. A candidate that is due and was not dialled waits for room; room
-   * comes with an event, not with time.
-   */
-  Optional<Instant> nextDue(Connected connected, Instant now) {
-    return entries.values().stream()
-        .filter(entry -> !entry.inFlight && !entry.isConnected(connected, now))
-        .map(entry -> entry.dueAt)
-        .filter(now::isBefore)
-        .min(Comparator.naturalOrder());
+  private <T> Optional<T> anyOf(List<T> some) {
+    return some.isEmpty() ? Optional.empty() : Optional.of(some.get(random.nextInt(some.size())));
   }
 
-  int size() {
-    return entries.size();
+  private long running(Predicate<DialCandidate> counted) {
+    return running.stream().filter(entry -> counted.test(entry.candidate)).count();
   }
 
-  private List<Entry> inOrder() {
-    List<Entry> order = new ArrayList<>(entries.values());
-    Collections.shuffle(order, Random.from(random));
-    order.sort(Comparator.comparing(Entry::source));
-    return order;
+  private Entry ended(DialCandidate candidate) {
+    Entry entry = Objects.requireNonNull(entries(candidate.source()).get(candidate.target()));
+    running.remove(entry);
+    return entry;
   }
 
-  private void pause(Entry entry, Instant now) {
-    entry.dueAt = now.plus(config.backoff().delay(entry.failures, random));
-  }
-
-  private void removeStale(Instant now) {
-    entries
-        .values()
-        .removeIf(
-            entry ->
-                entry.source() != Source.BOOTSTRAP
-                    && !entry.inFlight
-                    && entry.lastOffered.plus(FORGET_AFTER).isBefore(now));
-  }
-
-  /** Removes the worst candidate that has failed and is no better than the new one. */
-  private boolean makeRoom(Source newcomer) {
-    Optional<Entry> worst =
-        entries.values().stream()
-            .filter(entry -> !entry.inFlight && entry.failures > 0)
-            .filter(entry -> entry.source().compareTo(newcomer) >= 0)
-            .max(
-                Comparator.comparing(Entry::source)
-                    .thenComparingInt(entry -> entry.failures)
-                    .thenComparing(entry -> entry.lastOffered, Comparator.reverseOrder()));
-    worst.ifPresent(entry -> entries.remove(entry.candidate.target()));
-    return worst.isPresent();
+  private SequencedMap<Target, Entry> entries(Source source) {
+    return entries.computeIfAbsent(source, _ -> new LinkedHashMap<>());
   }
 }

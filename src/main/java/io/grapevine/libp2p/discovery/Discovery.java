@@ -1,26 +1,37 @@
 package io.grapevine.libp2p.discovery;
 
+import io.grapevine.libp2p.host.ConnectionSnapshot;
 import io.grapevine.libp2p.host.DialException;
 import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.host.PeerListener;
+import io.grapevine.libp2p.host.PeerStore;
 import io.grapevine.libp2p.host.UptimeClock;
+import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.resources.AddressScope;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,15 +51,32 @@ public final class Discovery implements AutoCloseable {
   private static final Duration TURN_MAX = Duration.ofSeconds(5);
 
   /** Shortest pause, so that many candidates cannot keep a core busy. */
-  private static final Duration TURN_MIN = Duration.ofMillis(20);
+  private static final Duration TURN_MIN = Duration.ofMillis(100);
+
+  private static final Duration DIAL_LIMIT = Duration.ofSeconds(10);
+  private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(30);
+  private static final Duration RESOLVE_INTERVAL_ALONE = Duration.ofSeconds(3);
+
+  /** Time for which the host can open streams at an announced address. */
+  private static final Duration ADDRESS_LIFE = Duration.ofMinutes(10);
+
+  private static final Duration RECENT_TOPIC_LIFE = Duration.ofMinutes(2);
+  private static final int RECENT_TOPICS_MAX = 64;
+
+  /** Most former peers that are candidates; the most recently updated come first. */
+  private static final int KNOWN_MAX = 128;
+
+  private static final String PROTECTED_AS = "bootstrap";
 
   /** Longest wait for another look at the addresses that failed. */
   private static final Duration UNREACHED_WAIT = Duration.ofSeconds(4);
 
   private final DiscoveryConfig config;
-  private final LocalPeer local;
-  private final DnsResolver resolver;
-  private final InstantSource clock;
+  private final Host host;
+  private final Function<String, Set<PeerId>> subscribers;
+  private final InstantSource clock = new UptimeClock();
+  private final Set<String> topics = ConcurrentHashMap.newKeySet();
+  private final Map<String, Instant> recentTopics = new ConcurrentHashMap<>();
   private final Optional<Mdns> mdns;
   private final CountDownLatch closed = new CountDownLatch(1);
   private final Set<Thread> dials = ConcurrentHashMap.newKeySet();
@@ -62,58 +90,97 @@ public final class Discovery implements AutoCloseable {
     }
   }
 
-  /** Guards the table and the two fields behind it. */
-  private final ReentrantLock lock = new ReentrantLock();
+  /** Has a permit after a change that may lead to a dial. */
+  private final Semaphore changes = new Semaphore(0);
 
-  private final Condition changed = lock.newCondition();
+  private volatile Consumer<Boolean> observer = _ -> {};
+
+  // All below is guarded by this.
   private final DialTable table;
-  private boolean dirty;
+  private final SequencedSet<PeerId> protectedPeers = new LinkedHashSet<>();
   private boolean loggedForeign;
 
-  private Discovery(
-      DiscoveryConfig config, LocalPeer local, DnsResolver resolver, InstantSource clock) {
+  /**
+   * Collects candidates, and dials none before {@link #start}.
+   *
+   * @param host a started host; the caller closes it after this
+   * @param subscribers returns the connected subscribers of a topic
+   */
+  public Discovery(Host host, Function<String, Set<PeerId>> subscribers, DiscoveryConfig config) {
     SecureRandom random = new SecureRandom();
+    this.host = host;
+    this.subscribers = subscribers;
     this.config = config;
-    this.local = local;
-    this.resolver = resolver;
-    this.clock = clock;
-    this.table = new DialTable(config, local.id(), random);
+    this.table = new DialTable(host.peerId(), config.peersMax(), random);
     this.mdns =
         config.mdns()
-            ? Optional.of(new Mdns(local, Mdns::multicastLinks, this::offer, random))
+            ? Optional.of(
+                new Mdns(host.peerId(), host::addresses, Mdns::multicastLinks, this::offer, random))
             : Optional.empty();
   }
 
   /**
-   * Begins to look for peers.
+   * Begins to dial.
    *
-   * @param host a started host; the caller closes it after this
+   * @param dialled is notified of each dial, with true if it has reached a peer; must not block
    */
-  public static Discovery start(Host host, DiscoveryConfig config) {
-    return start(config, new HostAdapter(host), new SystemResolver(), new UptimeClock());
+  public void start(Consumer<Boolean> dialled) {
+    observer = dialled;
+    host.addListener(
+        new PeerListener() {
+          @Override
+          public void peerDisconnected(PeerId peer) {
+            changes.release();
+          }
+        });
+    Thread.ofVirtual().name("discovery-dial").start(this::dialLoop);
+    if (!config.bootstrap().isEmpty()) {
+      // A look-up blocks in native code, which would occupy the carrier of a virtual thread.
+      Thread.ofPlatform().daemon().name("discovery-names").start(this::resolveLoop);
+    }
+    mdns.ifPresent(_ -> Thread.ofVirtual().name("discovery-links").start(this::linkLoop));
   }
 
-  static Discovery start(
-      DiscoveryConfig config, LocalPeer local, DnsResolver resolver, InstantSource clock) {
-    Discovery discovery = new Discovery(config, local, resolver, clock);
-    local.onDisconnected(
-        peer -> discovery.change(() -> discovery.table.disconnected(peer, clock.instant())));
-    Thread.ofVirtual().name("discovery-dial").start(discovery::dialLoop);
-    // A look-up blocks in native code, which would occupy the carrier of a virtual thread.
-    Thread.ofPlatform().daemon().name("discovery-names").start(discovery::resolveLoop);
-    discovery.mdns.ifPresent(
-        _ -> Thread.ofVirtual().name("discovery-links").start(discovery::linkLoop));
-    return discovery;
+  /**
+   * Adds a peer that announced itself. Addresses outside of the {@link AddressScope} are ignored.
+   *
+   * @param signed a record whose signature was checked
+   * @param subscribed the topics of that peer
+   */
+  public void announced(PeerRecord signed, Set<String> subscribed) {
+    List<Multiaddr> addresses = AddressScope.of(host.addresses()).admitted(signed.addresses());
+    if (addresses.isEmpty() || signed.peerId().equals(host.peerId())) {
+      return;
+    }
+    PeerRecord admitted = new PeerRecord(signed.peerId(), signed.sequence(), addresses);
+    if (!host.isConnected(signed.peerId())) {
+      host.remember(admitted, ADDRESS_LIFE);
+    }
+    offer(DialCandidate.announced(admitted, subscribed));
+  }
+
+  /** Keeps connections with some subscribers of a topic from now on. */
+  public void want(String topic) {
+    topics.add(topic);
+    changes.release();
+  }
+
+  /** Like {@link #want}, for two minutes. Ignored while 64 other topics are wanted in this way. */
+  public void wantBriefly(String topic) {
+    boolean fits = recentTopics.size() < RECENT_TOPICS_MAX || recentTopics.containsKey(topic);
+    if (fits && recentTopics.put(topic, clock.instant()) == null) {
+      changes.release();
+    }
   }
 
   /**
    * The configured addresses at which no peer of this network answers, and why. Those that failed
-   * are dialled again first, since their next regular dial may be a minute away. Waits some seconds
-   * at most.
+   * are dialled again first, since their next regular dial may be 40 seconds away. Waits some
+   * seconds at most.
    */
   public Map<String, String> unreached() {
     List<Thread> again =
-        unreached.values().stream().map(failure -> start(failure.candidate())).toList();
+        unreached.values().stream().map(failure -> startDial(failure.candidate())).toList();
     long deadline = System.nanoTime() + UNREACHED_WAIT.toNanos();
     try {
       for (Thread dial : again) {
@@ -130,7 +197,10 @@ public final class Discovery implements AutoCloseable {
   @Override
   public void close() {
     closed.countDown();
-    change(() -> dials.forEach(Thread::interrupt));
+    changes.release();
+    synchronized (this) {
+      dials.forEach(Thread::interrupt);
+    }
     Thread goodbye =
         Thread.ofVirtual().name("discovery-goodbye").start(() -> mdns.ifPresent(Mdns::close));
     try {
@@ -162,7 +232,7 @@ public final class Discovery implements AutoCloseable {
     do {
       for (Multiaddr address : config.bootstrap()) {
         try {
-          new BootstrapAddress(address).candidates(resolver).forEach(this::offer);
+          new BootstrapAddress(address).candidates(new SystemResolver()).forEach(this::offer);
           if (failing.remove(address)) {
             LOG.info("The bootstrap address {} resolves again", address);
           }
@@ -175,60 +245,82 @@ public final class Discovery implements AutoCloseable {
           }
         }
       }
-    } while (pause(
-        local.connected().peers().isEmpty()
-            ? config.resolveIntervalAlone()
-            : config.resolveInterval()));
+    } while (pause(host.connectedPeers().isEmpty() ? RESOLVE_INTERVAL_ALONE : RESOLVE_INTERVAL));
   }
 
-  private void offer(DialCandidate candidate) {
-    change(() -> table.offer(candidate, clock.instant()));
-  }
-
-  private void change(Runnable change) {
-    lock.lock();
-    try {
-      change.run();
-      dirty = true;
-      changed.signalAll();
-    } finally {
-      lock.unlock();
+  private synchronized void offer(DialCandidate candidate) {
+    if (table.offer(candidate, clock.instant())) {
+      changes.release();
     }
   }
 
   private void dialLoop() {
     try {
       do {
-        dialDue();
+        changes.drainPermits();
+        long nanos = Math.min(dialDue(wantedTopics()).toNanos(), TURN_MAX.toNanos());
+        boolean _ = changes.tryAcquire(nanos, TimeUnit.NANOSECONDS);
       } while (pause(TURN_MIN));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Starts the dials that are due, then waits for a change or the next due time. */
-  private void dialDue() throws InterruptedException {
-    LocalPeer.Connected connected = local.connected();
-    List<DialCandidate> known =
-        connected.peers().size() < config.connectionsTarget() ? local.known() : List.of();
-    lock.lockInterruptibly();
+  /** The wanted topics with their subscribers; none while gossip does not answer. */
+  private Map<String, Set<PeerId>> wantedTopics() {
+    recentTopics.values().removeIf(clock.instant().minus(RECENT_TOPIC_LIFE)::isAfter);
+    Map<String, Set<PeerId>> wanted = new TreeMap<>();
     try {
-      dirty = false;
-      Instant now = clock.instant();
-      known.forEach(candidate -> table.offer(candidate, now));
-      table.due(connected, now).forEach(this::start);
-      Duration pause =
-          table.nextDue(connected, now).map(due -> Duration.between(now, due)).orElse(TURN_MAX);
-      long nanos = Math.min(pause.toNanos(), TURN_MAX.toNanos());
-      while (!dirty && closed.getCount() > 0 && nanos > 0) {
-        nanos = changed.awaitNanos(nanos);
+      topics.forEach(topic -> wanted.computeIfAbsent(topic, subscribers));
+      recentTopics.keySet().forEach(topic -> wanted.computeIfAbsent(topic, subscribers));
+    } catch (IllegalStateException busy) {
+      LOG.debug("The subscribers of a topic cannot be listed", busy);
+    }
+    return wanted;
+  }
+
+  /** Starts the dials that are due, and returns the time until the next one. */
+  private synchronized Duration dialDue(Map<String, Set<PeerId>> wanted) {
+    Instant now = clock.instant();
+    DialTable.Connected connected = connected(wanted);
+    if (connected.peers().size() < DialTable.PEERS_WANTED) {
+      offerKnown(now);
+    }
+    if (closed.getCount() > 0) {
+      table.due(connected, now).forEach(this::startDial);
+    }
+    return table.nextDue(now).map(now::until).orElse(TURN_MAX);
+  }
+
+  DialTable.Connected connected(Map<String, Set<PeerId>> wanted) {
+    Map<PeerId, Boolean> peers = new HashMap<>();
+    Set<Multiaddr> places = new HashSet<>(host.addresses());
+    for (ConnectionSnapshot connection : host.connections()) {
+      peers.merge(connection.peer(), connection.outbound(), Boolean::logicalOr);
+      Optional<InetAddress> from = connection.address().ip();
+      host.peerStore().addresses(connection.peer()).stream()
+          .filter(claimed -> from.isPresent() && claimed.ip().equals(from))
+          .forEach(places::add);
+    }
+    return new DialTable.Connected(peers, places, wanted);
+  }
+
+  /** Offers the peers that were identified once and are not connected now. */
+  private void offerKnown(Instant now) {
+    PeerStore store = host.peerStore();
+    int offered = 0;
+    for (PeerId peer : store.peers().reversed()) {
+      if (offered < KNOWN_MAX && !store.protocols(peer).isEmpty() && !host.isConnected(peer)) {
+        List<Multiaddr> addresses = new ArrayList<>(store.addresses(peer));
+        // A peer in a container states a loopback address, at which this host would answer.
+        addresses.removeAll(host.addresses());
+        table.offer(DialCandidate.ofPeer(peer, addresses, Source.KNOWN), now);
+        offered += addresses.isEmpty() ? 0 : 1;
       }
-    } finally {
-      lock.unlock();
     }
   }
 
-  private Thread start(DialCandidate candidate) {
+  private Thread startDial(DialCandidate candidate) {
     Thread thread = Thread.ofVirtual().name("discovery-dial-one").unstarted(() -> dial(candidate));
     dials.add(thread);
     thread.start();
@@ -236,33 +328,64 @@ public final class Discovery implements AutoCloseable {
   }
 
   private void dial(DialCandidate candidate) {
-    Target target = candidate.target();
     try {
-      PeerId answered = local.dial(candidate, config.dialLimit());
-      if (!answered.equals(local.id())) {
-        LOG.debug("Reached peer {} at {}", answered, candidate.addresses());
-      }
-      unreached.remove(target);
-      change(() -> table.succeeded(target, answered, clock.instant()));
+      succeeded(candidate, connect(candidate));
     } catch (IOException e) {
-      change(() -> failed(candidate, e));
+      failed(candidate, e);
     } catch (RuntimeException e) {
       LOG.error("The dial of {} failed unexpectedly", candidate.addresses(), e);
-      change(() -> table.failed(target, clock.instant()));
+      failed(candidate, e);
     } finally {
       dials.remove(Thread.currentThread());
+      changes.release();
     }
   }
 
-  private void failed(DialCandidate candidate, IOException cause) {
-    Target target = candidate.target();
-    boolean isConfigured = candidate.source() == Source.BOOTSTRAP;
-    if (isConfigured) {
-      unreached.put(target, new Failure(candidate, "" + cause.getMessage()));
+  /** Returns the peer that answered, which may be this host. */
+  private PeerId connect(DialCandidate candidate) throws IOException {
+    if (candidate.target() instanceof Target.ToPeer(PeerId peer)) {
+      switch (candidate.source()) {
+        // A peer that announces an address on the local network could connect there itself.
+        case BOOTSTRAP, DNS, MDNS -> host.connect(peer, candidate.addresses(), DIAL_LIMIT);
+        case KNOWN, ANNOUNCED -> host.connectStated(peer, candidate.addresses(), DIAL_LIMIT);
+      }
+      return peer;
     }
-    if (cause instanceof DialException refused
+    try {
+      return host.connect(candidate.addresses().getFirst(), DIAL_LIMIT);
+    } catch (DialException refused) {
+      if (refused.reason() == DialException.Reason.SELF) {
+        return host.peerId();
+      }
+      throw refused;
+    }
+  }
+
+  private synchronized void succeeded(DialCandidate candidate, PeerId answered) {
+    LOG.debug("Reached peer {} at {}", answered, candidate.addresses());
+    observer.accept(true);
+    unreached.remove(candidate.target());
+    table.succeeded(candidate, answered, clock.instant());
+    if (candidate.source() == Source.BOOTSTRAP) {
+      protectedPeers.addLast(answered);
+      host.protect(answered, PROTECTED_AS);
+      if (protectedPeers.size() > DiscoveryConfig.BOOTSTRAP_MAX) {
+        host.unprotect(protectedPeers.removeFirst(), PROTECTED_AS);
+      }
+    }
+  }
+
+  private synchronized void failed(DialCandidate candidate, Exception cause) {
+    observer.accept(false);
+    Failure failure = new Failure(candidate, String.valueOf(cause.getMessage()));
+    boolean isNews =
+        candidate.source() == Source.BOOTSTRAP
+            && unreached.put(candidate.target(), failure) == null;
+    // An announcement may lie about its address, so that is no reason for a warning.
+    if (candidate.source() != Source.ANNOUNCED
+        && cause instanceof DialException refused
         && refused.reason() == DialException.Reason.FOREIGN_NETWORK) {
-      table.foreign(target, clock.instant());
+      table.foreign(candidate, clock.instant());
       LOG.atLevel(loggedForeign ? Level.DEBUG : Level.WARN)
           .log(
               "{} belongs to another network. To bring both together, run"
@@ -271,15 +394,9 @@ public final class Discovery implements AutoCloseable {
       loggedForeign = true;
       return;
     }
-    int failures = table.failed(target, clock.instant());
-    if (failures == 1 && isConfigured) {
-      LOG.info(
-          "{} was not reached and will be tried again: {}",
-          describe(candidate),
-          cause.getMessage());
-    } else {
-      LOG.debug("{} was not reached at attempt {}", describe(candidate), failures, cause);
-    }
+    table.failed(candidate, clock.instant());
+    LOG.atLevel(isNews ? Level.INFO : Level.DEBUG)
+        .log("{} was not reached and will be tried again: {}", describe(candidate), failure.why());
   }
 
   private static String describe(DialCandidate candidate) {

@@ -1,6 +1,7 @@
 package io.grapevine.libp2p.discovery;
 
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -37,7 +38,8 @@ final class Mdns implements AutoCloseable {
   private static final int NAME_CHARS = 32;
   private static final String NAME_ALPHABET = "abcdefghijklmnopqrstuvwxyz0123456789";
 
-  private final LocalPeer local;
+  private final PeerId self;
+  private final Supplier<List<Multiaddr>> addresses;
   private final Supplier<Set<InetAddress>> links;
   private final Consumer<DialCandidate> found;
   private final String name;
@@ -55,11 +57,13 @@ final class Mdns implements AutoCloseable {
    * @param found receives each announced peer, on threads of this class
    */
   Mdns(
-      LocalPeer local,
+      PeerId self,
+      Supplier<List<Multiaddr>> addresses,
       Supplier<Set<InetAddress>> links,
       Consumer<DialCandidate> found,
       RandomGenerator random) {
-    this.local = local;
+    this.self = self;
+    this.addresses = addresses;
     this.links = links;
     this.found = found;
     this.name = randomName(random);
@@ -124,7 +128,7 @@ final class Mdns implements AutoCloseable {
   }
 
   private List<Multiaddr> own(InetAddress link) {
-    return MdnsRecord.reachable(local.addresses(), link, local.id());
+    return MdnsRecord.reachable(addresses.get(), link, self);
   }
 
   private void start(InetAddress link) {

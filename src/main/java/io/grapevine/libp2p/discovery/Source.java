@@ -1,13 +1,31 @@
 package io.grapevine.libp2p.discovery;
 
-/** Where a candidate comes from. Earlier ones are dialled sooner and kept longer. */
+import java.time.Duration;
+
+/** Where a candidate comes from. Earlier ones are dialled sooner. */
 enum Source {
   /** A literal address from the configuration; always dialled. */
   BOOTSTRAP,
   /** An address that a configured name resolved to. */
   DNS,
-  /** An announcement on the local network. */
+  /** Multicast DNS on the local network. */
   MDNS,
   /** A peer that the host was connected to before. */
-  KNOWN
+  KNOWN,
+  /** A peer that announced itself in gossip. An attacker can invent any number of them. */
+  ANNOUNCED;
+
+  private static final int DOUBLINGS_MAX = 10;
+
+  /** Time after which a candidate is removed unless it is offered again. */
+  Duration life() {
+    return Duration.ofMinutes(this == ANNOUNCED ? 1 : 10);
+  }
+
+  /** The longest pause after this number of failures in a row. */
+  Duration pause(int failures) {
+    long doubled = 1L << Math.clamp(failures - 1L, 0, DOUBLINGS_MAX);
+    return Duration.ofSeconds(
+        this == ANNOUNCED && failures > 0 ? Math.min(5 * doubled, 600) : Math.min(doubled, 40));
+  }
 }

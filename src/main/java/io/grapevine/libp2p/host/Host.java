@@ -2,6 +2,7 @@ package io.grapevine.libp2p.host;
 
 import io.grapevine.libp2p.host.DialException.Reason;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.multiformats.Multihash;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * prefer, and the others are closed after a while. {@link HostConfig} limits what other peers can
  * make a host hold.
  */
-public final class Host implements AutoCloseable {
+public final class Host implements Swarm {
   private static final Logger LOG = LoggerFactory.getLogger(Host.class);
 
   private final HostContext host;
@@ -48,7 +49,6 @@ public final class Host implements AutoCloseable {
   private final Dialer dialer;
   private final OutboundStreams streams;
   private final Identify identify;
-  private final Ping ping;
   private final DuplicateIdentity duplicate;
   private final Trimmer trimmer;
   private final Maintenance maintenance;
@@ -89,12 +89,11 @@ public final class Host implements AutoCloseable {
     dialer = new Dialer(host, connector);
     streams = new OutboundStreams(host, dialer);
     identify = new Identify(host, own, builder.agentVersion, streams);
-    ping = new Ping(streams, random);
     trimmer = new Trimmer(config.trimming(), host.refusals());
     maintenance = new Maintenance(host, builder.network, identify, trimmer);
     duplicate.register();
     identify.register();
-    ping.register(host.protocols());
+    Ping.register(host.protocols());
     table.onStarted(
         link -> {
           identify.start(link);
@@ -135,20 +134,17 @@ public final class Host implements AutoCloseable {
     LOG.debug("libp2p peer {} listens on {}", peerId(), addresses());
   }
 
-  public PeerId peerId() {
-    return host.self();
-  }
-
+  @Override
   public KeyPair keyPair() {
     return host.keyPair();
   }
 
-  /** The announced addresses, with real ports and without peer id; empty before the start. */
+  @Override
   public List<Multiaddr> addresses() {
     return own.published().addresses();
   }
 
-  /** This host's addresses in a record signed by it, as Identify sends it. */
+  @Override
   public SignedEnvelope signedRecord() {
     return own.published().envelope();
   }
@@ -162,23 +158,13 @@ public final class Host implements AutoCloseable {
     identify.changed();
   }
 
-  /**
-   * Serves a protocol from now on. Connected peers are informed.
-   *
-   * @throws IllegalStateException if it is served already, or too many are
-   */
+  @Override
   public void register(ProtocolBinding binding) {
     host.protocols().register(binding);
     identify.changed();
   }
 
-  /**
-   * Connects with a peer unless it is connected. The addresses are kept, and tried together with
-   * the known ones. The caller vouches for them. Addresses that other peers have stated belong to
-   * {@link #connectStated}, which limits the dials.
-   *
-   * @throws DialException with the reason if it does not succeed
-   */
+  @Override
   public void connect(PeerId peer, List<Multiaddr> addresses, Duration timeout) throws IOException {
     checkOpen();
     host.store().addTrusted(peer, addresses, host.times().addressLife());
@@ -215,13 +201,7 @@ public final class Host implements AutoCloseable {
     return dialer.dial(address, Deadline.after(timeout)).peer();
   }
 
-  /**
-   * Opens a stream for the first of the protocols that the peer speaks; dials the peer's known
-   * addresses if it is not connected. A protocol that Identify has named is used without
-   * negotiation; if the peer refuses it, the first read throws.
-   *
-   * @throws DialException with the reason if it does not succeed
-   */
+  @Override
   public Stream open(PeerId peer, List<String> protocolIds, Duration timeout) throws IOException {
     checkOpen();
     return streams.open(peer, protocolIds, Deadline.after(timeout), true);
@@ -242,13 +222,13 @@ public final class Host implements AutoCloseable {
     return host.table().peers();
   }
 
+  @Override
   public List<ConnectionSnapshot> connections() {
-    return host.table().all().stream().map(PeerLink::snapshot).toList();
+    return links().stream().map(link -> link.snapshot(host.store())).toList();
   }
 
-  /** Bytes held for streams of all connections: received and unread, or written and unsent. */
-  public long bufferedBytes() {
-    return host.table().all().stream().mapToLong(link -> link.connection().bufferedBytes()).sum();
+  List<PeerLink> links() {
+    return host.table().all();
   }
 
   /** Memory for gossip that is being received or waits to be sent, shared by all peers. */
@@ -266,6 +246,7 @@ public final class Host implements AutoCloseable {
     return host.resources().snapshot();
   }
 
+  @Override
   public boolean isConnected(PeerId peer) {
     return host.table().isConnected(peer);
   }
@@ -275,15 +256,12 @@ public final class Host implements AutoCloseable {
     host.table().disconnect(peer);
   }
 
-  /**
-   * Keeps the connections of a peer when there are too many, until {@link #unprotect} is called
-   * with the same tag.
-   */
+  @Override
   public void protect(PeerId peer, String tag) {
     trimmer.protect(peer, tag);
   }
 
-  /** Removes a tag of a peer. The peer stays protected while it has other tags. */
+  @Override
   public void unprotect(PeerId peer, String tag) {
     trimmer.unprotect(peer, tag);
   }
@@ -305,23 +283,18 @@ public final class Host implements AutoCloseable {
     return duplicate.found();
   }
 
+  @Override
+  public void remember(PeerRecord signed, Duration life) {
+    host.store().accept(signed, life);
+  }
+
   public PeerStore peerStore() {
     return host.store();
   }
 
-  /** Adds a listener for future events; peers that are connected already are not reported to it. */
+  @Override
   public void addListener(PeerListener listener) {
     events.add(listener);
-  }
-
-  /**
-   * The round trip time to a peer, measured with the ping protocol.
-   *
-   * @throws IOException if the peer does not answer in time
-   */
-  public Duration ping(PeerId peer, Duration timeout) throws IOException {
-    checkOpen();
-    return ping.ping(peer, Deadline.after(timeout));
   }
 
   private synchronized void checkOpen() throws DialException {

@@ -22,14 +22,12 @@ import java.util.Set;
  * unchanged. A peer may split a message into {@value #MAX_MESSAGES} parts of {@value #MAX_BYTES}
  * bytes; the numbers of addresses and protocols are limited too.
  *
- * @param observedAddress how the sender sees our address
  * @param signedRecord the envelope of a peer record, not yet checked
  */
 record IdentifyMessage(
     Optional<byte[]> publicKey,
     List<Multiaddr> addresses,
     Set<String> protocols,
-    Optional<Multiaddr> observedAddress,
     Optional<String> agent,
     Optional<byte[]> signedRecord) {
 
@@ -120,7 +118,6 @@ record IdentifyMessage(
     Optional<byte[]> publicKey = Optional.empty();
     List<byte[]> addresses = new ArrayList<>();
     Set<String> protocols = new LinkedHashSet<>();
-    Optional<byte[]> observed = Optional.empty();
     Optional<String> agent = Optional.empty();
     Optional<byte[]> signedRecord = Optional.empty();
     ProtobufReader reader = new ProtobufReader(message);
@@ -140,7 +137,6 @@ record IdentifyMessage(
             protocols.add(protocol);
           }
         }
-        case OBSERVED_ADDRESS -> observed = Optional.of(reader.bytes(MAX_BYTES));
         case AGENT_VERSION -> agent = Optional.of(reader.string(MAX_BYTES));
         case SIGNED_PEER_RECORD -> signedRecord = Optional.of(reader.bytes(MAX_BYTES));
         default -> reader.skip();
@@ -151,7 +147,6 @@ record IdentifyMessage(
         Multiaddr.decodeKnown(
             addresses.stream().filter(address -> address.length <= MAX_ADDRESS_BYTES).toList()),
         protocols,
-        Multiaddr.decodeKnown(observed.stream().toList()).stream().findFirst(),
         agent.map(IdentifyMessage::printable),
         signedRecord);
   }

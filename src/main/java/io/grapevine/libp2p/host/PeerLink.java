@@ -103,8 +103,7 @@ final class PeerLink {
         .toList();
   }
 
-  ConnectionSnapshot snapshot() {
-    return new ConnectionSnapshot(
-        peer(), address, connection.outbound(), connection.streamCount(), connection.age());
+  ConnectionSnapshot snapshot(PeerStore store) {
+    return new ConnectionSnapshot(peer(), address, connection.outbound(), store.agent(peer()));
   }
 }

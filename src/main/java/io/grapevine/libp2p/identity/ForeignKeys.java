@@ -5,7 +5,6 @@ import io.grapevine.libp2p.multiformats.MalformedException;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
-import java.security.Signature;
 import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAPublicKey;
 import java.security.spec.ECFieldFp;
@@ -50,7 +49,7 @@ final class ForeignKeys {
     if (!Arrays.equals(key.getEncoded(), der)) {
       throw new MalformedException("RSA key is not in its shortest encoding");
     }
-    return Verifier.of(key, () -> Signature.getInstance("SHA256withRSA"));
+    return Verifier.of(key, "SHA256withRSA");
   }
 
   /** ECDSA on P-256. */
@@ -63,7 +62,7 @@ final class ForeignKeys {
     if (!isOnCurve(key.getW(), key.getParams().getCurve())) {
       throw new MalformedException("ECDSA key is not a point of the curve");
     }
-    return Verifier.of(key, () -> Signature.getInstance("SHA256withECDSA"));
+    return Verifier.of(key, "SHA256withECDSA");
   }
 
   private static java.security.PublicKey parse(String algorithm, byte[] der)

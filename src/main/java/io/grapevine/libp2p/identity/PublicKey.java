@@ -33,17 +33,11 @@ public final class PublicKey {
   interface Verifier {
     boolean verify(byte[] message, byte[] signature);
 
-    /** A provider's algorithm. */
-    @FunctionalInterface
-    interface Algorithm {
-      Signature create() throws GeneralSecurityException;
-    }
-
-    /** Checks with an algorithm of the JDK or of another provider. */
-    static Verifier of(java.security.PublicKey key, Algorithm algorithm) {
+    /** Checks with an algorithm of the JDK. */
+    static Verifier of(java.security.PublicKey key, String algorithm) {
       return (message, signature) -> {
         try {
-          Signature check = algorithm.create();
+          Signature check = Signature.getInstance(algorithm);
           check.initVerify(key);
           check.update(message);
           return check.verify(signature);

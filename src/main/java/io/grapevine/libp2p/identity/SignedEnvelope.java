@@ -1,11 +1,11 @@
 package io.grapevine.libp2p.identity;
 
+import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.MalformedException;
-import io.grapevine.libp2p.multiformats.UnsignedVarint;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.protobuf.ProtobufReader;
 import io.grapevine.libp2p.protobuf.ProtobufWriter;
-import java.nio.ByteBuffer;
+import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -110,16 +110,10 @@ public record SignedEnvelope(
   }
 
   private static byte[] signedBytes(String domain, byte[] payloadType, byte[] payload) {
-    byte[] domainBytes = domain.getBytes(StandardCharsets.UTF_8);
-    int size = 0;
-    for (byte[] part : new byte[][] {domainBytes, payloadType, payload}) {
-      size += UnsignedVarint.sizeOf(part.length) + part.length;
-    }
-    ByteBuffer out = ByteBuffer.allocate(size);
-    for (byte[] part : new byte[][] {domainBytes, payloadType, payload}) {
-      UnsignedVarint.write(part.length, out);
-      out.put(part);
-    }
-    return out.array();
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    out.writeBytes(LengthPrefixed.frame(domain.getBytes(StandardCharsets.UTF_8)));
+    out.writeBytes(LengthPrefixed.frame(payloadType));
+    out.writeBytes(LengthPrefixed.frame(payload));
+    return out.toByteArray();
   }
 }

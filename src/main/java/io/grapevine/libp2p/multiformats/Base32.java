@@ -1,35 +1,12 @@
 package io.grapevine.libp2p.multiformats;
 
-import java.util.Arrays;
-
-/** Base32 of RFC 4648 in lower case without padding, as CIDs use it. */
+/** Reads base32 of RFC 4648 in lower case without padding, as CIDs use it. */
 public final class Base32 {
 
   /** Longest text accepted, in characters. */
   public static final int MAX_CHARS = 1024;
 
-  private static final String ALPHABET = "abcdefghijklmnopqrstuvwxyz234567";
-
   private Base32() {}
-
-  /** The text of the bytes. */
-  public static String encode(byte[] bytes) {
-    StringBuilder text = new StringBuilder((bytes.length * 8 + 4) / 5);
-    int buffer = 0;
-    int bits = 0;
-    for (byte next : bytes) {
-      buffer = (buffer << 8 | (next & 0xff)) & 0xfff;
-      bits += 8;
-      while (bits >= 5) {
-        bits -= 5;
-        text.append(ALPHABET.charAt(buffer >>> bits & 31));
-      }
-    }
-    if (bits > 0) {
-      text.append(ALPHABET.charAt(buffer << (5 - bits) & 31));
-    }
-    return text.toString();
-  }
 
   /**
    * The bytes of the text.
@@ -56,7 +33,7 @@ public final class Base32 {
     if (bits >= 5 || (buffer & (1 << bits) - 1) != 0) {
       throw new MalformedException("base32 text does not end on a byte");
     }
-    return Arrays.copyOf(bytes, length);
+    return bytes;
   }
 
   private static int digit(char c) throws MalformedException {

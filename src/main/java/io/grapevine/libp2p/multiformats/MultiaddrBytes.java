@@ -1,6 +1,7 @@
 package io.grapevine.libp2p.multiformats;
 
 import io.grapevine.libp2p.multiformats.Multiaddr.Component;
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,22 +14,13 @@ final class MultiaddrBytes {
   private MultiaddrBytes() {}
 
   static byte[] encode(List<Component> components) {
-    int size = 0;
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (Component component : components) {
-      size += UnsignedVarint.sizeOf(component.protocol().code()) + component.value().length;
-      if (isLengthPrefixed(component)) {
-        size += UnsignedVarint.sizeOf(component.value().length);
-      }
+      byte[] value = component.value();
+      out.writeBytes(UnsignedVarint.encode(component.protocol().code()));
+      out.writeBytes(isLengthPrefixed(component) ? LengthPrefixed.frame(value) : value);
     }
-    ByteBuffer out = ByteBuffer.allocate(size);
-    for (Component component : components) {
-      UnsignedVarint.write(component.protocol().code(), out);
-      if (isLengthPrefixed(component)) {
-        UnsignedVarint.write(component.value().length, out);
-      }
-      out.put(component.value());
-    }
-    return out.array();
+    return out.toByteArray();
   }
 
   static List<Component> decode(ByteBuffer in) throws MalformedException {

@@ -18,18 +18,6 @@ public final class PeerIdText {
     return PositionalBase.BASE58.encode(id.encode());
   }
 
-  /** The other form, a CID in base32. */
-  public static String printCid(Multihash id) {
-    byte[] hash = id.encode();
-    return "b"
-        + Base32.encode(
-            ByteBuffer.allocate(2 + hash.length)
-                .put((byte) CID_VERSION)
-                .put((byte) LIBP2P_KEY)
-                .put(hash)
-                .array());
-  }
-
   /**
    * Reads either form; a CID may be in base32, base36 or base58.
    *

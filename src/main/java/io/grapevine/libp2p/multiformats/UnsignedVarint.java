@@ -15,9 +15,6 @@ public final class UnsignedVarint {
   /** Most bytes of one value. */
   public static final int MAX_BYTES = 9;
 
-  /** Answer of {@link #tryRead} when the buffer ends inside the value. */
-  public static final long INCOMPLETE = -1;
-
   private UnsignedVarint() {}
 
   /** Bytes that {@code value} takes, 1 to 9. */
@@ -50,25 +47,11 @@ public final class UnsignedVarint {
    * @throws MalformedException if it is cut short, longer than nine bytes or not the shortest form
    */
   public static long read(ByteBuffer in) throws MalformedException {
-    long value = tryRead(in);
-    if (value == INCOMPLETE) {
-      throw new MalformedException("varint is cut short");
-    }
-    return value;
-  }
-
-  /**
-   * Takes one value from the buffer, or answers {@link #INCOMPLETE} and leaves the position where
-   * it was if more bytes are needed.
-   *
-   * @throws MalformedException if it is longer than nine bytes or not the shortest form
-   */
-  public static long tryRead(ByteBuffer in) throws MalformedException {
     int start = in.position();
     long value = 0;
     for (int i = 0; i < MAX_BYTES; i++) {
       if (start + i >= in.limit()) {
-        return INCOMPLETE;
+        throw new MalformedException("varint is cut short");
       }
       byte next = in.get(start + i);
       value |= (long) (next & 0x7f) << (7 * i);

@@ -13,7 +13,8 @@ final class DhKeyPair {
   private final byte[] privateKey;
   private final byte[] publicKey = new byte[KEY_BYTES];
 
-  private DhKeyPair(byte[] privateKey) {
+  /** Keeps the array, which {@link #destroy} erases. */
+  DhKeyPair(byte[] privateKey) {
     this.privateKey = privateKey;
     X25519.generatePublicKey(privateKey, 0, publicKey, 0);
   }
@@ -22,14 +23,6 @@ final class DhKeyPair {
     byte[] privateKey = new byte[KEY_BYTES];
     random.nextBytes(privateKey);
     return new DhKeyPair(privateKey);
-  }
-
-  /** The pair of a known private key, which is copied. */
-  static DhKeyPair ofPrivateKey(byte[] privateKey) {
-    if (privateKey.length != KEY_BYTES) {
-      throw new IllegalArgumentException("private key has " + privateKey.length + " bytes");
-    }
-    return new DhKeyPair(privateKey.clone());
   }
 
   /** The public half; not to be modified. */

@@ -9,33 +9,7 @@ import java.util.List;
  */
 public interface PrivateNetwork {
   /** No private network: connections have no key, and every peer is admitted. */
-  PrivateNetwork NONE =
-      new PrivateNetwork() {
-        @Override
-        public List<PreSharedKey> keys() {
-          return List.of();
-        }
-
-        @Override
-        public boolean admits(PeerId peer, PreSharedKey key) {
-          return true;
-        }
-      };
-
-  /** The network of all peers with one key, as in other libp2p implementations. */
-  static PrivateNetwork of(PreSharedKey single) {
-    return new PrivateNetwork() {
-      @Override
-      public List<PreSharedKey> keys() {
-        return List.of(single);
-      }
-
-      @Override
-      public boolean admits(PeerId peer, PreSharedKey key) {
-        return key.equals(single);
-      }
-    };
-  }
+  PrivateNetwork NONE = List::of;
 
   /**
    * The keys with which a connection may begin. A dial tries them in this order. Empty if the host
@@ -47,5 +21,7 @@ public interface PrivateNetwork {
    * Whether a peer that has proven its identity may be connected by means of a key. Asked again
    * from time to time; a connection for which the answer is no is closed.
    */
-  boolean admits(PeerId peer, PreSharedKey key);
+  default boolean admits(PeerId peer, PreSharedKey key) {
+    return keys().contains(key);
+  }
 }

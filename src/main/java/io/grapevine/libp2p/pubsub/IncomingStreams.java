@@ -80,8 +80,7 @@ final class IncomingStreams {
     PushbackInputStream in = new PushbackInputStream(counted, 1);
     while (true) {
       counted.release();
-      stream.readTimeout(IDLE_READ);
-      int first = awaitByte(in);
+      int first = awaitByte(stream, in);
       if (first < 0) {
         return;
       }
@@ -115,7 +114,8 @@ final class IncomingStreams {
   }
 
   /** Returns the next byte, however long it takes; negative at the end. */
-  private static int awaitByte(InputStream in) throws IOException {
+  static int awaitByte(Stream stream, InputStream in) throws IOException {
+    stream.readTimeout(IDLE_READ);
     while (true) {
       try {
         return in.read();

@@ -246,7 +246,7 @@ final class OutgoingQueue {
 
   private long nanosToWait() {
     long paceLeft = lastTaken + limits.copyPace().toNanos() - System.nanoTime();
-    isPacing = !isUrgent() && paceLeft > 0;
+    isPacing = !messages.isEmpty() && !isUrgent() && paceLeft > 0;
     if (isPacing) {
       return paceLeft;
     }

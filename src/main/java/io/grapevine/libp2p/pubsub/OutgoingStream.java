@@ -21,6 +21,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,9 +34,6 @@ import org.slf4j.LoggerFactory;
 final class OutgoingStream {
 
   private static final Logger LOG = LoggerFactory.getLogger(OutgoingStream.class);
-
-  /** How often to check whether the stream's connection is draining. */
-  private static final Duration MOVE_CHECK = Duration.ofSeconds(1);
 
   /** How long the remote peer may take to read the rest of a stream that we have finished. */
   private static final Duration FINISH_WAIT = Duration.ofSeconds(2);
@@ -53,9 +51,13 @@ final class OutgoingStream {
 
   private final Thread writer;
   private volatile boolean closed;
+  private volatile @Nullable Open current;
 
   /** When the router last got an event about dropped messages; on the router's thread only. */
   private long slowReportedAt;
+
+  /** A stream, and its number in the queue. */
+  private record Open(Stream stream, int number) {}
 
   /**
    * @param ended called when the writer ends, because of {@link #close} or because the peer is not
@@ -203,6 +205,7 @@ final class OutgoingStream {
             .orElseThrow(() -> new IOException("negotiated " + stream.protocol()));
     stream.writeTimeout(config.queues().writeWait());
     int number = queue.stream();
+    current = new Open(stream, number);
     Thread watcher =
         Thread.ofVirtual()
             .name("pubsub-watcher-" + peer.toShortString())
@@ -223,6 +226,7 @@ final class OutgoingStream {
       post(() -> {}, new Event.PeerSlow(peer, true));
       throw e;
     } finally {
+      current = null;
       watcher.interrupt();
     }
   }
@@ -257,12 +261,7 @@ final class OutgoingStream {
   /** Waits for the end of the stream. The peer never sends on it: a byte ends it as well. */
   private void watch(Stream stream, int number) {
     try {
-      stream.readTimeout(MOVE_CHECK);
-      while (!hasEnded(stream)) {
-        if (isConnectionGivenUp(stream)) {
-          queue.finish(number);
-        }
-      }
+      IncomingStreams.awaitByte(stream, stream.input());
       LOG.debug("{} ended our pubsub stream", peer.toShortString());
     } catch (IOException e) {
       LOG.trace("The pubsub stream to {} broke", peer.toShortString(), e);
@@ -270,19 +269,13 @@ final class OutgoingStream {
     queue.breakOff(number);
   }
 
-  private static boolean hasEnded(Stream stream) throws IOException {
-    try {
-      int answer = stream.input().read();
-      LOG.trace("A pubsub stream answered {}", answer);
-      return true;
-    } catch (SocketTimeoutException e) {
-      return false;
+  /** Moves to a new stream if the connection closes soon while another one to the peer stays. */
+  void leaveDrainingConnection() {
+    Open open = current;
+    if (open != null
+        && open.stream().goingAway()
+        && host.connections().stream().filter(other -> other.peer().equals(peer)).count() > 1) {
+      queue.finish(open.number());
     }
-  }
-
-  /** Whether the stream's connection closes soon while another one to the peer stays. */
-  private boolean isConnectionGivenUp(Stream stream) {
-    return stream.goingAway()
-        && host.connections().stream().filter(other -> other.peer().equals(peer)).count() > 1;
   }
 }

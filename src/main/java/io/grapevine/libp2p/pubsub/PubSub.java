@@ -9,7 +9,9 @@ import io.grapevine.libp2p.gossip.GossipRouter;
 import io.grapevine.libp2p.gossip.MessageSigner;
 import io.grapevine.libp2p.gossip.ProtocolVersion;
 import io.grapevine.libp2p.gossip.RpcEncoder;
+import io.grapevine.libp2p.host.ConnectionSnapshot;
 import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.host.PeerListener;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.UptimeClock;
@@ -20,14 +22,15 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -45,7 +48,7 @@ import java.util.stream.Collectors;
  * then fail with an {@link IllegalStateException}. They must not be made from a {@link
  * PubSubObserver}.
  */
-public final class PubSub implements AutoCloseable {
+public final class PubSub implements GossipService {
 
   /** One stream is read; a second one may come before the first is known to be dead. */
   private static final int INBOUND_STREAMS_PER_PEER = 2;
@@ -58,7 +61,12 @@ public final class PubSub implements AutoCloseable {
   private final PubSubObserver observer;
   private final ValidationPool validation;
   private final RouterLoop router;
-  private final OutgoingStreams outgoing;
+
+  /**
+   * Changed under the lock of this object, so that the router gets the events of a peer in order.
+   */
+  private final Map<PeerId, OutgoingStream> outgoing = new ConcurrentHashMap<>();
+
   private final IncomingStreams incoming;
   private final MessageSigner signer;
   private final SequenceNumbers seqnos = new SequenceNumbers(InstantSource.system());
@@ -73,9 +81,8 @@ public final class PubSub implements AutoCloseable {
     SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
     GossipRouter core = new GossipRouter(host.peerId(), config, random, clock.instant());
     signer = new MessageSigner(host.keyPair());
-    router = new RouterLoop(core, clock, config.queues(), this::carryOut, name);
+    router = new RouterLoop(core, clock, config.queues(), this::carryOut, this::heartbeat, name);
     validation = new ValidationPool(config.queues().validators(), router::post, observer, name);
-    outgoing = new OutgoingStreams(host, router, config, observer);
     incoming = new IncomingStreams(config.rpc(), router, observer, host.gossipMemory());
   }
 
@@ -90,27 +97,15 @@ public final class PubSub implements AutoCloseable {
       host.register(new ProtocolBinding(protocol, INBOUND_STREAMS_PER_PEER, pubSub::serve));
     }
     host.prefer(pubSub::meshPeers);
-    host.addListener(pubSub.outgoing);
-    host.connectedPeers().forEach(pubSub.outgoing::peerConnected);
+    host.addListener(pubSub.new Listener());
+    host.connectedPeers().forEach(pubSub::addPeer);
     return pubSub;
   }
 
-  /**
-   * Subscribes to a topic: informs all peers and fills the mesh immediately.
-   *
-   * @param validator judges each message whose signature is valid. It runs on one of a few threads,
-   *     so it must be quick and thread-safe. An exception counts as {@link Verdict#IGNORE}
-   * @param consumer gets each accepted message once, on the thread that validated it. Messages can
-   *     arrive at the same time and out of order. It must not block; exceptions are counted
-   * @throws IllegalStateException if this peer has subscribed to the topic already
-   * @throws IllegalArgumentException if the topic is empty or too long
-   */
-  public void subscribe(
-      String topic,
-      Function<ReceivedMessage, Verdict> validator,
-      Consumer<ReceivedMessage> consumer) {
+  @Override
+  public void subscribe(String topic, TopicReader reader) {
     requireTopic(topic);
-    if (!validation.add(topic, validator, consumer)) {
+    if (!validation.add(topic, reader)) {
       throw new IllegalStateException("already subscribed to " + topic);
     }
     await(router.submit(new Event.Subscribe(topic)));
@@ -122,14 +117,7 @@ public final class PubSub implements AutoCloseable {
     validation.remove(topic);
   }
 
-  /**
-   * Signs a message and queues it for the topic's peers. This peer need not have subscribed.
-   *
-   * @param message not to be modified afterwards
-   * @return the number of peers for which the message was queued, which is no acknowledgement
-   * @throws IllegalArgumentException if the message does not fit into one RPC, or the topic is
-   *     empty or too long
-   */
+  @Override
   public int publish(String topic, byte[] message) {
     requireTopic(topic);
     CompletableFuture<Integer> recipients;
@@ -146,7 +134,7 @@ public final class PubSub implements AutoCloseable {
     return await(recipients);
   }
 
-  /** Connected peers that have subscribed to the topic and can be sent to. */
+  @Override
   public Set<PeerId> subscribers(String topic) {
     return await(router.ask(core -> core.subscribers(topic)));
   }
@@ -156,7 +144,7 @@ public final class PubSub implements AutoCloseable {
     return await(router.ask(core -> core.mesh(topic)));
   }
 
-  /** The topics that this peer has subscribed to, in that order. */
+  @Override
   public List<TopicSnapshot> topics() {
     return await(
         router.ask(
@@ -171,11 +159,44 @@ public final class PubSub implements AutoCloseable {
   /** Ends all streams; the host stays as it is. Further calls fail. */
   @Override
   public void close() {
-    closed = true;
-    outgoing.close();
+    synchronized (this) {
+      closed = true;
+      outgoing.values().forEach(this::removePeer);
+    }
     incoming.close();
     router.close();
     validation.close();
+  }
+
+  private synchronized void addPeer(PeerId peer) {
+    if (closed || outgoing.containsKey(peer)) {
+      return;
+    }
+    boolean outbound =
+        host.connections().stream()
+            .filter(connection -> connection.peer().equals(peer))
+            .limit(1)
+            .anyMatch(ConnectionSnapshot::outbound);
+    router.post(new Event.PeerConnected(peer, outbound));
+    OutgoingStream stream =
+        new OutgoingStream(peer, host, router, config, observer, this::removePeer);
+    outgoing.put(peer, stream);
+    stream.start();
+  }
+
+  /** A peer that has connected again meanwhile gets a new stream. */
+  private synchronized void removePeer(OutgoingStream stream) {
+    if (outgoing.remove(stream.peer(), stream)) {
+      stream.close();
+      router.post(new Event.PeerDisconnected(stream.peer()));
+      if (host.isConnected(stream.peer())) {
+        addPeer(stream.peer());
+      }
+    }
+  }
+
+  private void heartbeat() {
+    outgoing.values().forEach(OutgoingStream::leaveDrainingConnection);
   }
 
   private Set<PeerId> meshPeers() {
@@ -198,7 +219,7 @@ public final class PubSub implements AutoCloseable {
       return;
     }
     // A stream can be served before the host has reported its connection.
-    outgoing.peerConnected(stream.remotePeer());
+    addPeer(stream.remotePeer());
     incoming.serve(stream);
   }
 
@@ -214,7 +235,7 @@ public final class PubSub implements AutoCloseable {
           withStream(control.peer(), stream -> stream.send(control.rpc()));
       case Effect.PeerHas known ->
           withStream(known.peer(), stream -> stream.withdraw(known.message()));
-      case Effect.Validate received -> validation.submit(received.message(), received.from());
+      case Effect.Validate received -> validation.submit(received.message());
       case Effect.Count count -> observer.count(count.counter(), count.topic(), count.times());
       case Effect.Disconnect slow -> host.disconnect(slow.peer());
       case Effect.MeshChanged mesh -> observer.meshSize(mesh.topic(), mesh.size());
@@ -265,6 +286,29 @@ public final class PubSub implements AutoCloseable {
     if (bytes == 0 || bytes > config.rpc().topicBytesMax()) {
       throw new IllegalArgumentException(
           "a topic has 1 to " + config.rpc().topicBytesMax() + " bytes, not " + bytes);
+    }
+  }
+
+  private final class Listener implements PeerListener {
+    @Override
+    public void peerConnected(PeerId peer) {
+      addPeer(peer);
+    }
+
+    /** A peer that did not speak pubsub at first may do so now. */
+    @Override
+    public void peerIdentified(PeerId peer, Set<String> protocols) {
+      if (ProtocolVersion.protocolIds().stream().anyMatch(protocols::contains)) {
+        withStream(peer, OutgoingStream::retryNow);
+      }
+    }
+
+    /** The event can be late, and the peer connected again: then its stream is reopened. */
+    @Override
+    public void peerDisconnected(PeerId peer) {
+      if (!host.isConnected(peer)) {
+        withStream(peer, PubSub.this::removePeer);
+      }
     }
   }
 }

@@ -32,6 +32,7 @@ final class RouterLoop {
   private final InstantSource clock;
   private final Duration callWait;
   private final ToIntFunction<Effect> effects;
+  private final Runnable heartbeat;
   private final BlockingQueue<Runnable> mailbox = new LinkedBlockingQueue<>();
 
   // Fair, or one busy peer could keep the others out.
@@ -42,17 +43,20 @@ final class RouterLoop {
   /**
    * @param effects carries out an effect on the router's thread; returns to how many peers a
    *     message was queued, and 0 for every other effect
+   * @param heartbeat runs on that thread after each heartbeat
    */
   RouterLoop(
       GossipRouter router,
       InstantSource clock,
       QueueLimits limits,
       ToIntFunction<Effect> effects,
+      Runnable heartbeat,
       String name) {
     this.router = router;
     this.clock = clock;
     this.callWait = limits.callWait();
     this.effects = effects;
+    this.heartbeat = heartbeat;
     this.room = new Semaphore(limits.mailboxRpcsMax(), true);
     this.bytes = new Semaphore(limits.mailboxBytesMax(), true);
     this.thread = Thread.ofVirtual().name("pubsub-router-" + name).unstarted(this::run);
@@ -115,6 +119,7 @@ final class RouterLoop {
       while (true) {
         if (timeLeft() <= 0) {
           runSafely(() -> handle(new Event.DeadlineReached()));
+          runSafely(heartbeat);
         }
         Runnable first = mailbox.poll(timeLeft(), TimeUnit.NANOSECONDS);
         if (first != null) {

@@ -42,17 +42,6 @@ public record ResourceLimits(Connections connections, Streams streams, Memory me
     public static final Connections DEFAULT = of(512);
 
     public Connections {
-      Check.positive(
-          "limits of connections",
-          total,
-          inbound,
-          outbound,
-          perPeer,
-          perSource,
-          handshakes,
-          handshakesPerSource,
-          dials,
-          waitingDials);
       if (perPeer < 2) {
         throw new IllegalArgumentException(
             "connections per peer must be at least 2, because both ends may dial at once");
@@ -88,11 +77,6 @@ public record ResourceLimits(Connections connections, Streams streams, Memory me
       int inbound, int outbound, int inboundPerPeer, int outboundPerPeer, int perProtocol) {
     /** The figures given above. */
     public static final Streams DEFAULT = new Streams(16_384, 16_384, 1024, 1024, 8192);
-
-    public Streams {
-      Check.positive(
-          "limits of streams", inbound, outbound, inboundPerPeer, outboundPerPeer, perProtocol);
-    }
   }
 
   /**
@@ -119,22 +103,6 @@ public record ResourceLimits(Connections connections, Streams streams, Memory me
           Math.clamp(heapBytes / 8, 16 * MIB, 1024 * MIB),
           32 * MIB,
           Math.clamp(heapBytes / 16, 8 * MIB, 512 * MIB));
-    }
-  }
-
-  /**
-   * A separate class, because a call of the outer one would create {@link #DEFAULT} before the
-   * defaults of the parts exist.
-   */
-  private static final class Check {
-    private Check() {}
-
-    static void positive(String what, int... values) {
-      for (int value : values) {
-        if (value < 1) {
-          throw new IllegalArgumentException(what + " must be positive: " + value);
-        }
-      }
     }
   }
 }

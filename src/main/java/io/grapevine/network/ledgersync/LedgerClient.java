@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 
 /**
  * Reads the ledger of another peer and appends new outcomes to the own one. It checks the
@@ -59,7 +60,7 @@ final class LedgerClient {
    */
   int fetch(PeerId peer, Duration age) throws IOException {
     long deadline = System.nanoTime() + limit.toNanos();
-    try (Stream stream = network.open(peer, Topics.LEDGER_PROTOCOL, DIAL_LIMIT)) {
+    try (Stream stream = network.host().open(peer, List.of(Topics.LEDGER_PROTOCOL), DIAL_LIMIT)) {
       // With a limit for each read alone, the peer could send single bytes without end.
       InputStream input =
           new DeadlineInput(

@@ -136,7 +136,7 @@ public final class LedgerSync implements AutoCloseable {
       InstantSource wall,
       NetworkObserver observer,
       Duration readLimit) {
-    network.serve(new LedgerServer(ledger, clock).binding(observer));
+    network.host().register(new LedgerServer(ledger, clock).binding(observer));
     LedgerSync sync = new LedgerSync(network, ledger, clock, wall, observer, readLimit);
     sync.thread.start();
     return sync;

@@ -8,11 +8,10 @@ import io.grapevine.libp2p.host.HostConfig;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.PubSub;
-import io.grapevine.libp2p.pubsub.ReceivedMessage;
-import io.grapevine.libp2p.pubsub.Verdict;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -58,7 +57,7 @@ final class HonestPeer implements AutoCloseable {
     host.register(new ProtocolBinding(ECHO, ECHO_STREAMS, HonestPeer::echo));
     host.start();
     pubSub = PubSub.start(host, gossip, counts);
-    pubSub.subscribe(TOPIC, HonestPeer::judge, this::take);
+    pubSub.subscribe(TOPIC, (_, message) -> read(message));
   }
 
   PeerId id() {
@@ -86,13 +85,15 @@ final class HonestPeer implements AutoCloseable {
     stream.closeWrite();
   }
 
-  private static Verdict judge(ReceivedMessage message) {
-    boolean bad = new String(message.payload(), UTF_8).startsWith(INVALID);
-    return bad ? Verdict.REJECT : Verdict.ACCEPT;
+  private Runnable read(byte[] message) throws MalformedException {
+    String text = new String(message, UTF_8);
+    if (text.startsWith(INVALID)) {
+      throw new MalformedException("invalid");
+    }
+    return () -> take(text);
   }
 
-  private void take(ReceivedMessage message) {
-    String text = new String(message.payload(), UTF_8);
+  private void take(String text) {
     if (!text.startsWith(HONEST)) {
       strange.incrementAndGet();
     } else if (!heard.add(text)) {

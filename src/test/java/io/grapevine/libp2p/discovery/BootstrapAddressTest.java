@@ -84,7 +84,7 @@ class BootstrapAddressTest {
   void addressThatCannotBeDialledIsRefused() {
     for (String text :
         List.of("/dnsaddr/example.org/tcp/4001", "/ip4/192.0.2.1/udp/4001", "/ip4/192.0.2.1")) {
-      assertThatThrownBy(() -> DiscoveryConfig.of(List.of(address(text)), false, 20))
+      assertThatThrownBy(() -> new DiscoveryConfig(List.of(address(text)), false, 20))
           .as(text)
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining(text);

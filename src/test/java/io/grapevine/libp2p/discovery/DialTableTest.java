@@ -5,49 +5,50 @@ import static io.grapevine.libp2p.discovery.Peers.peer;
 import static io.grapevine.libp2p.discovery.Peers.place;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.libp2p.discovery.LocalPeer.Connected;
+import io.grapevine.libp2p.discovery.DialTable.Connected;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class DialTableTest {
   private static final Duration INITIAL = Duration.ofSeconds(1);
-  private static final Duration MAX = Duration.ofSeconds(60);
+  private static final Duration MAX = Duration.ofSeconds(40);
   private static final PeerId SELF = peer("self");
 
   private final Set<PeerId> peers = new LinkedHashSet<>();
   private final Set<Multiaddr> places = new LinkedHashSet<>();
+  private final Map<Target, DialCandidate> dialled = new HashMap<>();
   private Instant now = Instant.EPOCH.plus(Duration.ofDays(1));
-  private DialTable table = table(20, 8, 1024, 1);
+  private DialTable table = table(20, 1);
 
-  private static DialTable table(int target, int dialsMax, int candidatesMax, long seed) {
-    DiscoveryConfig config =
-        new DiscoveryConfig(
-            List.of(),
-            false,
-            target,
-            dialsMax,
-            Duration.ofSeconds(10),
-            new DialBackoff(INITIAL, MAX),
-            Duration.ofSeconds(30),
-            Duration.ofSeconds(3),
-            candidatesMax);
-    return new DialTable(config, SELF, new Random(seed));
+  private static DialTable table(int peersMax, long seed) {
+    return new DialTable(SELF, peersMax, new Random(seed));
   }
 
   private Connected connected() {
-    return new Connected(SELF, peers, places);
+    return new Connected(
+        peers.stream().collect(Collectors.toMap(peer -> peer, _ -> true)), places, Map.of());
   }
 
   private List<Target> due() {
-    return table.due(connected(), now).stream().map(DialCandidate::target).toList();
+    List<DialCandidate> due = table.due(connected(), now);
+    due.forEach(candidate -> dialled.put(candidate.target(), candidate));
+    return due.stream().map(DialCandidate::target).toList();
+  }
+
+  private DialCandidate dial(Target target) {
+    return Objects.requireNonNull(dialled.get(target));
   }
 
   private void pass(Duration time) {
@@ -72,8 +73,8 @@ class DialTableTest {
     table.offer(at(1, Source.MDNS), now);
     table.offer(at(2, Source.BOOTSTRAP), now);
     assertThat(due()).containsExactlyInAnyOrder(to(1), to(2));
-    table.foreign(to(1), now);
-    table.foreign(to(2), now);
+    table.foreign(dial(to(1)), now);
+    table.foreign(dial(to(2)), now);
 
     pass(MAX);
     assertThat(due()).containsExactly(to(2));
@@ -87,10 +88,10 @@ class DialTableTest {
     table.offer(at(1, Source.BOOTSTRAP), now);
     for (int failures = 1; failures <= 12; failures++) {
       assertThat(due()).containsExactly(to(1));
-      assertThat(table.failed(to(1), now)).isEqualTo(failures);
-      Duration ceiling = new DialBackoff(INITIAL, MAX).ceiling(failures);
-      Instant next = table.nextDue(connected(), now.minusMillis(1)).orElseThrow();
-      assertThat(Duration.between(now, next)).isBetween(Duration.ZERO, ceiling);
+      table.failed(dial(to(1)), now);
+      Duration ceiling = Duration.ofSeconds(Math.min(1L << (failures - 1), MAX.toSeconds()));
+      Instant next = table.nextDue(now.minusMillis(1)).orElseThrow();
+      assertThat(Duration.between(now, next)).isBetween(ceiling.dividedBy(2), ceiling);
       pass(ceiling);
     }
   }
@@ -99,21 +100,23 @@ class DialTableTest {
   void connectedPeerIsNotDialled() {
     table.offer(at(1, Source.DNS), now);
     due();
-    table.succeeded(to(1), peer("a"), now);
+    table.succeeded(dial(to(1)), peer("a"), now);
     peers.add(peer("a"));
     pass(Duration.ofMinutes(4));
     table.offer(at(1, Source.DNS), now);
     assertThat(due()).isEmpty();
-    assertThat(table.nextDue(connected(), now)).isEmpty();
+    assertThat(table.nextDue(now)).isEmpty();
   }
 
   @Test
   void tableDialsAnAddressAgainAfterAWhile() {
     table.offer(at(1, Source.DNS), now);
     due();
-    table.succeeded(to(1), peer("a"), now);
+    table.succeeded(dial(to(1)), peer("a"), now);
     peers.add(peer("a"));
     pass(DialTable.ANSWER_TRUST);
+    due();
+    pass(INITIAL);
     table.offer(at(1, Source.DNS), now);
     assertThat(due()).containsExactly(to(1));
   }
@@ -122,7 +125,7 @@ class DialTableTest {
   void tableRecognisesItselfBehindAnAddress() {
     table.offer(at(1, Source.DNS), now);
     due();
-    table.succeeded(to(1), SELF, now);
+    table.succeeded(dial(to(1)), SELF, now);
     pass(Duration.ofMinutes(1));
     assertThat(due()).isEmpty();
   }
@@ -132,7 +135,7 @@ class DialTableTest {
     places.add(place(1));
     table.offer(DialCandidate.ofPeer(SELF, List.of(place(1), place(2)), Source.MDNS), now);
     assertThat(due()).containsExactly(to(2));
-    table.succeeded(to(2), SELF, now);
+    table.succeeded(dial(to(2)), SELF, now);
     pass(Duration.ofMinutes(1));
     assertThat(due()).isEmpty();
   }
@@ -149,11 +152,11 @@ class DialTableTest {
   void tableDialsALostPeerAgainSoonIfItWasStable() {
     table.offer(at(1, Source.DNS), now);
     due();
-    table.succeeded(to(1), peer("a"), now);
+    table.succeeded(dial(to(1)), peer("a"), now);
     peers.add(peer("a"));
     pass(DialTable.STABLE_AFTER);
     peers.clear();
-    table.disconnected(peer("a"), now);
+    assertThat(due()).isEmpty();
     pass(INITIAL);
     assertThat(due()).containsExactly(to(1));
   }
@@ -167,8 +170,7 @@ class DialTableTest {
     for (int second = 0; second < 600; second++) {
       if (due().contains(target)) {
         dials++;
-        table.succeeded(target, flapping, now);
-        table.disconnected(flapping, now);
+        table.succeeded(dial(target), flapping, now);
       }
       pass(Duration.ofSeconds(1));
     }
@@ -177,7 +179,7 @@ class DialTableTest {
 
   @Test
   void configuredAddressesAreDialledAboveTheTarget() {
-    table = table(3, 8, 1024, 1);
+    table = table(3, 1);
     for (int i = 1; i <= 10; i++) {
       table.offer(at(i, Source.DNS), now);
     }
@@ -189,14 +191,13 @@ class DialTableTest {
 
   @Test
   void dialsAtATimeAreLimited() {
-    table = table(100, 4, 1024, 1);
     for (int i = 1; i <= 20; i++) {
-      table.offer(at(i, i % 2 == 0 ? Source.BOOTSTRAP : Source.DNS), now);
+      table.offer(at(i, Source.DNS), now);
     }
     List<Target> first = due();
-    assertThat(first).hasSize(4);
+    assertThat(first).hasSize(DialTable.DIALS_MAX);
     assertThat(due()).isEmpty();
-    table.failed(first.getFirst(), now);
+    table.failed(dial(first.getFirst()), now);
     assertThat(due()).hasSize(1);
   }
 
@@ -204,7 +205,7 @@ class DialTableTest {
   void candidateIsChosenBySourceAndThenAtRandom() {
     Set<List<Target>> choices = new HashSet<>();
     for (int seed = 0; seed < 20; seed++) {
-      table = table(3, 8, 1024, seed);
+      table = table(3, seed);
       for (int i = 1; i <= 50; i++) {
         table.offer(at(i, Source.KNOWN), now);
       }
@@ -220,28 +221,8 @@ class DialTableTest {
   void candidatesThatAreNoLongerOfferedAreRemoved() {
     table.offer(at(1, Source.DNS), now);
     table.offer(at(2, Source.BOOTSTRAP), now);
-    pass(DialTable.FORGET_AFTER.plusSeconds(1));
+    pass(Source.DNS.life().plusSeconds(1));
     assertThat(due()).containsExactly(to(2));
-    assertThat(table.size()).isEqualTo(1);
-  }
-
-  @Test
-  void fullTableAcceptsOnlyBetterCandidates() {
-    table = table(20, 8, 2, 1);
-    table.offer(at(1, Source.DNS), now);
-    table.offer(at(2, Source.MDNS), now);
-    table.offer(at(3, Source.MDNS), now);
-    assertThat(table.size()).isEqualTo(2);
-
-    due();
-    table.failed(to(1), now);
-    table.failed(to(2), now);
-    table.offer(at(3, Source.KNOWN), now);
-    assertThat(table.size()).isEqualTo(2);
-    table.offer(at(4, Source.BOOTSTRAP), now);
-    assertThat(table.size()).isEqualTo(2);
-    pass(MAX);
-    assertThat(due()).containsExactlyInAnyOrder(to(1), to(4));
   }
 
   @Test
@@ -259,11 +240,11 @@ class DialTableTest {
 
   @Test
   void fullTableHasNoDeadline() {
-    table = table(1, 8, 1024, 1);
+    table = table(1, 1);
     table.offer(at(1, Source.DNS), now);
     peers.add(peer("a"));
     assertThat(due()).isEmpty();
-    assertThat(table.nextDue(connected(), now)).isEmpty();
+    assertThat(table.nextDue(now)).isEmpty();
   }
 
   @Test
@@ -272,7 +253,7 @@ class DialTableTest {
     table.offer(DialCandidate.ofPeer(peer("a"), List.of(place(1), place(9)), Source.KNOWN), now);
     table.offer(at(1, Source.DNS), now);
     assertThat(due()).containsExactly(to(1));
-    table.failed(to(1), now);
+    table.failed(dial(to(1)), now);
     assertThat(due()).containsExactly(byPeer);
   }
 }

@@ -1,143 +1,164 @@
 package io.grapevine.libp2p.discovery;
 
 import static io.grapevine.libp2p.discovery.Peers.address;
-import static io.grapevine.libp2p.discovery.Peers.peer;
-import static io.grapevine.libp2p.discovery.Peers.place;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.Multiaddr;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
+import java.io.IOException;
+import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.CopyOnWriteArrayList;
-import org.jspecify.annotations.Nullable;
+import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Discovery with a fake network, fake names and pauses of milliseconds. */
+/** Real hosts on loopback find each other. */
 @Tag("slow")
+@Execution(ExecutionMode.CONCURRENT)
 class DiscoveryTest {
-  private static final Multiaddr NAME = address("/dns4/peers.example/tcp/4001");
 
-  private final FakeLocalPeer local = new FakeLocalPeer();
-  private final List<InetAddress> answers = new CopyOnWriteArrayList<>();
-  private @Nullable Discovery discovery;
+  private final List<AutoCloseable> opened = new ArrayList<>();
 
-  private void start(Multiaddr... bootstrap) {
-    start(new DialBackoff(Duration.ofMillis(5), Duration.ofMillis(40)), bootstrap);
+  private Host host(KeyPair key, Multiaddr listen) throws IOException {
+    Host host = Host.builder().keyPair(key).listenAddresses(List.of(listen)).build();
+    host.start();
+    opened.add(host);
+    return host;
   }
 
-  private void start(DialBackoff backoff, Multiaddr... bootstrap) {
-    DiscoveryConfig config =
-        new DiscoveryConfig(
-            List.of(bootstrap),
-            false,
-            20,
-            8,
-            Duration.ofSeconds(1),
-            backoff,
-            Duration.ofMillis(20),
-            Duration.ofMillis(10),
-            1024);
-    discovery = Discovery.start(config, local, this::resolve, InstantSource.system());
+  private Host host() throws IOException {
+    return host(KeyPair.generate(new SecureRandom()), address("/ip4/127.0.0.1/tcp/0"));
   }
 
-  private List<InetAddress> resolve(String name) throws UnknownHostException {
-    if (answers.isEmpty()) {
-      throw new UnknownHostException(name);
-    }
-    return answers;
+  private Discovery discover(Host host, Multiaddr... bootstrap) {
+    Discovery discovery =
+        new Discovery(host, _ -> Set.of(), new DiscoveryConfig(List.of(bootstrap), false, 20));
+    opened.add(discovery);
+    discovery.start(_ -> {});
+    return discovery;
   }
 
   @AfterEach
-  void close() {
-    if (discovery != null) {
-      discovery.close();
+  void closeAll() throws Exception {
+    for (AutoCloseable one : opened.reversed()) {
+      one.close();
     }
   }
 
   @Test
-  void discoveryReachesAConfiguredPeerOnceItListens() {
-    start(place(1));
-    await().until(() -> local.dials() > 2);
-    local.listen(place(1), peer("a"));
-    await().until(() -> local.connectedPeers().contains(peer("a")));
+  void discoveryReconnectsToARestartedPeer() throws IOException {
+    Host here = host();
+    KeyPair key = KeyPair.generate(new SecureRandom());
+    Host there = host(key, address("/ip4/127.0.0.1/tcp/0"));
+    Multiaddr place = there.addresses().getFirst();
+    discover(here, place);
+    await().until(() -> here.isConnected(there.peerId()));
+
+    there.close();
+    await().until(() -> !here.isConnected(there.peerId()));
+    Host again = host(key, place);
+    await().until(() -> here.isConnected(again.peerId()));
   }
 
   @Test
-  void unreachedAddressIsForgottenOnceItAnswers() {
-    Duration never = Duration.ofHours(1);
-    start(new DialBackoff(never, never), place(1));
-    Discovery running = Objects.requireNonNull(discovery);
-    await().until(() -> !running.unreached().isEmpty());
+  void discoveryReconnectsToAPeerThatItOnlyKnowsFromIdentify() throws IOException {
+    Host here = host();
+    KeyPair key = KeyPair.generate(new SecureRandom());
+    Host there = host(key, address("/ip4/127.0.0.1/tcp/0"));
+    Multiaddr place = there.addresses().getFirst();
+    // The other side dials, so that nothing but Identify tells where it listens.
+    there.connect(here.addresses().getFirst(), Duration.ofSeconds(5));
+    discover(here);
+    await().until(() -> here.peerStore().addresses(there.peerId()).contains(place));
 
-    local.listen(place(1), peer("a"));
-
-    assertThat(running.unreached()).isEmpty();
-    assertThat(local.connectedPeers()).containsExactly(peer("a"));
+    there.close();
+    await().until(() -> !here.isConnected(there.peerId()));
+    Host again = host(key, place);
+    await().until(() -> here.isConnected(again.peerId()));
   }
 
   @Test
-  void discoveryReconnectsAfterALoss() {
-    local.listen(place(1), peer("a"));
-    start(place(1));
-    await().until(() -> local.connectedPeers().contains(peer("a")));
-    local.drop(peer("a"));
-    await().until(() -> local.connectedPeers().contains(peer("a")));
-  }
-
-  @Test
-  void discoverySlowsDownForAPeerThatHangsUpEachTime() {
-    local.listen(place(1), peer("a"));
-    start(new DialBackoff(Duration.ofMillis(10), Duration.ofSeconds(20)), place(1));
+  void discoveryDoesNotDialItselfBehindANameThatAllPeersShare() throws IOException {
+    Host here = host();
+    int port = here.addresses().getFirst().tcpPort().orElseThrow();
+    discover(here, address("/dns4/localhost/tcp/" + port));
     await()
-        .pollInterval(Duration.ofMillis(1))
-        .atMost(Duration.ofSeconds(5))
-        .during(Duration.ofSeconds(1))
-        .until(
-            () -> {
-              local.connectedPeers().forEach(local::drop);
-              return local.dials() < 25;
-            });
-  }
-
-  @Test
-  void discoveryFindsNewPeersBehindANameAndSkipsItself() {
-    local.listen(place(1), local.id());
-    local.listen(place(2), peer("b"));
-    local.listen(place(3), peer("c"));
-    start(NAME);
-    answers.add(place(1).ip().orElseThrow());
-    answers.add(place(2).ip().orElseThrow());
-    await().until(() -> local.connectedPeers().contains(peer("b")));
-    answers.add(place(3).ip().orElseThrow());
-    await().until(() -> local.connectedPeers().contains(peer("c")));
-    assertThat(local.connectedPeers()).containsExactlyInAnyOrder(peer("b"), peer("c"));
-    assertThat(local.dials()).isEqualTo(3);
-  }
-
-  @Test
-  void discoveryDialsPeersThatTheHostHasKnown() {
-    local.listen(place(5), peer("old"));
-    local.remember(DialCandidate.ofPeer(peer("old"), List.of(place(5)), Source.KNOWN));
-    start();
-    await().until(() -> local.connectedPeers().contains(peer("old")));
-  }
-
-  @Test
-  void discoveryStopsDiallingWhenItIsClosed() {
-    start(place(1));
-    await().until(() -> local.dials() > 0);
-    close();
-    int dials = local.dials();
-    await()
-        .during(Duration.ofMillis(200))
+        .during(Duration.ofMillis(300))
         .atMost(Duration.ofSeconds(2))
-        .until(() -> local.dials() <= dials + 1);
+        .until(() -> here.connections().isEmpty());
+    assertThat(here.connectedPeers()).isEmpty();
+  }
+
+  @Test
+  void discoveryKeepsOneConnectionWhereBothEndsAreConfigured() throws IOException {
+    Host one = host();
+    Host two = host();
+    discover(one, two.addresses().getFirst());
+    discover(two, one.addresses().getFirst());
+    await().until(() -> one.isConnected(two.peerId()) && two.isConnected(one.peerId()));
+    await()
+        .atMost(Duration.ofSeconds(45))
+        .until(() -> one.connections().size() == 1 && two.connections().size() == 1);
+  }
+
+  @Test
+  void discoveryKnowsTheAddressesOfThisPeerAndOfItsDialers() throws IOException {
+    Host here = host();
+    Host there = host();
+    there.connect(here.addresses().getFirst(), Duration.ofSeconds(5));
+    Discovery discovery = discover(here);
+    await().until(() -> discovery.connected(Map.of()).places().containsAll(there.addresses()));
+    assertThat(discovery.connected(Map.of()).places()).containsAll(here.addresses());
+    assertThat(discovery.connected(Map.of()).peers()).containsOnlyKeys(there.peerId());
+  }
+
+  @Test
+  void discoveryFindsAPeerBehindAName() throws IOException {
+    Host here = host();
+    Host there = host();
+
+    discover(
+        here,
+        address("/dns4/localhost/tcp/" + there.addresses().getFirst().tcpPort().orElseThrow()));
+
+    await().until(() -> here.isConnected(there.peerId()));
+  }
+
+  @Test
+  void unreachedAddressIsForgottenOnceItAnswers() throws IOException {
+    // Not 127.0.0.1, where another process may be given the port meanwhile.
+    Host gone = host(KeyPair.generate(new SecureRandom()), address("/ip4/127.77.0.2/tcp/0"));
+    Multiaddr place = gone.addresses().getFirst();
+    gone.close();
+    Host here = host();
+    Discovery discovery = discover(here, place);
+    await().until(() -> !discovery.unreached().isEmpty());
+
+    host(gone.keyPair(), place);
+
+    assertThat(discovery.unreached()).isEmpty();
+    assertThat(here.connectedPeers()).containsExactly(gone.peerId());
+  }
+
+  @Test
+  void closedDiscoveryDialsNoPeerThoughTheHostKnowsItsAddress() throws IOException {
+    Host here = host();
+    Host there = host();
+    Discovery discovery = discover(here);
+    discovery.close();
+
+    discovery.announced(PeerRecord.open(there.signedRecord().encoded()), Set.of());
+
+    await().during(Duration.ofMillis(300)).until(() -> here.connections().isEmpty());
+    assertThat(here.peerStore().addresses(there.peerId())).isEqualTo(there.addresses());
   }
 }

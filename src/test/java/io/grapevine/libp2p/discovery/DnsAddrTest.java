@@ -108,10 +108,10 @@ class DnsAddrTest {
   void addressOfMixedKindsIsRefused() throws Exception {
     Multiaddr half = address("/dnsaddr/peers.example/tcp/4001");
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> DiscoveryConfig.of(List.of(half), false, 20))
+        .isThrownBy(() -> new DiscoveryConfig(List.of(half), false, 20))
         .withMessageContaining("nor /dnsaddr");
     assertThat(
-            DiscoveryConfig.of(List.of(address("/dnsaddr/peers.example")), false, 20).bootstrap())
+            new DiscoveryConfig(List.of(address("/dnsaddr/peers.example")), false, 20).bootstrap())
         .hasSize(1);
   }
 }

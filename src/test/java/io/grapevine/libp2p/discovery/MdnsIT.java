@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.grapevine.libp2p.multiformats.Multiaddr;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.InetAddress;
@@ -28,11 +29,13 @@ class MdnsIT {
     assumeTrue(multicastWorks(), "no multicast on the loopback link of this machine");
     List<DialCandidate> foundByOne = new CopyOnWriteArrayList<>();
     List<DialCandidate> foundByTwo = new CopyOnWriteArrayList<>();
-    FakeLocalPeer one = new FakeLocalPeer(peer("one"), address("/ip4/127.0.0.1/tcp/5001"));
-    FakeLocalPeer two = new FakeLocalPeer(peer("two"), address("/ip4/0.0.0.0/tcp/5002"));
+    List<Multiaddr> one = List.of(address("/ip4/127.0.0.1/tcp/5001"));
+    List<Multiaddr> two = List.of(address("/ip4/0.0.0.0/tcp/5002"));
     Random random = new Random(3);
-    try (Mdns first = new Mdns(one, () -> Set.of(LINK), foundByOne::add, random);
-        Mdns second = new Mdns(two, () -> Set.of(LINK), foundByTwo::add, random)) {
+    try (Mdns first =
+            new Mdns(peer("one"), () -> one, () -> Set.of(LINK), foundByOne::add, random);
+        Mdns second =
+            new Mdns(peer("two"), () -> two, () -> Set.of(LINK), foundByTwo::add, random)) {
       first.refresh();
       second.refresh();
       await()

@@ -1,6 +1,7 @@
 package io.grapevine.libp2p.fuzz;
 
 import io.grapevine.libp2p.multiformats.Base32;
+import io.grapevine.libp2p.multiformats.Cids;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.PositionalBase;
 import java.math.BigInteger;
@@ -29,7 +30,7 @@ final class BasesFuzz implements FuzzTarget {
     Claims.same(few, PositionalBase.BASE58.decode(base58), "bytes by base58");
     Claims.equal(base58.chars().filter(c -> c != '1').count() == 0, isZero(few), "zero in base58");
     byte[] more = Arrays.copyOf(input, Math.min(input.length, BASE32_BYTES));
-    Claims.same(more, Base32.decode(Base32.encode(more)), "bytes by base32");
+    Claims.same(more, Base32.decode(Cids.base32(more)), "bytes by base32");
 
     String text = new String(input, StandardCharsets.UTF_8);
     try {
@@ -39,7 +40,7 @@ final class BasesFuzz implements FuzzTarget {
       Claims.that(!text.isEmpty(), "empty text is empty bytes");
     }
     try {
-      Claims.equal(text, Base32.encode(Base32.decode(text)), "text by base32");
+      Claims.equal(text, Cids.base32(Base32.decode(text)), "text by base32");
     } catch (MalformedException e) {
       Claims.that(!text.isEmpty(), "empty text is empty bytes");
     }

@@ -1,8 +1,8 @@
 package io.grapevine.libp2p.fuzz;
 
+import io.grapevine.libp2p.multiformats.Cids;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multihash;
-import io.grapevine.libp2p.multiformats.PeerIdText;
 import io.grapevine.libp2p.peer.PeerId;
 
 /** Multihashes and binary peer ids: there is one encoding, and every text form leads back. */
@@ -33,6 +33,6 @@ final class MultihashFuzz implements FuzzTarget {
     }
     Claims.same(input, peer.toBytes(), "bytes of the peer id");
     Claims.equal(peer, PeerId.parse(peer.toString()), "peer id by base58");
-    Claims.equal(peer, PeerId.parse(PeerIdText.printCid(peer.toMultihash())), "peer id by CID");
+    Claims.equal(peer, PeerId.parse(Cids.printCid(peer.toMultihash())), "peer id by CID");
   }
 }

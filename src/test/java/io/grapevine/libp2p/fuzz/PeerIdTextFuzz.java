@@ -1,7 +1,7 @@
 package io.grapevine.libp2p.fuzz;
 
+import io.grapevine.libp2p.multiformats.Cids;
 import io.grapevine.libp2p.multiformats.MalformedException;
-import io.grapevine.libp2p.multiformats.PeerIdText;
 import io.grapevine.libp2p.peer.PeerId;
 import java.nio.charset.StandardCharsets;
 
@@ -26,11 +26,11 @@ final class PeerIdTextFuzz implements FuzzTarget {
       return;
     }
     Claims.equal(peer, PeerId.parse(peer.toString()), "peer id by base58");
-    Claims.equal(peer, PeerId.parse(PeerIdText.printCid(peer.toMultihash())), "peer id by CID");
+    Claims.equal(peer, PeerId.parse(Cids.printCid(peer.toMultihash())), "peer id by CID");
     Claims.equal(peer, PeerId.decode(peer.toBytes()), "peer id by bytes");
     Claims.that(peer.toShortString().length() <= 6, "short text is not short");
     if (text.startsWith("b")) {
-      Claims.equal(text, PeerIdText.printCid(peer.toMultihash()), "the only CID in base32");
+      Claims.equal(text, Cids.printCid(peer.toMultihash()), "the only CID in base32");
     }
     if (text.startsWith("1") || text.startsWith("Qm")) {
       Claims.equal(text, peer.toString(), "the only base58 text");

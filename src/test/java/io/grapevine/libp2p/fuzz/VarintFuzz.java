@@ -58,7 +58,7 @@ final class VarintFuzz implements FuzzTarget {
 
   private static long fromBuffer(ByteBuffer in) {
     try {
-      return UnsignedVarint.tryRead(in);
+      return UnsignedVarint.read(in);
     } catch (MalformedException e) {
       return MALFORMED;
     }
@@ -67,11 +67,8 @@ final class VarintFuzz implements FuzzTarget {
   private static long fromStream(byte[] input) throws IOException {
     try {
       return UnsignedVarint.read(new ByteArrayInputStream(input), Long.MAX_VALUE);
-    } catch (EOFException e) {
-      return UnsignedVarint.INCOMPLETE;
-    } catch (MalformedException e) {
-      boolean cut = input.length < UnsignedVarint.MAX_BYTES && naive(input) != MALFORMED;
-      return cut ? UnsignedVarint.INCOMPLETE : MALFORMED;
+    } catch (EOFException | MalformedException e) {
+      return MALFORMED;
     }
   }
 
@@ -83,6 +80,6 @@ final class VarintFuzz implements FuzzTarget {
         return input[i] == 0 && i > 0 ? MALFORMED : value;
       }
     }
-    return input.length < 9 ? UnsignedVarint.INCOMPLETE : MALFORMED;
+    return MALFORMED;
   }
 }

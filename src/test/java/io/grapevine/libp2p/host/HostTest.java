@@ -51,8 +51,8 @@ class HostTest {
     Hosts.connect(a, b);
     await().until(() -> b.isConnected(a.peerId()));
 
-    assertThat(a.ping(b.peerId(), SOON)).isBetween(Duration.ofNanos(1), SOON);
-    assertThat(b.ping(a.peerId(), SOON)).isBetween(Duration.ofNanos(1), SOON);
+    assertThat(HostProbe.ping(a, b.peerId(), SOON)).isBetween(Duration.ofNanos(1), SOON);
+    assertThat(HostProbe.ping(b, a.peerId(), SOON)).isBetween(Duration.ofNanos(1), SOON);
   }
 
   @Test

@@ -29,7 +29,6 @@ class IdentifyMessageTest {
     assertThat(read.publicKey().orElseThrow()).containsExactly(1);
     assertThat(read.addresses()).containsExactly(address);
     assertThat(read.protocols()).containsExactly("/a/1");
-    assertThat(read.observedAddress()).contains(observed);
     assertThat(read.agent()).contains("agent");
     assertThat(read.signedRecord().orElseThrow()).containsExactly(2);
   }

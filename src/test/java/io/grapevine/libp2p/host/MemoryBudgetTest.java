@@ -55,7 +55,7 @@ class MemoryBudgetTest {
     }
 
     await().until(() -> counts.refusals(HostRefusal.BUFFER_LIMIT) > 0);
-    assertThat(server.bufferedBytes())
+    assertThat(HostProbe.bufferedBytes(server))
         .isLessThanOrEqualTo(2 * MIB + GREEDY * ByteAccount.STEP_BYTES);
     assertThat(server.resources().bufferedBytes()).isBetween(MIB / 2L, 2L * MIB);
     Host honest = hosts.start();
@@ -92,7 +92,7 @@ class MemoryBudgetTest {
       open.get(i).output().write(new byte[sizes.get(i)]);
       open.get(i).output().flush();
     }
-    await().until(() -> server.bufferedBytes() == MIB / 2 + 5_000);
+    await().until(() -> HostProbe.bufferedBytes(server) == MIB / 2 + 5_000);
 
     assertThatThrownBy(
             () -> server.open(greedy.peerId(), List.of(Hosts.ECHO), Duration.ofMillis(100)))

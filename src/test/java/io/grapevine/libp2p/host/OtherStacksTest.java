@@ -57,8 +57,8 @@ class OtherStacksTest {
       assertThat(stream.input().readNBytes(32)).hasSize(32);
       stream.reset();
     }
-    await().until(() -> server.connections().getFirst().streams() == 0);
-    assertThat(client.ping(server.peerId(), SOON)).isPositive();
+    await().until(() -> HostProbe.streams(server) == 0);
+    assertThat(HostProbe.ping(client, server.peerId(), SOON)).isPositive();
     assertThat(counts.refusals(HostRefusal.HANDLER_FAILED)).isZero();
   }
 }

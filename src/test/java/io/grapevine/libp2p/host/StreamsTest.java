@@ -104,8 +104,8 @@ class StreamsTest {
       assertThat(written.get())
           .as("one window and one send buffer")
           .isLessThanOrEqualTo(320 * 1024);
-      assertThat(client.bufferedBytes()).isLessThanOrEqualTo(64 * 1024);
-      assertThat(server.bufferedBytes()).isLessThanOrEqualTo(256 * 1024);
+      assertThat(HostProbe.bufferedBytes(client)).isLessThanOrEqualTo(64 * 1024);
+      assertThat(HostProbe.bufferedBytes(server)).isLessThanOrEqualTo(256 * 1024);
       for (int i = 0; i < 100; i++) {
         assertThat(Hosts.echo(client, server, new byte[] {1})).hasSize(1);
       }

@@ -18,7 +18,7 @@ class BasesTest {
       byte[] bytes = HexFormat.of().parseHex(row[0]);
       assertThat(PositionalBase.BASE58.encode(bytes)).isEqualTo(row[1]);
       assertThat(PositionalBase.BASE58.decode(row[1])).isEqualTo(bytes);
-      assertThat(Base32.encode(bytes)).isEqualTo(row[2]);
+      assertThat(Cids.base32(bytes)).isEqualTo(row[2]);
       assertThat(Base32.decode(row[2])).isEqualTo(bytes);
       assertThat(PositionalBase.BASE36.encode(bytes)).isEqualTo(row[3]);
       assertThat(PositionalBase.BASE36.decode(row[3])).isEqualTo(bytes);
@@ -31,7 +31,7 @@ class BasesTest {
     String[] texts = {"", "my", "mzxq", "mzxw6", "mzxw6yq", "mzxw6ytb", "mzxw6ytboi"};
     for (int length = 0; length < texts.length; length++) {
       byte[] bytes = "foobar".substring(0, length).getBytes(UTF_8);
-      assertThat(Base32.encode(bytes)).isEqualTo(texts[length]);
+      assertThat(Cids.base32(bytes)).isEqualTo(texts[length]);
       assertThat(Base32.decode(texts[length])).isEqualTo(bytes);
     }
   }
@@ -49,7 +49,7 @@ class BasesTest {
                   .isEqualTo(bytes);
               assertThat(PositionalBase.BASE36.decode(PositionalBase.BASE36.encode(bytes)))
                   .isEqualTo(bytes);
-              assertThat(Base32.decode(Base32.encode(bytes))).isEqualTo(bytes);
+              assertThat(Base32.decode(Cids.base32(bytes))).isEqualTo(bytes);
               if (bytes.length > 0 && bytes[0] != 0) {
                 assertThat(PositionalBase.BASE36.encode(bytes))
                     .isEqualTo(new BigInteger(1, bytes).toString(36));

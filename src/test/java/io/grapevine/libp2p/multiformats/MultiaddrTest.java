@@ -58,7 +58,7 @@ class MultiaddrTest {
   @Test
   void addressReadsTheOldNameAndEveryTextOfAPeer() throws Exception {
     Multiaddr expected = Multiaddr.parse("/p2p/" + PEER);
-    String cid = PeerIdText.printCid(PeerIdText.parse(PEER));
+    String cid = Cids.printCid(PeerIdText.parse(PEER));
     assertThat(Multiaddr.parse("/ipfs/" + PEER)).isEqualTo(expected);
     assertThat(Multiaddr.parse("/p2p/" + cid)).isEqualTo(expected).hasToString("/p2p/" + PEER);
   }

@@ -75,13 +75,10 @@ class UnsignedVarintTest {
   }
 
   @Test
-  void varintRefusesValuesCutAtEveryByteAndWaitsForTheRest() throws Exception {
+  void varintRefusesValuesCutAtEveryByte() throws Exception {
     byte[] encoded = UnsignedVarint.encode(Long.MAX_VALUE);
     for (int length = 0; length < encoded.length; length++) {
       byte[] cut = Arrays.copyOf(encoded, length);
-      ByteBuffer buffer = ByteBuffer.wrap(cut);
-      assertThat(UnsignedVarint.tryRead(buffer)).isEqualTo(UnsignedVarint.INCOMPLETE);
-      assertThat(buffer.position()).isZero();
       assertThatThrownBy(() -> UnsignedVarint.read(ByteBuffer.wrap(cut)))
           .isInstanceOf(MalformedException.class);
     }

@@ -48,7 +48,7 @@ class NoisePrimitivesTest {
     byte[] scalar = HEX.parseHex("09" + "00".repeat(31));
     byte[] point = scalar;
     for (int i = 1; i <= 1000; i++) {
-      byte[] product = DhKeyPair.ofPrivateKey(scalar).agree(point);
+      byte[] product = new DhKeyPair(scalar).agree(point);
       point = scalar;
       scalar = product;
       if (i == 1) {
@@ -76,9 +76,9 @@ class NoisePrimitivesTest {
     Randomised.runs(50)
         .check(
             random -> {
-              DhKeyPair own = DhKeyPair.ofPrivateKey(Randomised.bytes(random, 32, 32));
+              DhKeyPair own = new DhKeyPair(Randomised.bytes(random, 32, 32));
               byte[] secret = Randomised.bytes(random, 32, 32);
-              byte[] remote = DhKeyPair.ofPrivateKey(secret).publicKey();
+              byte[] remote = new DhKeyPair(secret).publicKey();
               assertThat(own.agree(remote)).isEqualTo(agreeByJdk(secret, own.publicKey()));
             });
   }
@@ -121,6 +121,6 @@ class NoisePrimitivesTest {
   }
 
   private static DhKeyPair pair(String privateKey) {
-    return DhKeyPair.ofPrivateKey(HEX.parseHex(privateKey));
+    return new DhKeyPair(HEX.parseHex(privateKey));
   }
 }

@@ -24,8 +24,8 @@ class XxHandshakeTest {
     }
 
     XxHandshake side(String side) {
-      DhKeyPair ephemeral = DhKeyPair.ofPrivateKey(value(side + "_ephemeral"));
-      DhKeyPair ownStatic = DhKeyPair.ofPrivateKey(value(side + "_static"));
+      DhKeyPair ephemeral = new DhKeyPair(value(side + "_ephemeral"));
+      DhKeyPair ownStatic = new DhKeyPair(value(side + "_static"));
       return new XxHandshake(value("init_prologue"), ownStatic, () -> ephemeral);
     }
   }

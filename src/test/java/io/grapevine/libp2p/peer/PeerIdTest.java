@@ -3,10 +3,9 @@ package io.grapevine.libp2p.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.libp2p.multiformats.Base32;
+import io.grapevine.libp2p.multiformats.Cids;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multihash;
-import io.grapevine.libp2p.multiformats.PeerIdText;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Vectors;
 import java.util.Arrays;
@@ -32,7 +31,7 @@ class PeerIdTest {
   void peerIdPrintsTheCidOfTheSpecification() throws Exception {
     for (String[] row : Vectors.rows(PeerIdTest.class, "ids.txt")) {
       if (row.length > 1) {
-        assertThat(PeerIdText.printCid(PeerId.parse(row[0]).toMultihash())).isEqualTo(row[1]);
+        assertThat(Cids.printCid(PeerId.parse(row[0]).toMultihash())).isEqualTo(row[1]);
       }
     }
   }
@@ -89,7 +88,7 @@ class PeerIdTest {
     byte[] hash = Multihash.sha256(new byte[0]).encode();
     for (String prefix : new String[] {"0072", "0272", "0170", "0155", "01"}) {
       byte[] cid = HexFormat.of().parseHex(prefix + HexFormat.of().formatHex(hash));
-      assertThatThrownBy(() -> PeerId.parse("b" + Base32.encode(cid)))
+      assertThatThrownBy(() -> PeerId.parse("b" + Cids.base32(cid)))
           .as(prefix)
           .isInstanceOf(MalformedException.class);
     }

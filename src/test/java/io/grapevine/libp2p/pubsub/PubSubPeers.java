@@ -83,7 +83,7 @@ final class PubSubPeers implements AutoCloseable {
     }
 
     void subscribe() {
-      pubSub.subscribe(TOPIC, message -> Verdict.ACCEPT, received::add);
+      ReceivedMessage.subscribe(pubSub, TOPIC, received::add);
     }
 
     void connect(TestPeer other) throws IOException {

@@ -8,10 +8,11 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.grapevine.libp2p.gossip.GossipConfig;
 import io.grapevine.libp2p.gossip.GossipCounter;
+import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.PubSubPeers.TestPeer;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -62,7 +63,6 @@ class PubSubTest {
     eventually(() -> assertThat(chain.getLast().received).hasSize(1));
     ReceivedMessage message = chain.getLast().received.element();
     assertThat(message.author()).isEqualTo(chain.getFirst().id());
-    assertThat(message.from()).isEqualTo(chain.get(1).id());
     assertThat(message.topic()).isEqualTo(TOPIC);
     assertThat(chain.getFirst().received).isEmpty();
   }
@@ -145,11 +145,14 @@ class PubSubTest {
     TestPeer author = peers.start();
     TestPeer judge = peers.start();
     TestPeer behind = peers.start();
-    List<Verdict> verdicts = new ArrayList<>(List.of(Verdict.IGNORE, Verdict.REJECT));
     judge.pubSub.subscribe(
         TOPIC,
-        message -> verdicts.isEmpty() ? Verdict.ACCEPT : verdicts.removeFirst(),
-        judge.received::add);
+        (signer, payload) ->
+            switch (new String(payload, StandardCharsets.UTF_8)) {
+              case "ignored" -> throw new IllegalStateException("reader");
+              case "rejected" -> throw new MalformedException("rejected");
+              default -> () -> judge.received.add(new ReceivedMessage(TOPIC, signer, payload));
+            });
     behind.subscribe();
     author.connect(judge);
     judge.connect(behind);
@@ -172,15 +175,14 @@ class PubSubTest {
     TestPeer clumsy = peers.start();
     clumsy.pubSub.subscribe(
         TOPIC,
-        message -> {
-          if (message.payload().length == 0) {
-            throw new IllegalStateException("validator");
+        (signer, payload) -> {
+          if (payload.length == 0) {
+            throw new IllegalStateException("reader");
           }
-          return Verdict.ACCEPT;
-        },
-        message -> {
-          clumsy.received.add(message);
-          throw new IllegalStateException("consumer");
+          return () -> {
+            clumsy.received.add(new ReceivedMessage(TOPIC, signer, payload));
+            throw new IllegalStateException("delivery");
+          };
         });
     author.connect(clumsy);
     eventually(() -> assertThat(author.pubSub.subscribers(TOPIC)).hasSize(1));
@@ -247,9 +249,8 @@ class PubSubTest {
     assertThatIllegalArgumentException().isThrownBy(() -> pubSub.publish("", new byte[1]));
     assertThatIllegalArgumentException()
         .isThrownBy(() -> pubSub.publish("x".repeat(257), new byte[1]));
-    pubSub.subscribe(TOPIC, message -> Verdict.ACCEPT, message -> {});
-    assertThatIllegalStateException()
-        .isThrownBy(() -> pubSub.subscribe(TOPIC, message -> Verdict.ACCEPT, message -> {}));
+    pubSub.subscribe(TOPIC, (_, _) -> () -> {});
+    assertThatIllegalStateException().isThrownBy(() -> pubSub.subscribe(TOPIC, (_, _) -> () -> {}));
   }
 
   @Test

@@ -82,7 +82,8 @@ class LedgerSyncTest {
     own.append(known, Instant.now().minusSeconds(5));
     try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE);
         LedgerSync _ = LedgerSync.start(away, own, CLOCK, NetworkObserver.NONE)) {
-      away.connect(neighbour.self(), neighbour.addresses(), Duration.ofSeconds(5));
+      away.host()
+          .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
       await().atMost(Duration.ofSeconds(30)).until(() -> outcomes(own).size() == 1_000);
     }
     assertThat(outcomes(own)).containsExactlyInAnyOrderElementsOf(outcomes(theirs));
@@ -93,8 +94,9 @@ class LedgerSyncTest {
     heard(theirs, 40, Instant.now().minus(DAY));
     heard(theirs, 40, Instant.now());
     try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
-      away.connect(neighbour.self(), neighbour.addresses(), Duration.ofSeconds(5));
-      client().fetch(neighbour.self(), Duration.ofHours(1));
+      away.host()
+          .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
+      client().fetch(neighbour.host().peerId(), Duration.ofHours(1));
     }
     own.close();
     assertThat(own.stats().entries()).isEqualTo(40);
@@ -139,7 +141,9 @@ class LedgerSyncTest {
     try (LedgerSync _ = LedgerSync.start(away, own, CLOCK, NetworkObserver.NONE)) {
       await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 2);
       try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
-        away.connect(neighbour.self(), neighbour.addresses(), Duration.ofSeconds(5));
+        away.host()
+            .connect(
+                neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
         await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 302);
       }
     }
@@ -155,7 +159,8 @@ class LedgerSyncTest {
         LedgerSync _ =
             LedgerSync.start(
                 away, own, processor, wall::get, NetworkObserver.NONE, Duration.ofMinutes(1))) {
-      away.connect(neighbour.self(), neighbour.addresses(), Duration.ofSeconds(5));
+      away.host()
+          .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
       await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 10);
       heard(theirs, 5, evening.plus(Duration.ofHours(4)));
       wall.set(Instant.now());
@@ -178,7 +183,9 @@ class LedgerSyncTest {
     try (LedgerSync _ = LedgerSync.start(away, own, CLOCK, counts)) {
       await().atMost(Duration.ofSeconds(30)).until(() -> counts.malformed.get() == 1);
       try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
-        away.connect(neighbour.self(), neighbour.addresses(), Duration.ofSeconds(5));
+        away.host()
+            .connect(
+                neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
         await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 30);
       }
     }
@@ -199,13 +206,14 @@ class LedgerSyncTest {
             LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
           }
         });
-    away.connect(hostile.id(), hostile.host.addresses(), Duration.ofSeconds(5));
+    away.host().connect(hostile.id(), hostile.host.addresses(), Duration.ofSeconds(5));
     heard(theirs, 30, Instant.now());
     try (LedgerSync _ =
             LedgerSync.start(
                 away, own, CLOCK, CLOCK, NetworkObserver.NONE, Duration.ofMillis(500));
         LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
-      away.connect(neighbour.self(), neighbour.addresses(), Duration.ofSeconds(5));
+      away.host()
+          .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
       await().atMost(Duration.ofSeconds(30)).until(() -> own.stats().entries() == 30);
     }
   }
@@ -271,7 +279,7 @@ class LedgerSyncTest {
             stream.output().flush();
           }
         });
-    away.connect(hostile.id(), hostile.host.addresses(), Duration.ofSeconds(5));
+    away.host().connect(hostile.id(), hostile.host.addresses(), Duration.ofSeconds(5));
   }
 
   private static LedgerAnswer answer(long next, byte[]... envelopes) {

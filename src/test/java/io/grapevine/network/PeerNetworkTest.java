@@ -5,8 +5,8 @@ import org.junit.jupiter.api.Tag;
 
 /** The promises of the port, kept by the own stack. */
 @Tag("slow")
-class HostPeerNetworkTest extends PeerNetworkContract {
-  HostPeerNetworkTest() throws IOException {
+class PeerNetworkTest extends PeerNetworkContract {
+  PeerNetworkTest() throws IOException {
     super(Networks.OWN);
   }
 }

@@ -1,13 +1,12 @@
-package io.grapevine.network.peering;
+package io.grapevine.libp2p.discovery;
 
-import static io.grapevine.network.peering.Strangers.ECHO;
-import static io.grapevine.network.peering.Strangers.SCRAPE;
-import static io.grapevine.network.peering.Strangers.at;
-import static io.grapevine.network.peering.Strangers.peer;
-import static io.grapevine.network.peering.Strangers.renewed;
+import static io.grapevine.libp2p.discovery.Strangers.ECHO;
+import static io.grapevine.libp2p.discovery.Strangers.SCRAPE;
+import static io.grapevine.libp2p.discovery.Strangers.at;
+import static io.grapevine.libp2p.discovery.Strangers.peer;
+import static io.grapevine.libp2p.discovery.Strangers.renewed;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.Randomised;
 import java.time.Duration;
@@ -21,23 +20,18 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-class PeerCandidatesTest {
+class AnnouncedPeersTest {
   private static final PeerId SELF = peer(0);
-  private static final Set<WorkType> ECHO_ONLY = Set.of(ECHO);
+  private static final Set<String> ECHO_ONLY = Set.of(ECHO);
 
   private final Map<PeerId, Boolean> connected = new LinkedHashMap<>();
-  private final Map<PeerId, Set<WorkType>> types = new LinkedHashMap<>();
+  private final Map<PeerId, Set<String>> types = new LinkedHashMap<>();
   private Instant now = Instant.EPOCH.plus(Duration.ofDays(1));
-  private PeerCandidates candidates = candidates(6, 60, 100, 320, 1);
+  private DialTable candidates = new DialTable(SELF, 320, Randomised.ofSeed(1));
 
-  private static PeerCandidates candidates(int perType, int rate, int known, int most, long seed) {
-    return new PeerCandidates(
-        SELF, new PeeringConfig(perType, rate, known, most, Set.of()), Randomised.ofSeed(seed));
-  }
-
-  private List<PeerAddress> due(Set<WorkType> wanted) {
-    TreeMap<WorkType, Set<PeerId>> subscribers = new TreeMap<>();
-    for (WorkType type : wanted) {
+  private List<DialCandidate> due(Set<String> wanted) {
+    TreeMap<String, Set<PeerId>> subscribers = new TreeMap<>();
+    for (String type : wanted) {
       Set<PeerId> listening = new LinkedHashSet<>();
       for (PeerId peer : connected.keySet()) {
         if (types.getOrDefault(peer, Set.of()).contains(type)) {
@@ -46,26 +40,26 @@ class PeerCandidatesTest {
       }
       subscribers.put(type, listening);
     }
-    return candidates.due(new ConnectedPeers(Map.copyOf(connected), subscribers), now);
+    return candidates.due(new DialTable.Connected(connected, Set.of(), subscribers), now);
   }
 
-  private boolean hear(PeerAddress said) {
-    types.put(said.peer(), said.types());
-    return candidates.announced(said, now);
+  private boolean hear(DialCandidate said) {
+    types.put(Strangers.idOf(said), said.topics());
+    return candidates.offer(said, now);
   }
 
   /** Hears all again, as one does every ten seconds. */
-  private void pass(Duration time, PeerAddress... again) {
+  private void pass(Duration time, DialCandidate... again) {
     now = now.plus(time);
-    for (PeerAddress said : again) {
+    for (DialCandidate said : again) {
       hear(said);
     }
   }
 
-  private void reach(List<PeerAddress> dials) {
-    for (PeerAddress dial : dials) {
-      candidates.dialled(dial.peer(), true, now);
-      connected.put(dial.peer(), true);
+  private void reach(List<DialCandidate> dials) {
+    for (DialCandidate dial : dials) {
+      candidates.succeeded(dial, Strangers.idOf(dial), now);
+      connected.put(Strangers.idOf(dial), true);
     }
   }
 
@@ -74,7 +68,7 @@ class PeerCandidatesTest {
     for (int i = 1; i <= 40; i++) {
       hear(at(i, ECHO));
     }
-    List<PeerAddress> dials = due(ECHO_ONLY);
+    List<DialCandidate> dials = due(ECHO_ONLY);
     assertThat(dials).hasSize(6).doesNotHaveDuplicates();
     assertThat(due(ECHO_ONLY)).isEmpty();
     reach(dials);
@@ -93,7 +87,7 @@ class PeerCandidatesTest {
     }
     assertThat(due(Set.of(ECHO, SCRAPE)))
         .hasSize(6)
-        .allMatch(dial -> dial.types().contains(SCRAPE));
+        .allMatch(dial -> dial.topics().contains(SCRAPE));
   }
 
   @Test
@@ -123,25 +117,23 @@ class PeerCandidatesTest {
     hear(at(20, ECHO));
     hear(at(21, ECHO));
     hear(at(22, ECHO));
-    List<PeerAddress> dials = due(ECHO_ONLY);
-    assertThat(dials).hasSize(PeerCandidates.OUTBOUND_MIN);
+    List<DialCandidate> dials = due(ECHO_ONLY);
+    assertThat(dials).hasSize(DialTable.OUTBOUND_MIN);
     reach(dials);
     assertThat(due(ECHO_ONLY)).isEmpty();
   }
 
   @Test
-  void ownConnectedAndAddresslessPeersAreNotDialled() {
-    hear(at(0, ECHO));
-    hear(new PeerAddress(peer(1), ECHO_ONLY, 1, List.of()));
+  void connectedAndAddresslessPeersAreNotDialled() {
+    hear(Strangers.announced(peer(1), ECHO_ONLY, 1, List.of()));
     hear(at(2, ECHO));
     connected.put(peer(2), false);
     assertThat(due(ECHO_ONLY)).isEmpty();
-    assertThat(candidates.size()).isEqualTo(1);
   }
 
   @Test
   void dialsStopAtTheLimitOfConnections() {
-    candidates = candidates(6, 60, 100, 3, 1);
+    candidates = new DialTable(SELF, 3, Randomised.ofSeed(1));
     for (int i = 1; i <= 20; i++) {
       hear(at(i, ECHO));
     }
@@ -151,13 +143,13 @@ class PeerCandidatesTest {
 
   @Test
   void pauseGrowsAfterEachFailure() {
-    PeerAddress stranger = at(1, ECHO);
+    DialCandidate stranger = at(1, ECHO);
     hear(stranger);
     int dials = 0;
     for (int second = 0; second < 3_600; second++) {
-      for (PeerAddress dial : due(ECHO_ONLY)) {
+      for (DialCandidate dial : due(ECHO_ONLY)) {
         dials++;
-        candidates.dialled(dial.peer(), false, now);
+        candidates.failed(dial, now);
       }
       pass(Duration.ofSeconds(1), stranger);
     }
@@ -167,38 +159,19 @@ class PeerCandidatesTest {
   @Test
   void silentPeerIsNotDialled() {
     hear(at(1, ECHO));
-    pass(PeerCandidate.FRESH);
+    pass(Source.ANNOUNCED.life());
     assertThat(due(ECHO_ONLY)).isEmpty();
-    assertThat(candidates.size()).isZero();
-  }
-
-  @Test
-  void formerConnectionIsDialledFirst() {
-    PeerAddress worker = at(1, ECHO);
-    hear(worker);
-    reach(due(ECHO_ONLY));
-    for (int i = 11; i <= 30; i++) {
-      hear(at(i, ECHO));
-    }
-    assertThat(due(Set.of())).isNotEmpty();
-    pass(Duration.ofSeconds(1));
-    connected.clear();
-    assertThat(due(Set.of())).noneMatch(dial -> dial.peer().equals(peer(1)));
-    PeerAddress restarted = renewed(worker);
-    assertThat(hear(restarted)).isTrue();
-    pass(Duration.ofSeconds(10), restarted);
-    assertThat(due(Set.of()).getFirst().peer()).isEqualTo(peer(1));
   }
 
   @Test
   void peerWithEndlessNewRecordsIsDialledAFewTimes() {
-    PeerAddress restless = at(1, ECHO);
+    DialCandidate restless = at(1, ECHO);
     hear(restless);
     int dials = 0;
     for (int second = 0; second < 600; second++) {
-      for (PeerAddress dial : due(ECHO_ONLY)) {
+      for (DialCandidate dial : due(ECHO_ONLY)) {
         dials++;
-        candidates.dialled(dial.peer(), false, now);
+        candidates.failed(dial, now);
       }
       restless = renewed(restless);
       pass(Duration.ofSeconds(1), restless);
@@ -208,27 +181,25 @@ class PeerCandidatesTest {
 
   @Test
   void olderRecordIsIgnored() {
-    PeerAddress later = renewed(at(1, ECHO));
+    DialCandidate later = renewed(at(1, ECHO));
     hear(later);
-    candidates.announced(
-        new PeerAddress(peer(1), ECHO_ONLY, 1, List.of(Strangers.place(9, 9, 9))), now);
-    assertThat(candidates.find(peer(1))).contains(later);
+    candidates.offer(
+        Strangers.announced(peer(1), ECHO_ONLY, 1, List.of(Strangers.place(9, 9, 9))), now);
+    assertThat(due(ECHO_ONLY)).containsExactly(later);
   }
 
   @Test
   void dialsToThousandsOfInventedPeersAreLimited() {
-    candidates = candidates(6, 60, 1_000, 320, 1);
     int dials = 0;
     for (int second = 0; second < 600; second++) {
       for (int i = 0; i < 100; i++) {
         int number = second * 100 + i + 1;
         hear(at(number, ECHO));
       }
-      for (PeerAddress dial : due(ECHO_ONLY)) {
+      for (DialCandidate dial : due(ECHO_ONLY)) {
         dials++;
-        candidates.dialled(dial.peer(), false, now);
+        candidates.failed(dial, now);
       }
-      assertThat(candidates.size()).isLessThanOrEqualTo(1_000);
       pass(Duration.ofSeconds(1));
     }
     assertThat(dials).isBetween(500, 620);
@@ -236,35 +207,54 @@ class PeerCandidatesTest {
 
   @Test
   void honestPeerIsFoundAmongManyAtOneAddress() {
-    PeerAddress honest = at(1, ECHO);
+    DialCandidate honest = at(1, ECHO);
     for (int i = 2; i <= 90; i++) {
-      hear(new PeerAddress(peer(i), ECHO_ONLY, 1, List.of(Strangers.place(7, 7, i))));
+      hear(Strangers.announced(peer(i), ECHO_ONLY, 1, List.of(Strangers.place(7, 7, i))));
     }
     hear(honest);
-    List<PeerAddress> dialled = new ArrayList<>(due(ECHO_ONLY));
+    List<DialCandidate> dialled = new ArrayList<>(due(ECHO_ONLY));
     assertThat(dialled).contains(honest);
   }
 
   @Test
-  void oldestCandidateIsReplacedAboveTheLimit() {
-    candidates = candidates(6, 60, 3, 320, 1);
-    connected.put(peer(1), true);
-    for (int i = 1; i <= 3; i++) {
-      hear(at(i, ECHO));
+  void floodDisplacesOnlyTheOldestCandidateOfItsOwnSource() {
+    DialCandidate local = Peers.at(1, Source.MDNS);
+    candidates.offer(local, now);
+    for (int i = 1; i <= DialTable.CANDIDATES_MAX + 1; i++) {
+      hear(at(i, i <= 2 ? SCRAPE : ECHO));
     }
-    due(Set.of());
-    hear(at(4, SCRAPE));
-    assertThat(candidates.size()).isEqualTo(3);
-    assertThat(candidates.find(peer(1))).isPresent();
+
+    assertThat(due(Set.of(SCRAPE))).contains(local, at(2, SCRAPE)).doesNotContain(at(1, SCRAPE));
+  }
+
+  @Test
+  void newRecordEndsThePause() {
+    DialCandidate worker = at(1, ECHO);
+    hear(worker);
+    candidates.failed(due(ECHO_ONLY).getFirst(), now);
+    assertThat(due(ECHO_ONLY)).isEmpty();
+
+    assertThat(hear(renewed(worker))).isTrue();
+    assertThat(due(ECHO_ONLY)).containsExactly(renewed(worker));
+  }
+
+  @Test
+  void announcedAddressOfAConfiguredPeerIsNotTrusted() {
+    DialCandidate configured =
+        DialCandidate.ofPeer(peer(1), List.of(Peers.place(1)), Source.BOOTSTRAP);
+    candidates.offer(configured, now);
+    hear(at(1, ECHO));
+
+    assertThat(due(ECHO_ONLY)).containsExactly(configured, at(1, ECHO));
   }
 
   @Test
   void shortConnectionCountsAsAFailure() {
-    PeerAddress flapping = at(1, ECHO);
+    DialCandidate flapping = at(1, ECHO);
     hear(flapping);
     int dials = 0;
     for (int second = 0; second < 600; second++) {
-      List<PeerAddress> made = due(ECHO_ONLY);
+      List<DialCandidate> made = due(ECHO_ONLY);
       dials += made.size();
       reach(made);
       if (!made.isEmpty()) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** Peers that know one other peer each, on loopback, and are to work together nevertheless. */
 @Tag("slow")
 @Execution(ExecutionMode.CONCURRENT)
-class PeeringTest {
+class WorkerDiscoveryTest {
   private static final Duration LIMIT = Duration.ofSeconds(15);
 
   /** For peers that are dialled again only after a pause. */
@@ -99,7 +99,7 @@ class PeeringTest {
     TestPeer gone =
         joined(TestPeer.requester(() -> Networks.own(identity, "/ip4/127.77.0.1/tcp/0")), hub);
     allSucceed(List.of(gone), 1);
-    String address = gone.network.addresses().getFirst().toString();
+    String address = gone.network.host().addresses().getFirst().toString();
     gone.close();
     TestPeer back = start(TestPeer.requester(() -> Networks.own(identity, address)));
     await().atMost(PATIENCE).until(() -> connected(back).contains(worker.id()));
@@ -116,7 +116,7 @@ class PeeringTest {
         .untilAsserted(
             () -> {
               assertThat(connected(one)).containsExactlyInAnyOrder(hub.id(), other.id());
-              assertThat(one.network.subscribers(Topics.offers(ScriptedRunner.ECHO)))
+              assertThat(one.network.gossip().subscribers(Topics.offers(ScriptedRunner.ECHO)))
                   .containsExactly(other.id());
             });
   }

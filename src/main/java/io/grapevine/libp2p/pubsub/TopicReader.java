@@ -1,11 +1,11 @@
-package io.grapevine.network;
+package io.grapevine.libp2p.pubsub;
 
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 
 /**
  * Decodes and checks the messages of one topic. Several threads may call it at a time, and it must
- * be quick.
+ * be quick. After an unchecked exception the message is dropped without a penalty.
  */
 @FunctionalInterface
 public interface TopicReader {

@@ -1,11 +1,10 @@
-package io.grapevine.network.peering;
+package io.grapevine.libp2p.discovery;
 
-import static io.grapevine.network.peering.Strangers.ECHO;
-import static io.grapevine.network.peering.Strangers.at;
-import static io.grapevine.network.peering.Strangers.peer;
+import static io.grapevine.libp2p.discovery.Strangers.ECHO;
+import static io.grapevine.libp2p.discovery.Strangers.at;
+import static io.grapevine.libp2p.discovery.Strangers.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.Randomised;
 import java.time.Duration;
@@ -18,15 +17,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A thousand honest peers that all announce themselves every ten seconds, and at first are
- * connected with nobody but the first of them. Each gets all announcements. Virtual time; dials
- * take none.
+ * connected only with the first of them. Each gets all announcements. Virtual time; dials take
+ * none.
  */
 @Tag("slow")
 class LargeNetworkTest {
@@ -35,10 +33,9 @@ class LargeNetworkTest {
   private static final int SECONDS = 30;
   private static final int ANNOUNCED_EVERY = 10;
   private static final int LOOKS_EVERY = 2;
-  private static final PeeringConfig USUAL = new PeeringConfig(6, 60, 4_096, 320, Set.of());
 
-  private final List<PeerCandidates> candidates = new ArrayList<>();
-  private final List<PeerAddress> said = new ArrayList<>();
+  private final List<DialTable> candidates = new ArrayList<>();
+  private final List<DialCandidate> said = new ArrayList<>();
   private final Map<PeerId, Integer> numbers = new LinkedHashMap<>();
 
   /** Whom each is connected with; true where it has dialled. */
@@ -64,7 +61,7 @@ class LargeNetworkTest {
     for (int i = 0; i < PEERS; i++) {
       said.add(i < WORKERS ? at(i + 1, ECHO) : at(i + 1));
       numbers.put(peer(i + 1), i);
-      candidates.add(new PeerCandidates(peer(i + 1), USUAL, Randomised.ofSeed(random.nextLong())));
+      candidates.add(new DialTable(peer(i + 1), 320, Randomised.ofSeed(random.nextLong())));
       connected.add(new LinkedHashMap<>());
     }
     for (int i = 1; i < PEERS; i++) {
@@ -73,14 +70,14 @@ class LargeNetworkTest {
   }
 
   private void connect(int dialler, int other) {
-    connected.get(dialler).put(said.get(other).peer(), true);
-    connected.get(other).putIfAbsent(said.get(dialler).peer(), false);
+    connected.get(dialler).put(Strangers.idOf(said.get(other)), true);
+    connected.get(other).putIfAbsent(Strangers.idOf(said.get(dialler)), false);
   }
 
   private void tick(int second, RandomGenerator random) {
     for (int i = second % ANNOUNCED_EVERY; i < PEERS; i += ANNOUNCED_EVERY) {
-      for (PeerCandidates one : candidates) {
-        one.announced(said.get(i), now);
+      for (DialTable one : candidates) {
+        one.offer(said.get(i), now);
       }
     }
     List<Integer> order = new ArrayList<>(numbers.values());
@@ -89,29 +86,31 @@ class LargeNetworkTest {
       if (i % LOOKS_EVERY != second % LOOKS_EVERY) {
         continue;
       }
-      for (PeerAddress dial : candidates.get(i).due(around(i), now)) {
+      for (DialCandidate dial : candidates.get(i).due(around(i), now)) {
         dials[second][i]++;
-        connect(i, numbers.getOrDefault(dial.peer(), -1));
-        candidates.get(i).dialled(dial.peer(), true, now);
+        connect(i, numbers.getOrDefault(Strangers.idOf(dial), -1));
+        candidates.get(i).succeeded(dial, Strangers.idOf(dial), now);
       }
     }
     now = now.plusSeconds(1);
   }
 
-  private ConnectedPeers around(int of) {
+  private DialTable.Connected around(int of) {
     Set<PeerId> workers = new LinkedHashSet<>();
     for (PeerId peer : connected.get(of).keySet()) {
       if (numbers.getOrDefault(peer, PEERS) < WORKERS) {
         workers.add(peer);
       }
     }
-    Map<WorkType, Set<PeerId>> served = Map.of(ECHO, workers);
-    return new ConnectedPeers(connected.get(of), new TreeMap<>(served));
+    Map<String, Set<PeerId>> served = Map.of(ECHO, workers);
+    return new DialTable.Connected(connected.get(of), Set.of(), served);
   }
 
   private void judge() {
     for (int i = 1; i < PEERS; i++) {
-      assertThat(workersOf(i)).as("workers of peer %d", i).isGreaterThanOrEqualTo(USUAL.perType());
+      assertThat(workersOf(i))
+          .as("workers of peer %d", i)
+          .isGreaterThanOrEqualTo(DialTable.SUBSCRIBERS_WANTED);
       assertThat(dialsOf(i, 0, SECONDS)).as("dials of peer %d", i).isLessThanOrEqualTo(12);
       assertThat(dialsOf(i, SECONDS / 2, SECONDS)).as("dials once all peers are known").isZero();
     }
