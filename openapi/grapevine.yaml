@@ -1,1715 +1,118 @@
-openapi: 3.1.0
+# The contract of Grapevine's HTTP API, written by hand. A peer serves this file, and checks query parameters and
+# submissions against it; x-errorMessage has its sentences for wrong values. ContractAgreementTest holds the
+# controllers and their records against this file.
+openapi: "3.1.0"
 info:
   title: Grapevine
-  description: |-
-    Grapevine coordinates work between peers by gossip. Submit a job to any peer: it gossips an offer, the peers that can do the work bid, the best bidder gets the job, another one takes over when it fails, and the outcome is broadcast to everyone.
+  description: >-
+    Grapevine coordinates work between peers by gossip. Submit a job to any peer: it gossips an offer, the peers that
+    can do the work bid, the best bidder gets the job, another one takes over when it fails, and the outcome is
+    broadcast to everyone.
 
-    Times are RFC 3339, durations ISO 8601 (in requests also 30s, 5m, 2h), peer ids base58. Every error is a problem as RFC 9457 defines it, of a type that is listed at /problems.
+
+    Times are RFC 3339, durations ISO 8601 (in requests also 30s, 5m, 2h), peer ids base58. Every error is a problem as
+    RFC 9457 defines it, of a type that is listed at /problems.
   version: "1"
 servers:
-- url: /
+  - url: /
 tags:
-- name: jobs
-  description: Submit and follow jobs.
-- name: batches
-  description: Submit thousands of items at once and stream their results.
-- name: crawls
-  description: Fetch pages and those to which they link.
-- name: access
-  description: Keys and rights.
-- name: network
-  description: This peer and those that it knows.
-- name: problems
-  description: The types of problems.
+  - name: jobs
+    description: Submit and follow jobs.
+  - name: batches
+    description: Submit thousands of items at once and stream their results.
+  - name: crawls
+    description: Fetch pages and those to which they link.
+  - name: access
+    description: Keys and rights.
+  - name: network
+    description: This peer and those that it knows.
+  - name: problems
+    description: The types of problems.
+
 paths:
-  /api/v1/activity:
-    get:
-      tags:
-      - network
-      summary: "Show queue depth, throughput and waiting time of the last hour"
-      description: "Of the jobs that were submitted to this peer, for each minute\
-        \ since its start."
-      operationId: getActivity
-      responses:
-        "200":
-          description: OK
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/ActivityPage"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
-  /api/v1/batches:
-    get:
-      tags:
-      - batches
-      summary: List the batches that were submitted to this peer
-      description: The newest first.
-      operationId: listBatches
-      parameters:
-      - name: type
-        in: query
-        description: "Only batches of this work type, such as echo."
-        required: false
-        schema:
-          type: string
-      - name: limit
-        in: query
-        description: Most items in the page.
-        required: false
-        schema:
-          type: integer
-          format: int32
-          default: 50
-          maximum: 1000
-          minimum: 1
-      - name: cursor
-        in: query
-        description: The nextCursor of the page before.
-        required: false
-        schema:
-          type: string
-      responses:
-        "200":
-          description: OK
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/BatchPage"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
-    post:
-      tags:
-      - batches
-      summary: Submit up to 10 000 items of one type as one request
-      description: "The body has one item per line, each a JSON value of at most 1\
-        \ MiB that fits the schema of the work type; or it is one JSON document with\
-        \ the members type and items. If an item is wrong, nothing is submitted. Several\
-        \ workers share the items."
-      operationId: submitBatch
-      parameters:
-      - name: type
-        in: query
-        description: Work type; required unless the body has it.
-        schema:
-          type: string
-        example: echo
-      - name: delivery
-        in: query
-        description: "As for a job, for each item."
-        schema:
-          type: string
-          enum:
-          - AT_LEAST_ONCE
-          - AT_MOST_ONCE
-      - name: policy
-        in: query
-        description: "How to choose the workers, as for a job."
-        schema:
-          type: string
-          enum:
-          - SOONEST
-          - FAIR
-      - name: Idempotency-Key
-        in: header
-        description: "The client's own name for this request, 1 to 255 printable ASCII\
-          \ characters: the same request with the same key is submitted once."
-        required: false
-        schema:
-          type: string
-          maxLength: 255
-          minLength: 1
-      - name: Prefer
-        in: header
-        description: "wait=N: wait up to N seconds for the outcome (RFC 7240)."
-        required: false
-        schema:
-          type: string
-        example: wait=20
-      - name: timeout
-        in: query
-        description: "Time for all items. Default: the longest that the peer allows."
-        schema:
-          type: string
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$"
-        example: 10m
-      - name: label
-        in: query
-        description: "A label, as name=value; may be repeated."
-        schema:
-          type: array
-          items:
-            type: string
-      - name: maxAttempts
-        in: query
-        description: How often an item may be started.
-        schema:
-          type: integer
-          minimum: 1
-      - name: priority
-        in: query
-        description: Priority in the queue of the peer.
-        schema:
-          type: string
-          enum:
-          - HIGH
-          - NORMAL
-          - LOW
-      - name: requirements
-        in: query
-        description: "Requirements on the workers, as JSON of the form that a job\
-          \ has."
-        schema:
-          type: string
-        example:
-          hard:
-          - attribute: region
-            is: EQUALS
-            value: eu
-      - name: worker
-        in: query
-        description: "A peer that may get items; may be repeated. Default: any peer."
-        schema:
-          type: array
-          items:
-            type: string
-      requestBody:
-        content:
-          application/json:
-            schema:
-              $ref: "#/components/schemas/BatchSubmission"
-            examples:
-              echo:
-                description: echo
-                value:
-                  type: echo
-                  items:
-                  - "n": 1
-                  - "n": 2
-          application/x-ndjson:
-            schema:
-              type: string
-            examples:
-              echo:
-                description: echo
-                value: |
-                  {"n":1}
-                  {"n":2}
-        required: true
-      responses:
-        "200":
-          description: "It ended within the time of Prefer: wait."
-          headers:
-            Preference-Applied:
-              description: The longest wait.
-              style: simple
-              schema:
-                type: string
-            Location:
-              description: Its address.
-              style: simple
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Batch"
-        "202":
-          description: It is accepted and stored.
-          headers:
-            Location:
-              description: Its address.
-              style: simple
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Batch"
-        "400":
-          description: Malformed JSON. Invalid job. Invalid request. Invalid batch.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                malformed-json:
-                  $ref: "#/components/examples/malformed-json"
-                invalid-job:
-                  $ref: "#/components/examples/invalid-job"
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-                invalid-batch:
-                  $ref: "#/components/examples/invalid-batch"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "409":
-          description: Idempotency key was used before.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                idempotency-conflict:
-                  $ref: "#/components/examples/idempotency-conflict"
-        "413":
-          description: Content too large.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                content-too-large:
-                  $ref: "#/components/examples/content-too-large"
-        "415":
-          description: Unsupported media type.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unsupported-media-type:
-                  $ref: "#/components/examples/unsupported-media-type"
-        "429":
-          description: Quota exceeded.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                quota-exceeded:
-                  $ref: "#/components/examples/quota-exceeded"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Overloaded. Queue is full. Storage is unavailable. Not accepting
-            jobs. Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                overloaded:
-                  $ref: "#/components/examples/overloaded"
-                queue-full:
-                  $ref: "#/components/examples/queue-full"
-                storage-unavailable:
-                  $ref: "#/components/examples/storage-unavailable"
-                not-accepting:
-                  $ref: "#/components/examples/not-accepting"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - submit
-  /api/v1/batches/{id}:
-    get:
-      tags:
-      - batches
-      summary: Show a batch
-      operationId: getBatch
-      parameters:
-      - name: id
-        in: path
-        required: true
-        schema:
-          type: string
-          format: uuid
-      responses:
-        "200":
-          description: OK
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Batch"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "404":
-          description: Batch not found.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                batch-not-found:
-                  $ref: "#/components/examples/batch-not-found"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Requester cannot be reached. Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                requester-unreachable:
-                  $ref: "#/components/examples/requester-unreachable"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
-  /api/v1/batches/{id}/cancel:
-    post:
-      tags:
-      - batches
-      summary: Cancel a batch
-      description: Items that have a result keep it.
-      operationId: cancelBatch
-      parameters:
-      - name: id
-        in: path
-        required: true
-        schema:
-          type: string
-          format: uuid
-      responses:
-        "202":
-          description: Accepted
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Batch"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "404":
-          description: Batch not found.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                batch-not-found:
-                  $ref: "#/components/examples/batch-not-found"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "409":
-          description: Job is finished.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                job-finished:
-                  $ref: "#/components/examples/job-finished"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Requester cannot be reached. Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                requester-unreachable:
-                  $ref: "#/components/examples/requester-unreachable"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - submit
-  /api/v1/batches/{id}/results:
-    get:
-      tags:
-      - batches
-      summary: Read the results of the items
-      description: "One line for each item that is over, in the order in which workers\
-        \ returned their shares: {\"item\":7,\"result\":…}, {\"item\":7,\"mediaType\"\
-        :\"…\",\"base64\":\"…\"} if the result is not JSON, or {\"item\":7,\"failure\"\
-        :{…}}. Items are counted from 1. A page of a crawl without a result has its\
-        \ url too."
-      operationId: getBatchResults
-      parameters:
-      - name: id
-        in: path
-        required: true
-        schema:
-          type: string
-          format: uuid
-      - name: follow
-        in: query
-        description: "true: continue until the end, with an empty line now and then."
-        required: false
-        schema:
-          type: boolean
-          default: false
-      - name: failed
-        in: query
-        description: "true: only the items that failed."
-        required: false
-        schema:
-          type: boolean
-          default: false
-      - name: after
-        in: query
-        description: "Item of the last line that the client has, to get only the lines\
-          \ after it. All lines come again if the peer has restarted since, or if\
-          \ the batch ended long ago."
-        required: false
-        schema:
-          type: integer
-          format: int32
-          minimum: 1
-      responses:
-        "200":
-          description: The lines.
-          content:
-            application/x-ndjson:
-              schema:
-                type: string
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "404":
-          description: Batch not found.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                batch-not-found:
-                  $ref: "#/components/examples/batch-not-found"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Overloaded. Requester cannot be reached. Too many event streams.
-            Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                overloaded:
-                  $ref: "#/components/examples/overloaded"
-                requester-unreachable:
-                  $ref: "#/components/examples/requester-unreachable"
-                too-many-streams:
-                  $ref: "#/components/examples/too-many-streams"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
-  /api/v1/crawls:
-    post:
-      tags:
-      - crawls
-      summary: Fetch pages and those to which they link
-      description: "The body is one JSON object, or has one URL per line. Each page\
-        \ is a web-scrape, and is fetched once, breadth first. A crawl is a batch\
-        \ that grows: its items are the pages that were found so far, and the calls\
-        \ for batches accept it too."
-      operationId: submitCrawl
-      parameters:
-      - name: depth
-        in: query
-        description: As in the JSON object.
-        schema:
-          type: integer
-          minimum: 0
-      - name: maxPages
-        in: query
-        description: As in the JSON object.
-        schema:
-          type: integer
-          minimum: 1
-      - name: scope
-        in: query
-        description: As in the JSON object.
-        schema:
-          type: string
-          enum:
-          - HOST
-          - DOMAIN
-          - ANY
-      - name: sitemap
-        in: query
-        description: As in the JSON object.
-        schema:
-          type: boolean
-      - name: Idempotency-Key
-        in: header
-        description: "The client's own name for this request, 1 to 255 printable ASCII\
-          \ characters: the same request with the same key is submitted once."
-        required: false
-        schema:
-          type: string
-          maxLength: 255
-          minLength: 1
-      - name: Prefer
-        in: header
-        description: "wait=N: wait up to N seconds for the outcome (RFC 7240)."
-        required: false
-        schema:
-          type: string
-        example: wait=20
-      - name: timeout
-        in: query
-        description: "Time for all items. Default: the longest that the peer allows."
-        schema:
-          type: string
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$"
-        example: 10m
-      - name: label
-        in: query
-        description: "A label, as name=value; may be repeated."
-        schema:
-          type: array
-          items:
-            type: string
-      - name: maxAttempts
-        in: query
-        description: How often an item may be started.
-        schema:
-          type: integer
-          minimum: 1
-      - name: priority
-        in: query
-        description: Priority in the queue of the peer.
-        schema:
-          type: string
-          enum:
-          - HIGH
-          - NORMAL
-          - LOW
-      - name: requirements
-        in: query
-        description: "Requirements on the workers, as JSON of the form that a job\
-          \ has."
-        schema:
-          type: string
-        example:
-          hard:
-          - attribute: region
-            is: EQUALS
-            value: eu
-      - name: worker
-        in: query
-        description: "A peer that may get items; may be repeated. Default: any peer."
-        schema:
-          type: array
-          items:
-            type: string
-      requestBody:
-        content:
-          application/json:
-            schema:
-              $ref: "#/components/schemas/CrawlSubmission"
-            examples:
-              site:
-                description: site
-                value:
-                  urls:
-                  - https://example.com/
-                  depth: 2
-          text/plain:
-            schema:
-              type: string
-            examples:
-              urls:
-                description: urls
-                value: |
-                  https://example.com/
-                  https://example.org/
-        required: true
-      responses:
-        "200":
-          description: "It ended within the time of Prefer: wait."
-          headers:
-            Preference-Applied:
-              description: The longest wait.
-              style: simple
-              schema:
-                type: string
-            Location:
-              description: Its address.
-              style: simple
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Batch"
-        "202":
-          description: It is accepted and stored.
-          headers:
-            Location:
-              description: Its address.
-              style: simple
-              schema:
-                type: string
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Batch"
-        "400":
-          description: Malformed JSON. Invalid job. Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                malformed-json:
-                  $ref: "#/components/examples/malformed-json"
-                invalid-job:
-                  $ref: "#/components/examples/invalid-job"
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "409":
-          description: Idempotency key was used before.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                idempotency-conflict:
-                  $ref: "#/components/examples/idempotency-conflict"
-        "413":
-          description: Content too large.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                content-too-large:
-                  $ref: "#/components/examples/content-too-large"
-        "415":
-          description: Unsupported media type.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unsupported-media-type:
-                  $ref: "#/components/examples/unsupported-media-type"
-        "429":
-          description: Quota exceeded.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                quota-exceeded:
-                  $ref: "#/components/examples/quota-exceeded"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Overloaded. Queue is full. Storage is unavailable. Not accepting
-            jobs. Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                overloaded:
-                  $ref: "#/components/examples/overloaded"
-                queue-full:
-                  $ref: "#/components/examples/queue-full"
-                storage-unavailable:
-                  $ref: "#/components/examples/storage-unavailable"
-                not-accepting:
-                  $ref: "#/components/examples/not-accepting"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - submit
-  /api/v1/crawls/{id}:
-    get:
-      tags:
-      - crawls
-      summary: Show a crawl
-      operationId: getCrawl
-      parameters:
-      - name: id
-        in: path
-        required: true
-        schema:
-          type: string
-          format: uuid
-      responses:
-        "200":
-          description: OK
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Batch"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "404":
-          description: Batch not found.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                batch-not-found:
-                  $ref: "#/components/examples/batch-not-found"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Requester cannot be reached. Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                requester-unreachable:
-                  $ref: "#/components/examples/requester-unreachable"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
-  /api/v1/crawls/{id}/cancel:
-    post:
-      tags:
-      - crawls
-      summary: Cancel a crawl
-      description: Items that have a result keep it.
-      operationId: cancelCrawl
-      parameters:
-      - name: id
-        in: path
-        required: true
-        schema:
-          type: string
-          format: uuid
-      responses:
-        "202":
-          description: Accepted
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Batch"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "404":
-          description: Batch not found.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                batch-not-found:
-                  $ref: "#/components/examples/batch-not-found"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "409":
-          description: Job is finished.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                job-finished:
-                  $ref: "#/components/examples/job-finished"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Requester cannot be reached. Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                requester-unreachable:
-                  $ref: "#/components/examples/requester-unreachable"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - submit
-  /api/v1/crawls/{id}/results:
-    get:
-      tags:
-      - crawls
-      summary: Read the results of the items
-      description: "One line for each item that is over, in the order in which workers\
-        \ returned their shares: {\"item\":7,\"result\":…}, {\"item\":7,\"mediaType\"\
-        :\"…\",\"base64\":\"…\"} if the result is not JSON, or {\"item\":7,\"failure\"\
-        :{…}}. Items are counted from 1. A page of a crawl without a result has its\
-        \ url too."
-      operationId: getCrawlResults
-      parameters:
-      - name: id
-        in: path
-        required: true
-        schema:
-          type: string
-          format: uuid
-      - name: follow
-        in: query
-        description: "true: continue until the end, with an empty line now and then."
-        required: false
-        schema:
-          type: boolean
-          default: false
-      - name: failed
-        in: query
-        description: "true: only the items that failed."
-        required: false
-        schema:
-          type: boolean
-          default: false
-      - name: after
-        in: query
-        description: "Item of the last line that the client has, to get only the lines\
-          \ after it. All lines come again if the peer has restarted since, or if\
-          \ the batch ended long ago."
-        required: false
-        schema:
-          type: integer
-          format: int32
-          minimum: 1
-      responses:
-        "200":
-          description: The lines.
-          content:
-            application/x-ndjson:
-              schema:
-                type: string
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "404":
-          description: Batch not found.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                batch-not-found:
-                  $ref: "#/components/examples/batch-not-found"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Overloaded. Requester cannot be reached. Too many event streams.
-            Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                overloaded:
-                  $ref: "#/components/examples/overloaded"
-                requester-unreachable:
-                  $ref: "#/components/examples/requester-unreachable"
-                too-many-streams:
-                  $ref: "#/components/examples/too-many-streams"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
-  /api/v1/doctor:
-    get:
-      tags:
-      - network
-      summary: Find out what is wrong with this peer
-      description: "Dials known peers, compares clocks, and checks the store, the\
-        \ disk and the endpoints of work types. Takes up to ten seconds."
-      operationId: examinePeer
-      responses:
-        "200":
-          description: OK
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Findings"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
   /api/v1/jobs:
     get:
-      tags:
-      - jobs
+      operationId: listJobs
+      tags: [jobs]
       summary: List the jobs that were submitted to this peer
       description: The newest first. All filters must match.
-      operationId: listJobs
+      security: [{key: [read]}]
       parameters:
-      - name: label
-        in: query
-        description: "A label of the job, as name=value; may be repeated."
-        schema:
-          type: array
-          items:
-            type: string
-      - name: status
-        in: query
-        description: Only jobs in this state.
-        required: false
-        schema:
-          type: string
-          enum:
-          - QUEUED
-          - SOLICITING
-          - DIALING
-          - RUNNING
-          - SUCCEEDED
-          - REFUSED
-          - FAILED
-          - CANCELLED
-          - EXPIRED
-      - name: type
-        in: query
-        description: "Only jobs of this work type, such as echo."
-        required: false
-        schema:
-          type: string
-      - name: worker
-        in: query
-        description: "Only jobs whose latest attempt is at this peer: its id or its\
-          \ name."
-        required: false
-        schema:
-          type: string
-      - name: batch
-        in: query
-        description: "Only the shares of this batch. Default: jobs outside of batches."
-        required: false
-        schema:
-          type: string
-          format: uuid
-      - name: submittedAfter
-        in: query
-        description: Only later jobs.
-        required: false
-        schema:
-          type: string
-          format: date-time
-      - name: submittedBefore
-        in: query
-        description: Only earlier jobs.
-        required: false
-        schema:
-          type: string
-          format: date-time
-      - name: search
-        in: query
-        description: "Words that a job must all have, in any case: in its id, type,\
-          \ status, labels, required values, worker or failure, or in the first 2\
-          \ KiB of a payload that this client may read. With it, limit counts the\
-          \ jobs that are searched, so a page may be empty and still have a nextCursor."
-        required: false
-        schema:
-          type: string
-      - name: limit
-        in: query
-        description: Most items in the page.
-        required: false
-        schema:
-          type: integer
-          format: int32
-          default: 50
-          maximum: 1000
-          minimum: 1
-      - name: cursor
-        in: query
-        description: The nextCursor of the page before.
-        required: false
-        schema:
-          type: string
+        - $ref: "#/components/parameters/LabelFilter"
+        - $ref: "#/components/parameters/StatusFilter"
+        - $ref: "#/components/parameters/TypeFilter"
+        - $ref: "#/components/parameters/WorkerFilter"
+        - name: batch
+          in: query
+          description: "Only the shares of this batch. Default: jobs outside of batches."
+          schema: {type: string, format: uuid}
+        - name: submittedAfter
+          in: query
+          description: Only later jobs.
+          schema: {type: string, format: date-time}
+        - name: submittedBefore
+          in: query
+          description: Only earlier jobs.
+          schema: {type: string, format: date-time}
+        - name: search
+          in: query
+          description: >-
+            Words that a job must all have, in any case: in its id, type, status, labels, required values, worker or
+            failure, or in the first 2 KiB of a payload that this client may read. With it, limit counts the jobs that
+            are searched, so a page may be empty and still have a nextCursor.
+          schema: {type: string}
+        - $ref: "#/components/parameters/PageLimit"
+        - $ref: "#/components/parameters/PageCursor"
       responses:
         "200":
           description: OK
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/JobPage"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
+              schema: {$ref: "#/components/schemas/JobPage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
     post:
-      tags:
-      - jobs
-      summary: Submit a job
-      description: "The answer comes when the job is stored; its Location has the\
-        \ progress. With Prefer: wait=N the answer waits up to N seconds for the outcome."
       operationId: submitJob
+      tags: [jobs]
+      summary: Submit a job
+      description: >-
+        The answer comes when the job is stored; its Location has the progress. With Prefer: wait=N the answer waits up
+        to N seconds for the outcome.
+      security: [{key: [submit]}]
       parameters:
-      - name: Idempotency-Key
-        in: header
-        description: "The client's own name for this request, 1 to 255 printable ASCII\
-          \ characters: the same request with the same key is submitted once."
-        required: false
-        schema:
-          type: string
-          maxLength: 255
-          minLength: 1
-      - name: Prefer
-        in: header
-        description: "wait=N: wait up to N seconds for the outcome (RFC 7240)."
-        required: false
-        schema:
-          type: string
-        example: wait=20
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/Prefer"
       requestBody:
         content:
           application/json:
-            schema:
-              $ref: "#/components/schemas/JobSubmission"
+            schema: {$ref: "#/components/schemas/JobSubmission"}
             examples:
               echo:
                 summary: Get the payload back
-                description: echo
-                value:
-                  type: echo
-                  payload:
-                    greeting: hello
-                    count: 3
-                  labels:
-                    team: search
+                value: {type: echo, payload: {greeting: hello, count: 3}, labels: {team: search}}
               echo-slow:
                 summary: Get it back after two seconds
-                description: echo-slow
-                value:
-                  type: echo
-                  payload:
-                    greeting: hello
-                    delay: PT2S
-                  timeout: PT30S
-                  maxAttempts: 2
+                value: {type: echo, payload: {greeting: hello, delay: PT2S}, timeout: PT30S, maxAttempts: 2}
               echo-choosy:
-                summary: "Say which worker may have it, and how urgent it is"
-                description: echo-choosy
+                summary: Say which worker may have it, and how urgent it is
                 value:
                   type: echo
-                  payload:
-                    greeting: hello
-                  requirements:
-                    soft:
-                    - attribute: region
-                      is: EQUALS
-                      value: eu
+                  payload: {greeting: hello}
+                  requirements: {soft: [{attribute: region, is: EQUALS, value: eu}]}
                   policy: FAIR
                   priority: HIGH
                   hedged: true
                   attemptTimeout: PT10S
               web-scrape:
-                summary: "Read a web page (this one, in a local network)"
-                description: web-scrape
-                value:
-                  type: web-scrape
-                  payload:
-                    url: http://localhost:8080/swagger-ui/index.html
-                  timeout: PT20S
+                summary: Read a web page (this one, in a local network)
+                value: {type: web-scrape, payload: {url: "http://localhost:8080/swagger-ui/index.html"}, timeout: PT20S}
               http:
                 summary: Have a configured endpoint do it
-                description: http
-                value:
-                  type: http
-                  payload:
-                    question: how many?
-                  delivery: AT_MOST_ONCE
+                value: {type: http, payload: {question: "how many?"}, delivery: AT_MOST_ONCE}
         required: true
       responses:
         "200":
@@ -1717,2249 +120,1264 @@ paths:
           headers:
             Preference-Applied:
               description: The longest wait.
-              style: simple
-              schema:
-                type: string
+              schema: {type: string}
             Location:
               description: Its address.
-              style: simple
-              schema:
-                type: string
+              schema: {type: string}
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/Job"
+              schema: {$ref: "#/components/schemas/Job"}
         "202":
           description: It is accepted and stored.
           headers:
             Location:
               description: Its address.
-              style: simple
-              schema:
-                type: string
+              schema: {type: string}
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/Job"
-        "400":
-          description: Malformed JSON. Invalid job. Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                malformed-json:
-                  $ref: "#/components/examples/malformed-json"
-                invalid-job:
-                  $ref: "#/components/examples/invalid-job"
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "409":
-          description: Idempotency key was used before.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                idempotency-conflict:
-                  $ref: "#/components/examples/idempotency-conflict"
-        "413":
-          description: Content too large.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                content-too-large:
-                  $ref: "#/components/examples/content-too-large"
-        "415":
-          description: Unsupported media type.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unsupported-media-type:
-                  $ref: "#/components/examples/unsupported-media-type"
-        "429":
-          description: Quota exceeded.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                quota-exceeded:
-                  $ref: "#/components/examples/quota-exceeded"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Overloaded. Queue is full. Storage is unavailable. Not accepting
-            jobs. Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                overloaded:
-                  $ref: "#/components/examples/overloaded"
-                queue-full:
-                  $ref: "#/components/examples/queue-full"
-                storage-unavailable:
-                  $ref: "#/components/examples/storage-unavailable"
-                not-accepting:
-                  $ref: "#/components/examples/not-accepting"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - submit
+              schema: {$ref: "#/components/schemas/Job"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/IdempotencyConflict"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/QuotaExceeded"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/jobs/events:
     get:
-      tags:
-      - jobs
-      summary: Follow all jobs
-      description: "Each time a job changes, an event named job has it as the list\
-        \ shows it; fast changes are sent as one. An event named reload means that\
-        \ the stream lacks some changes: read the list. It is the first event of a\
-        \ new stream, and of one that resumes too late or after a restart of the peer.\
-        \ Shares of batches are left out."
       operationId: followJobs
+      tags: [jobs]
+      summary: Follow all jobs
+      description: >-
+        Each time a job changes, an event named job has it as the list shows it; fast changes are sent as one. An event
+        named reload means that the stream lacks some changes: read the list. It is the first event of a new stream, and
+        of one that resumes too late or after a restart of the peer. Shares of batches are left out.
+      security: [{key: [read]}]
       parameters:
-      - name: label
-        in: query
-        description: "A label of the job, as name=value; may be repeated."
-        schema:
-          type: array
-          items:
-            type: string
-      - name: status
-        in: query
-        description: Only jobs in this state.
-        required: false
-        schema:
-          type: string
-          enum:
-          - QUEUED
-          - SOLICITING
-          - DIALING
-          - RUNNING
-          - SUCCEEDED
-          - REFUSED
-          - FAILED
-          - CANCELLED
-          - EXPIRED
-      - name: type
-        in: query
-        description: "Only jobs of this work type, such as echo."
-        required: false
-        schema:
-          type: string
-      - name: worker
-        in: query
-        description: "Only jobs whose latest attempt is at this peer: its id or its\
-          \ name."
-        required: false
-        schema:
-          type: string
-      - name: Last-Event-ID
-        in: header
-        description: Id of the last event that the client has.
-        required: false
-        schema:
-          type: string
+        - $ref: "#/components/parameters/LabelFilter"
+        - $ref: "#/components/parameters/StatusFilter"
+        - $ref: "#/components/parameters/TypeFilter"
+        - $ref: "#/components/parameters/WorkerFilter"
+        - $ref: "#/components/parameters/LastEventID"
       responses:
         "200":
           description: The stream.
           content:
             text/event-stream:
-              schema:
-                type: string
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Too many event streams. Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                too-many-streams:
-                  $ref: "#/components/examples/too-many-streams"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
+              schema: {type: string}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/jobs/live:
     post:
-      tags:
-      - jobs
-      summary: Run a job and get its output as it comes
-      description: "The answer begins with the first output of the worker. Until then\
-        \ another worker gets the job after a failure. A failure after that ends an\
-        \ event stream with the event error, and breaks the connection otherwise.\
-        \ If you disconnect, the job is cancelled. Payload and output are not stored.\
-        \ AT_MOST_ONCE is refused."
       operationId: runJob
+      tags: [jobs]
+      summary: Run a job and get its output as it comes
+      description: >-
+        The answer begins with the first output of the worker. Until then another worker gets the job after a failure. A
+        failure after that ends an event stream with the event error, and breaks the connection otherwise. If you
+        disconnect, the job is cancelled. Payload and output are not stored. AT_MOST_ONCE is refused.
+      security: [{key: [submit]}]
       requestBody:
         content:
           application/json:
-            schema:
-              $ref: "#/components/schemas/JobSubmission"
+            schema: {$ref: "#/components/schemas/JobSubmission"}
             examples:
               echo:
                 summary: Get the payload back
-                description: echo
-                value:
-                  type: echo
-                  payload:
-                    greeting: hello
-                    count: 3
-                  labels:
-                    team: search
+                value: {type: echo, payload: {greeting: hello, count: 3}, labels: {team: search}}
         required: true
       responses:
         "200":
-          description: "The output, with the media type that the worker gave it."
+          description: The output, with the media type that the worker gave it.
           headers:
             Grapevine-Worker:
               description: Name of the machine that works.
-              style: simple
-              schema:
-                type: string
+              schema: {type: string}
             Location:
               description: Address of the job.
-              style: simple
-              schema:
-                type: string
+              schema: {type: string}
           content:
-            '*/*':
-              schema:
-                type: string
-                format: binary
-        "400":
-          description: Malformed JSON. Invalid job. Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                malformed-json:
-                  $ref: "#/components/examples/malformed-json"
-                invalid-job:
-                  $ref: "#/components/examples/invalid-job"
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "413":
-          description: Content too large.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                content-too-large:
-                  $ref: "#/components/examples/content-too-large"
-        "415":
-          description: Unsupported media type.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unsupported-media-type:
-                  $ref: "#/components/examples/unsupported-media-type"
-        "422":
-          description: Job was rejected.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                job-rejected:
-                  $ref: "#/components/examples/job-rejected"
-        "429":
-          description: Quota exceeded.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                quota-exceeded:
-                  $ref: "#/components/examples/quota-exceeded"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "502":
-          description: Job failed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                job-failed:
-                  $ref: "#/components/examples/job-failed"
-        "503":
-          description: Overloaded. Queue is full. Not accepting jobs. No worker accepted
-            the job. Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                overloaded:
-                  $ref: "#/components/examples/overloaded"
-                queue-full:
-                  $ref: "#/components/examples/queue-full"
-                not-accepting:
-                  $ref: "#/components/examples/not-accepting"
-                job-refused:
-                  $ref: "#/components/examples/job-refused"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-        "504":
-          description: Job took too long.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                job-expired:
-                  $ref: "#/components/examples/job-expired"
-      security:
-      - key:
-        - submit
+            "*/*":
+              schema: {type: string, format: binary}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "422": {$ref: "#/components/responses/JobRejected"}
+        "429": {$ref: "#/components/responses/QuotaExceeded"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "502": {$ref: "#/components/responses/JobFailed"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/JobExpired"}
+
   /api/v1/jobs/{id}:
     get:
-      tags:
-      - jobs
-      summary: Show a job
-      description: "Any peer answers. If the requester of the job cannot be reached\
-        \ and the job is over, the answer has only what the outcome told all peers,\
-        \ and outcomeOnly is true."
       operationId: getJob
+      tags: [jobs]
+      summary: Show a job
+      description: >-
+        Any peer answers. If the requester of the job cannot be reached and the job is over, the answer has only what
+        the outcome told all peers, and outcomeOnly is true.
+      security: [{key: [read]}]
       parameters:
-      - name: id
-        in: path
-        required: true
-        schema:
-          type: string
-          format: uuid
+        - $ref: "#/components/parameters/Id"
       responses:
         "200":
           description: OK
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/Job"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "404":
-          description: Job not found.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                job-not-found:
-                  $ref: "#/components/examples/job-not-found"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Requester cannot be reached. Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                requester-unreachable:
-                  $ref: "#/components/examples/requester-unreachable"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
+              schema: {$ref: "#/components/schemas/Job"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/jobs/{id}/cancel:
     post:
-      tags:
-      - jobs
-      summary: Cancel a job
-      description: "The answer comes when the cancellation is stored, or after five\
-        \ seconds."
       operationId: cancelJob
+      tags: [jobs]
+      summary: Cancel a job
+      description: The answer comes when the cancellation is stored, or after five seconds.
+      security: [{key: [submit]}]
       parameters:
-      - name: id
-        in: path
-        required: true
-        schema:
-          type: string
-          format: uuid
+        - $ref: "#/components/parameters/Id"
       responses:
         "202":
           description: Accepted
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/Job"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "404":
-          description: Job not found.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                job-not-found:
-                  $ref: "#/components/examples/job-not-found"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "409":
-          description: Job is finished.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                job-finished:
-                  $ref: "#/components/examples/job-finished"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Requester cannot be reached. Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                requester-unreachable:
-                  $ref: "#/components/examples/requester-unreachable"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - submit
+              schema: {$ref: "#/components/schemas/Job"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/JobFinished"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/jobs/{id}/events:
     get:
-      tags:
-      - jobs
-      summary: Read or follow the history of a job
-      description: "As JSON: the history so far. As text/event-stream: the history\
-        \ and then each further entry until the outcome. The id of an event is its\
-        \ sequence, its name is its kind, and its data is the entry as JSON."
       operationId: getJobEvents
+      tags: [jobs]
+      summary: Read or follow the history of a job
+      description: >-
+        As JSON: the history so far. As text/event-stream: the history and then each further entry until the outcome.
+        The id of an event is its sequence, its name is its kind, and its data is the entry as JSON.
+      security: [{key: [read]}]
       parameters:
-      - name: id
-        in: path
-        required: true
-        schema:
-          type: string
-          format: uuid
-      - name: Last-Event-ID
-        in: header
-        description: Id of the last event that the client has.
-        required: false
-        schema:
-          type: string
+        - $ref: "#/components/parameters/Id"
+        - $ref: "#/components/parameters/LastEventID"
       responses:
         "200":
-          description: "The history so far, or the stream."
+          description: The history so far, or the stream.
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/EventPage"
+              schema: {$ref: "#/components/schemas/EventPage"}
             text/event-stream:
-              schema:
-                type: string
+              schema: {type: string}
         "204":
           description: The client that resumes a stream has every entry already.
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "404":
-          description: Job not found.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                job-not-found:
-                  $ref: "#/components/examples/job-not-found"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Requester cannot be reached. Too many event streams. Issuer
-            is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                requester-unreachable:
-                  $ref: "#/components/examples/requester-unreachable"
-                too-many-streams:
-                  $ref: "#/components/examples/too-many-streams"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/jobs/{id}/payload:
     get:
-      tags:
-      - jobs
-      summary: Fetch the payload
-      description: "The bytes as they were submitted. Only the client that submitted\
-        \ the job gets them, and only from the peer that stores the job. No client\
-        \ gets the payload of a live job."
       operationId: getJobPayload
+      tags: [jobs]
+      summary: Fetch the payload
+      description: >-
+        The bytes as they were submitted. Only the client that submitted the job gets them, and only from the peer that
+        stores the job. No client gets the payload of a live job.
+      security: [{key: [read]}]
       parameters:
-      - name: id
-        in: path
-        required: true
-        schema:
-          type: string
-          format: uuid
+        - $ref: "#/components/parameters/Id"
       responses:
         "200":
           description: The payload.
           headers:
             ETag:
               description: SHA-256 of the bytes.
-              style: simple
-              schema:
-                type: string
+              schema: {type: string}
           content:
-            '*/*':
-              schema:
-                type: string
-                format: binary
+            "*/*":
+              schema: {type: string, format: binary}
             application/json:
               schema: {}
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Payload is private. Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                payload-private:
-                  $ref: "#/components/examples/payload-private"
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "404":
-          description: Job not found.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                job-not-found:
-                  $ref: "#/components/examples/job-not-found"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Overloaded. Requester cannot be reached. Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                overloaded:
-                  $ref: "#/components/examples/overloaded"
-                requester-unreachable:
-                  $ref: "#/components/examples/requester-unreachable"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/jobs/{id}/result:
     get:
-      tags:
-      - jobs
-      summary: Fetch the result
-      description: "The bytes as the worker delivered them, with its media type."
       operationId: getJobResult
+      tags: [jobs]
+      summary: Fetch the result
+      description: The bytes as the worker delivered them, with its media type.
+      security: [{key: [read]}]
       parameters:
-      - name: id
-        in: path
-        required: true
-        schema:
-          type: string
-          format: uuid
+        - $ref: "#/components/parameters/Id"
       responses:
         "200":
           description: The result.
           headers:
             ETag:
               description: SHA-256 of the bytes.
-              style: simple
-              schema:
-                type: string
+              schema: {type: string}
           content:
-            '*/*':
-              schema:
-                type: string
-                format: binary
+            "*/*":
+              schema: {type: string, format: binary}
             application/json:
               schema: {}
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "404":
-          description: Job not found.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                job-not-found:
-                  $ref: "#/components/examples/job-not-found"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "409":
-          description: No result.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                no-result:
-                  $ref: "#/components/examples/no-result"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Overloaded. Requester cannot be reached. Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                overloaded:
-                  $ref: "#/components/examples/overloaded"
-                requester-unreachable:
-                  $ref: "#/components/examples/requester-unreachable"
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
-  /api/v1/network:
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/NoResult"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/batches:
     get:
-      tags:
-      - network
-      summary: Show this peer's connections and topics
-      description: Another peer can connect to this one at any of the addresses.
-      operationId: getNetwork
+      operationId: listBatches
+      tags: [batches]
+      summary: List the batches that were submitted to this peer
+      description: The newest first.
+      security: [{key: [read]}]
+      parameters:
+        - name: type
+          in: query
+          description: Only batches of this work type, such as echo.
+          schema: {type: string}
+        - $ref: "#/components/parameters/PageLimit"
+        - $ref: "#/components/parameters/PageCursor"
       responses:
         "200":
           description: OK
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/Network"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
-  /api/v1/network/invitations:
+              schema: {$ref: "#/components/schemas/BatchPage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
     post:
-      tags:
-      - network
-      summary: Invite a machine to the network
-      description: The line works for any number of machines until one is removed.
-      operationId: inviteMachine
-      responses:
-        "201":
-          description: Created
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Invitation"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "409":
-          description: Network key cannot be used here.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                network-key-fixed:
-                  $ref: "#/components/examples/network-key-fixed"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - admin
-  /api/v1/network/members:
-    get:
-      tags:
-      - network
-      summary: List the members of the network
-      description: "Includes members that are off, if this peer knows them."
-      operationId: listMembers
-      responses:
-        "200":
-          description: OK
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/MemberPage"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
-  /api/v1/network/members/{peerId}:
-    delete:
-      tags:
-      - network
-      summary: Remove a machine from the network
-      description: The other members get a new key and disconnect the machine. Members
-        that are off do so when they are back.
-      operationId: removeMember
+      operationId: submitBatch
+      tags: [batches]
+      summary: Submit up to 10 000 items of one type as one request
+      description: >-
+        The body has one item per line, each a JSON value of at most 1 MiB that fits the schema of the work type; or it
+        is one JSON document with the members type and items. If an item is wrong, nothing is submitted. Several workers
+        share the items.
+      security: [{key: [submit]}]
       parameters:
-      - name: peerId
-        in: path
-        description: Peer id of the machine.
-        required: true
-        schema:
-          type: string
-      responses:
-        "204":
-          description: No Content
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "404":
-          description: Not found.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-found:
-                  $ref: "#/components/examples/not-found"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "409":
-          description: Network key cannot be used here.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                network-key-fixed:
-                  $ref: "#/components/examples/network-key-fixed"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - admin
-  /api/v1/outcomes:
-    get:
-      tags:
-      - network
-      summary: List the outcomes in this peer's ledger
-      description: Of the jobs of all requesters, the latest first. Each has a valid signature of its requester.
-      operationId: listOutcomes
-      parameters:
-      - name: status
-        in: query
-        description: Only outcomes with this status.
-        required: false
-        schema:
-          type: string
-      - name: requester
-        in: query
-        description: "Only outcomes of this requester, given by its id or its name."
-        required: false
-        schema:
-          type: string
-      - name: worker
-        in: query
-        description: "Only outcomes with this worker, given by its id or its name."
-        required: false
-        schema:
-          type: string
-      - name: type
-        in: query
-        description: Only outcomes of jobs of this type.
-        required: false
-        schema:
-          type: string
-      - name: since
-        in: query
-        description: Only outcomes received at this time or later (RFC 3339).
-        required: false
-        schema:
-          type: string
-      - name: limit
-        in: query
-        description: Most items in the page.
-        required: false
-        schema:
-          type: integer
-          format: int32
-          default: 50
-          maximum: 1000
-          minimum: 1
-      - name: cursor
-        in: query
-        description: The nextCursor of the page before.
-        required: false
-        schema:
-          type: string
-      responses:
-        "200":
-          description: OK
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/OutcomePage"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
-  /api/v1/outcomes/totals:
-    get:
-      tags:
-      - network
-      summary: Sum up the work of each peer
-      description: Counts the outcomes that succeeded, also those that were dropped. The longest run time
-        comes first. The usage is what the requesters state.
-      operationId: sumOutcomes
-      parameters:
-      - name: by
-        in: query
-        description: "worker: for each peer that did work. requester: for each peer\
-          \ that asked for it."
-        required: true
-        schema:
-          type: string
-          enum:
-          - worker
-          - requester
-      - name: limit
-        in: query
-        description: Most items.
-        required: false
-        schema:
-          type: integer
-          format: int32
-          default: 50
-          maximum: 1000
-          minimum: 1
-      responses:
-        "200":
-          description: OK
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/WorkTotalPage"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
-  /api/v1/outcomes/envelopes/{number}:
-    get:
-      tags:
-      - network
-      summary: Get the signed envelope of outcomes
-      description: The bytes that the requester signed (libp2p RFC 0002). Each receipt in them has the
-        signature of its worker.
-      operationId: getOutcomeEnvelope
-      parameters:
-      - name: number
-        in: path
-        description: The envelope of an outcome in the list of this peer.
-        required: true
-        schema:
-          type: integer
-          format: int64
-          minimum: 1
-      responses:
-        "200":
-          description: OK
-          content:
-            application/octet-stream:
-              schema:
-                type: string
-                format: binary
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "404":
-          description: Not found.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-found:
-                  $ref: "#/components/examples/not-found"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
-  /api/v1/session:
-    get:
-      tags:
-      - access
-      summary: Show your name and your rights
-      operationId: getSession
-      responses:
-        "200":
-          description: OK
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Session"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
-    post:
-      tags:
-      - access
-      summary: Store a key in a cookie
-      description: "For browsers. Other clients send the header Authorization: Bearer\
-        \ KEY with each call."
-      operationId: openSession
+        - name: type
+          in: query
+          description: Work type; required unless the body has it.
+          schema: {type: string}
+          example: echo
+        - name: delivery
+          in: query
+          description: As for a job, for each item.
+          schema: {type: string, enum: [AT_LEAST_ONCE, AT_MOST_ONCE]}
+        - name: policy
+          in: query
+          description: How to choose the workers, as for a job.
+          schema: {type: string, enum: [SOONEST, FAIR]}
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/Prefer"
+        - $ref: "#/components/parameters/BatchTimeout"
+        - $ref: "#/components/parameters/BatchLabel"
+        - $ref: "#/components/parameters/BatchMaxAttempts"
+        - $ref: "#/components/parameters/BatchPriority"
+        - $ref: "#/components/parameters/BatchRequirements"
+        - $ref: "#/components/parameters/BatchWorker"
       requestBody:
         content:
           application/json:
-            schema:
-              $ref: "#/components/schemas/Credentials"
+            schema: {$ref: "#/components/schemas/BatchSubmission"}
+            examples: {echo: {value: {type: echo, items: [{"n": 1}, {"n": 2}]}}}
+          application/x-ndjson:
+            schema: {type: string}
+            examples: {echo: {value: "{\"n\":1}\n{\"n\":2}\n"}}
+        required: true
+      responses:
+        "200":
+          description: "It ended within the time of Prefer: wait."
+          headers:
+            Preference-Applied:
+              description: The longest wait.
+              schema: {type: string}
+            Location:
+              description: Its address.
+              schema: {type: string}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Batch"}
+        "202":
+          description: It is accepted and stored.
+          headers:
+            Location:
+              description: Its address.
+              schema: {type: string}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Batch"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/IdempotencyConflict"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/QuotaExceeded"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/batches/{id}:
+    get:
+      operationId: getBatch
+      tags: [batches]
+      summary: Show a batch
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Batch"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/BatchNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/batches/{id}/cancel:
+    post:
+      operationId: cancelBatch
+      tags: [batches]
+      summary: Cancel a batch
+      description: Items that have a result keep it.
+      security: [{key: [submit]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "202":
+          description: Accepted
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Batch"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/BatchNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/JobFinished"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/batches/{id}/results:
+    get:
+      operationId: getBatchResults
+      tags: [batches]
+      summary: Read the results of the items
+      description: >-
+        One line for each item that is over, in the order in which workers returned their shares: {"item":7,"result":…},
+        {"item":7,"mediaType":"…","base64":"…"} if the result is not JSON, or {"item":7,"failure":{…}}. Items are
+        counted from 1. A page of a crawl without a result has its url too.
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - $ref: "#/components/parameters/ResultsFollow"
+        - $ref: "#/components/parameters/ResultsFailed"
+        - $ref: "#/components/parameters/ResultsAfter"
+      responses:
+        "200":
+          description: The lines.
+          content:
+            application/x-ndjson:
+              schema: {type: string}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/BatchNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/crawls:
+    post:
+      operationId: submitCrawl
+      tags: [crawls]
+      summary: Fetch pages and those to which they link
+      description: >-
+        The body is one JSON object, or has one URL per line. Each page is a web-scrape, and is fetched once, breadth
+        first. A crawl is a batch that grows: its items are the pages that were found so far, and the calls for batches
+        accept it too.
+      security: [{key: [submit]}]
+      parameters:
+        - name: depth
+          in: query
+          description: As in the JSON object.
+          schema: {type: integer, minimum: 0}
+        - name: maxPages
+          in: query
+          description: As in the JSON object.
+          schema: {type: integer, minimum: 1}
+        - name: scope
+          in: query
+          description: As in the JSON object.
+          schema: {type: string, enum: [HOST, DOMAIN, ANY]}
+        - name: sitemap
+          in: query
+          description: As in the JSON object.
+          schema: {type: boolean}
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/Prefer"
+        - $ref: "#/components/parameters/BatchTimeout"
+        - $ref: "#/components/parameters/BatchLabel"
+        - $ref: "#/components/parameters/BatchMaxAttempts"
+        - $ref: "#/components/parameters/BatchPriority"
+        - $ref: "#/components/parameters/BatchRequirements"
+        - $ref: "#/components/parameters/BatchWorker"
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CrawlSubmission"}
+            examples: {site: {value: {urls: ["https://example.com/"], depth: 2}}}
+          text/plain:
+            schema: {type: string}
+            examples: {urls: {value: "https://example.com/\nhttps://example.org/\n"}}
+        required: true
+      responses:
+        "200":
+          description: "It ended within the time of Prefer: wait."
+          headers:
+            Preference-Applied:
+              description: The longest wait.
+              schema: {type: string}
+            Location:
+              description: Its address.
+              schema: {type: string}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Batch"}
+        "202":
+          description: It is accepted and stored.
+          headers:
+            Location:
+              description: Its address.
+              schema: {type: string}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Batch"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/IdempotencyConflict"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/QuotaExceeded"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/crawls/{id}:
+    get:
+      operationId: getCrawl
+      tags: [crawls]
+      summary: Show a crawl
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Batch"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/BatchNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/crawls/{id}/cancel:
+    post:
+      operationId: cancelCrawl
+      tags: [crawls]
+      summary: Cancel a crawl
+      description: Items that have a result keep it.
+      security: [{key: [submit]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "202":
+          description: Accepted
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Batch"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/BatchNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/JobFinished"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/crawls/{id}/results:
+    get:
+      operationId: getCrawlResults
+      tags: [crawls]
+      summary: Read the results of the items
+      description: >-
+        One line for each item that is over, in the order in which workers returned their shares: {"item":7,"result":…},
+        {"item":7,"mediaType":"…","base64":"…"} if the result is not JSON, or {"item":7,"failure":{…}}. Items are
+        counted from 1. A page of a crawl without a result has its url too.
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - $ref: "#/components/parameters/ResultsFollow"
+        - $ref: "#/components/parameters/ResultsFailed"
+        - $ref: "#/components/parameters/ResultsAfter"
+      responses:
+        "200":
+          description: The lines.
+          content:
+            application/x-ndjson:
+              schema: {type: string}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/BatchNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/session:
+    get:
+      operationId: getSession
+      tags: [access]
+      summary: Show your name and your rights
+      security: [{key: [read]}]
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Session"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+    post:
+      operationId: openSession
+      tags: [access]
+      summary: Store a key in a cookie
+      description: "For browsers. Other clients send the header Authorization: Bearer KEY with each call."
+      security: []
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Credentials"}
         required: true
       responses:
         "200":
           description: The key is valid and the cookie is set.
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/Session"
-        "400":
-          description: Malformed JSON. Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                malformed-json:
-                  $ref: "#/components/examples/malformed-json"
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "415":
-          description: Unsupported media type.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unsupported-media-type:
-                  $ref: "#/components/examples/unsupported-media-type"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security: []
+              schema: {$ref: "#/components/schemas/Session"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
     delete:
-      tags:
-      - access
-      summary: Delete the cookie
       operationId: closeSession
+      tags: [access]
+      summary: Delete the cookie
+      security: []
       responses:
         "204":
           description: The cookie is deleted.
-        "400":
-          description: Invalid request.
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/activity:
+    get:
+      operationId: getActivity
+      tags: [network]
+      summary: Show queue depth, throughput and waiting time of the last hour
+      description: Of the jobs that were submitted to this peer, for each minute since its start.
+      security: [{key: [read]}]
+      responses:
+        "200":
+          description: OK
           content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
+            application/json:
+              schema: {$ref: "#/components/schemas/ActivityPage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/doctor:
+    get:
+      operationId: examinePeer
+      tags: [network]
+      summary: Find out what is wrong with this peer
+      description: >-
+        Dials known peers, compares clocks, and checks the store, the disk and the endpoints of work types. Takes up to
+        ten seconds.
+      security: [{key: [read]}]
+      responses:
+        "200":
+          description: OK
           content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
+            application/json:
+              schema: {$ref: "#/components/schemas/Findings"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/network:
+    get:
+      operationId: getNetwork
+      tags: [network]
+      summary: Show this peer's connections and topics
+      description: Another peer can connect to this one at any of the addresses.
+      security: [{key: [read]}]
+      responses:
+        "200":
+          description: OK
           content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
+            application/json:
+              schema: {$ref: "#/components/schemas/Network"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/network/invitations:
+    post:
+      operationId: inviteMachine
+      tags: [network]
+      summary: Invite a machine to the network
+      description: The line works for any number of machines until one is removed.
+      security: [{key: [admin]}]
+      responses:
+        "201":
+          description: Created
           content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
+            application/json:
+              schema: {$ref: "#/components/schemas/Invitation"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/NetworkKeyFixed"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/network/members:
+    get:
+      operationId: listMembers
+      tags: [network]
+      summary: List the members of the network
+      description: Includes members that are off, if this peer knows them.
+      security: [{key: [read]}]
+      responses:
+        "200":
+          description: OK
           content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
+            application/json:
+              schema: {$ref: "#/components/schemas/MemberPage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/network/members/{peerId}:
+    delete:
+      operationId: removeMember
+      tags: [network]
+      summary: Remove a machine from the network
+      description: >-
+        The other members get a new key and disconnect the machine. Members that are off do so when they are back.
+      security: [{key: [admin]}]
+      parameters:
+        - name: peerId
+          in: path
+          description: Peer id of the machine.
+          required: true
+          schema: {type: string}
+      responses:
+        "204":
+          description: No Content
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/NetworkKeyFixed"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/outcomes:
+    get:
+      operationId: listOutcomes
+      tags: [network]
+      summary: List the outcomes in this peer's ledger
+      description: Of the jobs of all requesters, the latest first. Each has a valid signature of its requester.
+      security: [{key: [read]}]
+      parameters:
+        - name: status
+          in: query
+          description: Only outcomes with this status.
+          schema: {type: string}
+        - name: requester
+          in: query
+          description: Only outcomes of this requester, given by its id or its name.
+          schema: {type: string}
+        - name: worker
+          in: query
+          description: Only outcomes with this worker, given by its id or its name.
+          schema: {type: string}
+        - name: type
+          in: query
+          description: Only outcomes of jobs of this type.
+          schema: {type: string}
+        - name: since
+          in: query
+          description: Only outcomes received at this time or later (RFC 3339).
+          schema: {type: string}
+        - $ref: "#/components/parameters/PageLimit"
+        - $ref: "#/components/parameters/PageCursor"
+      responses:
+        "200":
+          description: OK
           content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security: []
+            application/json:
+              schema: {$ref: "#/components/schemas/OutcomePage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/outcomes/totals:
+    get:
+      operationId: sumOutcomes
+      tags: [network]
+      summary: Sum up the work of each peer
+      description: >-
+        Counts the outcomes that succeeded, also those that were dropped. The longest run time comes first. The usage is
+        what the requesters state.
+      security: [{key: [read]}]
+      parameters:
+        - name: by
+          in: query
+          description: "worker: for each peer that did work. requester: for each peer that asked for it."
+          required: true
+          schema: {type: string, enum: [worker, requester]}
+        - name: limit
+          in: query
+          description: Most items.
+          schema: {type: integer, format: int32, default: 50, maximum: 1000, minimum: 1}
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/WorkTotalPage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/outcomes/envelopes/{number}:
+    get:
+      operationId: getOutcomeEnvelope
+      tags: [network]
+      summary: Get the signed envelope of outcomes
+      description: >-
+        The bytes that the requester signed (libp2p RFC 0002). Each receipt in them has the signature of its worker.
+      security: [{key: [read]}]
+      parameters:
+        - name: number
+          in: path
+          description: The envelope of an outcome in the list of this peer.
+          required: true
+          schema: {type: integer, format: int64, minimum: 1}
+      responses:
+        "200":
+          description: OK
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/work-types:
     get:
-      tags:
-      - network
-      summary: List the work types that this peer knows
-      description: "Each has the schema of its payload and an example. The peer also\
-        \ accepts jobs of other types, which other peers may do."
       operationId: listWorkTypes
+      tags: [network]
+      summary: List the work types that this peer knows
+      description: >-
+        Each has the schema of its payload and an example. The peer also accepts jobs of other types, which other peers
+        may do.
+      security: [{key: [read]}]
       responses:
         "200":
           description: OK
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/WorkTypePage"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
+              schema: {$ref: "#/components/schemas/WorkTypePage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/workers:
     get:
-      tags:
-      - network
-      summary: List the peers that this one knows
-      description: "Includes this peer. Peers announce themselves now and then, so\
-        \ a load may be old and a peer may be gone."
       operationId: listWorkers
+      tags: [network]
+      summary: List the peers that this one knows
+      description: >-
+        Includes this peer. Peers announce themselves now and then, so a load may be old and a peer may be gone.
+      security: [{key: [read]}]
       parameters:
-      - name: type
-        in: query
-        description: "Only peers that do this work type, such as echo."
-        required: false
-        schema:
-          type: string
-      - name: limit
-        in: query
-        description: Most items in the page.
-        required: false
-        schema:
-          type: integer
-          format: int32
-          default: 50
-          maximum: 1000
-          minimum: 1
-      - name: cursor
-        in: query
-        description: The nextCursor of the page before.
-        required: false
-        schema:
-          type: string
+        - name: type
+          in: query
+          description: Only peers that do this work type, such as echo.
+          schema: {type: string}
+        - $ref: "#/components/parameters/PageLimit"
+        - $ref: "#/components/parameters/PageCursor"
       responses:
         "200":
           description: OK
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/WorkerPage"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
+              schema: {$ref: "#/components/schemas/WorkerPage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /problems:
     get:
-      tags:
-      - problems
-      summary: List the types of problems
       operationId: listProblems
+      tags: [problems]
+      summary: List the types of problems
+      security: [{key: [read]}]
       responses:
         "200":
           description: OK
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/ProblemKindPage"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
+              schema: {$ref: "#/components/schemas/ProblemKindPage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /problems/{name}:
     get:
-      tags:
-      - problems
-      summary: Explain a type of problem
       operationId: getProblem
+      tags: [problems]
+      summary: Explain a type of problem
+      security: [{key: [read]}]
       parameters:
-      - name: name
-        in: path
-        required: true
-        schema:
-          type: string
-        example: job-not-found
+        - name: name
+          in: path
+          required: true
+          schema: {type: string}
+          example: job-not-found
       responses:
         "200":
           description: OK
           content:
             application/json:
-              schema:
-                $ref: "#/components/schemas/ProblemKind"
-        "400":
-          description: Invalid request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                invalid-request:
-                  $ref: "#/components/examples/invalid-request"
-        "401":
-          description: Key needed.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                unauthenticated:
-                  $ref: "#/components/examples/unauthenticated"
-        "403":
-          description: Right is missing. Foreign request.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                right-missing:
-                  $ref: "#/components/examples/right-missing"
-                foreign-request:
-                  $ref: "#/components/examples/foreign-request"
-        "404":
-          description: Not found.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-found:
-                  $ref: "#/components/examples/not-found"
-        "406":
-          description: Not acceptable.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                not-acceptable:
-                  $ref: "#/components/examples/not-acceptable"
-        "500":
-          description: Internal error.
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                internal:
-                  $ref: "#/components/examples/internal"
-        "503":
-          description: Issuer is unreachable.
-          headers:
-            Retry-After:
-              description: Seconds until the client should retry.
-              schema:
-                type: integer
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-              examples:
-                issuer-unreachable:
-                  $ref: "#/components/examples/issuer-unreachable"
-      security:
-      - key:
-        - read
+              schema: {$ref: "#/components/schemas/ProblemKind"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
 components:
+  securitySchemes:
+    key:
+      type: http
+      description: >-
+        A key of this peer, or a token of its OIDC issuer. Not needed on loopback unless keys are configured. Each call
+        names the right that it needs: admin includes submit, and submit includes read.
+      scheme: bearer
+
+  parameters:
+    BatchLabel:
+      name: label
+      in: query
+      description: A label, as name=value; may be repeated.
+      schema: {type: array, items: {type: string}}
+    BatchMaxAttempts:
+      name: maxAttempts
+      in: query
+      description: How often an item may be started.
+      schema: {type: integer, minimum: 1}
+    BatchPriority:
+      name: priority
+      in: query
+      description: Priority in the queue of the peer.
+      schema: {type: string, enum: [HIGH, NORMAL, LOW]}
+    BatchRequirements:
+      name: requirements
+      in: query
+      description: Requirements on the workers, as JSON of the form that a job has.
+      schema: {type: string}
+      example: {hard: [{attribute: region, is: EQUALS, value: eu}]}
+    BatchTimeout:
+      name: timeout
+      in: query
+      description: "Time for all items. Default: the longest that the peer allows."
+      schema:
+        type: string
+        pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$
+      example: 10m
+    BatchWorker:
+      name: worker
+      in: query
+      description: "A peer that may get items; may be repeated. Default: any peer."
+      schema: {type: array, items: {type: string}}
+    Id:
+      name: id
+      in: path
+      required: true
+      schema: {type: string, format: uuid}
+    IdempotencyKey:
+      name: Idempotency-Key
+      in: header
+      description: >-
+        The client's own name for this request, 1 to 255 printable ASCII characters: the same request with the same key
+        is submitted once.
+      schema: {type: string, maxLength: 255, minLength: 1}
+    LabelFilter:
+      name: label
+      in: query
+      description: A label of the job, as name=value; may be repeated.
+      schema: {type: array, items: {type: string}}
+    LastEventID:
+      name: Last-Event-ID
+      in: header
+      description: Id of the last event that the client has.
+      schema: {type: string}
+    PageCursor:
+      name: cursor
+      in: query
+      description: The nextCursor of the page before.
+      schema: {type: string}
+    PageLimit:
+      name: limit
+      in: query
+      description: Most items in the page.
+      schema: {type: integer, format: int32, default: 50, maximum: 1000, minimum: 1}
+    Prefer:
+      name: Prefer
+      in: header
+      description: "wait=N: wait up to N seconds for the outcome (RFC 7240)."
+      schema: {type: string}
+      example: wait=20
+    ResultsAfter:
+      name: after
+      in: query
+      description: >-
+        Item of the last line that the client has, to get only the lines after it. All lines come again if the peer has
+        restarted since, or if the batch ended long ago.
+      schema: {type: integer, format: int32, minimum: 1}
+    ResultsFailed:
+      name: failed
+      in: query
+      description: "true: only the items that failed."
+      schema: {type: boolean, default: false}
+    ResultsFollow:
+      name: follow
+      in: query
+      description: "true: continue until the end, with an empty line now and then."
+      schema: {type: boolean, default: false}
+    StatusFilter:
+      name: status
+      in: query
+      description: Only jobs in this state.
+      schema:
+        type: string
+        enum: [QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+    TypeFilter:
+      name: type
+      in: query
+      description: Only jobs of this work type, such as echo.
+      schema: {type: string}
+    WorkerFilter:
+      name: worker
+      in: query
+      description: "Only jobs whose latest attempt is at this peer: its id or its name."
+      schema: {type: string}
+
+  responses:
+    BadRequest:
+      description: "The request is wrong: `invalid-request`, `malformed-json`, `invalid-job`, `invalid-batch`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/invalid-request
+            title: Invalid request
+            status: 400
+            detail: A parameter or a header is wrong, or the request is malformed.
+    Unauthenticated:
+      description: "Key needed: `unauthenticated`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/unauthenticated
+            title: Key needed
+            status: 401
+            detail: "Other machines can reach this peer, so calls need a key: Authorization: Bearer KEY."
+    Forbidden:
+      description: "The call is not allowed: `right-missing`, `foreign-request`, `payload-private`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/right-missing
+            title: Right is missing
+            status: 403
+            detail: "The key lacks the right that this call needs: read, submit or admin."
+    BatchNotFound:
+      description: "Batch not found: `batch-not-found`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/batch-not-found
+            title: Batch not found
+            status: 404
+            detail: No reachable peer has a batch with this id.
+    JobNotFound:
+      description: "Job not found: `job-not-found`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/job-not-found
+            title: Job not found
+            status: 404
+            detail: No reachable peer has a job with this id.
+    NotFound:
+      description: "Not found: `not-found`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example: {type: /problems/not-found, title: Not found, status: 404, detail: The resource does not exist.}
+    NotAcceptable:
+      description: "Not acceptable: `not-acceptable`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/not-acceptable
+            title: Not acceptable
+            status: 406
+            detail: The resource is not available in any media type named in Accept.
+    IdempotencyConflict:
+      description: "Idempotency key was used before: `idempotency-conflict`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/idempotency-conflict
+            title: Idempotency key was used before
+            status: 409
+            detail: The key belongs to a job from a different request.
+    JobFinished:
+      description: "Job is finished: `job-finished`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/job-finished
+            title: Job is finished
+            status: 409
+            detail: The job already has its outcome, which is final.
+    NoResult:
+      description: "No result: `no-result`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/no-result
+            title: No result
+            status: 409
+            detail: The job is not over, or it did not succeed.
+    NetworkKeyFixed:
+      description: "Network key cannot be used here: `network-key-fixed`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/network-key-fixed
+            title: Network key cannot be used here
+            status: 409
+            detail: This peer has no private network, or it cannot change the network's key.
+    ContentTooLarge:
+      description: "Content too large: `content-too-large`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/content-too-large
+            title: Content too large
+            status: 413
+            detail: The body is too large for this peer.
+    UnsupportedMediaType:
+      description: "Unsupported media type: `unsupported-media-type`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/unsupported-media-type
+            title: Unsupported media type
+            status: 415
+            detail: This call does not accept the media type of the body.
+    JobRejected:
+      description: "Job was rejected: `job-rejected`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/job-rejected
+            title: Job was rejected
+            status: 422
+            detail: The worker rejected the payload of a live job, and other workers would do so too.
+    QuotaExceeded:
+      description: "Quota exceeded: `quota-exceeded`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/quota-exceeded
+            title: Quota exceeded
+            status: 429
+            detail: This client has too many jobs at this peer, or submits them too fast.
+    InternalError:
+      description: "Internal error: `internal`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example: {type: /problems/internal, title: Internal error, status: 500, detail: An error of this peer.}
+    JobFailed:
+      description: "Job failed: `job-failed`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/job-failed
+            title: Job failed
+            status: 502
+            detail: A live job failed or was cancelled before its end.
+    Unavailable:
+      description: >-
+        The peer cannot answer now: `issuer-unreachable`, `overloaded`, `queue-full`, `storage-unavailable`,
+        `not-accepting`, `requester-unreachable`, `too-many-streams`, `job-refused`.
+      headers:
+        Retry-After:
+          description: Seconds until the client should retry.
+          schema: {type: integer}
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/queue-full
+            title: Queue is full
+            status: 503
+            detail: The queue for this priority is full.
+    JobExpired:
+      description: "Job took too long: `job-expired`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/job-expired
+            title: Job took too long
+            status: 504
+            detail: A live job was not done within its timeout.
+
   schemas:
     Activity:
       type: object
@@ -3976,31 +1394,24 @@ components:
         finished:
           type: integer
           format: int32
-          description: "Jobs and items that ended, with any outcome."
+          description: Jobs and items that ended, with any outcome.
         started:
           type: integer
           format: int32
           description: Single jobs that got their first worker.
         waited:
           type: string
-          description: "How long these had waited, together."
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$"
-      required:
-      - finished
-      - minute
-      - started
-      - waited
-      - waiting
+          description: How long these had waited, together.
+          pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$
+      required: [finished, minute, started, waited, waiting]
+
     ActivityPage:
       type: object
-      description: "Minutes, the oldest first."
+      description: Minutes, the oldest first.
       properties:
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/Activity"
-      required:
-      - items
+        items: {type: array, items: {$ref: "#/components/schemas/Activity"}}
+      required: [items]
+
     Attempt:
       type: object
       description: One try at one worker.
@@ -4009,101 +1420,55 @@ components:
           type: integer
           format: int32
           description: Counts from 1.
-        worker:
-          type: string
+        worker: {type: string}
         workerName:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Name of the worker; null if unknown.
         awardedAt:
           type: string
           format: date-time
           description: When its bid was chosen.
         startedAt:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           format: date-time
-          description: "When the worker accepted the job; or, if that is not known,\
-            \ when the attempt was given up."
+          description: When the worker accepted the job; or, if that is not known, when the attempt was given up.
         endedAt:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           format: date-time
           description: When the attempt ended.
         end:
           anyOf:
-          - type: string
-            enum:
-            - SUCCEEDED
-            - DIAL_FAILED
-            - DECLINED
-            - CONNECTION_LOST
-            - HEARTBEATS_MISSED
-            - WORK_FAILED
-            - INVALID_RESULT
-            - TIMED_OUT
-            - HANDED_BACK
-            - NOT_BEGUN
-            - CANCELLED
-            - EXPIRED
-          - type: "null"
+            - type: string
+              enum:
+                [SUCCEEDED, DIAL_FAILED, DECLINED, CONNECTION_LOST, HEARTBEATS_MISSED, WORK_FAILED, INVALID_RESULT,
+                TIMED_OUT, HANDED_BACK, NOT_BEGUN, CANCELLED, EXPIRED]
+            - type: "null"
           description: Why it ended.
         detail:
           type: string
           description: Details for people; may be empty.
         progress:
-          anyOf:
-          - $ref: "#/components/schemas/Progress"
-          - type: "null"
+          anyOf: [{$ref: "#/components/schemas/Progress"}, {type: "null"}]
           description: The latest progress report.
-      required:
-      - awardedAt
-      - detail
-      - end
-      - endedAt
-      - number
-      - progress
-      - startedAt
-      - worker
-      - workerName
+      required: [awardedAt, detail, end, endedAt, number, progress, startedAt, worker, workerName]
+
     Batch:
       type: object
       description: "The state of a batch: many items of one work type in one request."
       properties:
-        id:
-          type: string
-          format: uuid
-        type:
-          type: string
-          example: echo
+        id: {type: string, format: uuid}
+        type: {type: string, example: echo}
         crawl:
           type: boolean
-          description: "Whether it is a crawl, whose items are pages."
+          description: Whether it is a crawl, whose items are pages.
         status:
           type: string
-          description: "RUNNING from the first share on. SUCCEEDED if every item has\
-            \ a result, FAILED if some have none. A crawl has SUCCEEDED if any page\
-            \ has a result."
-          enum:
-          - QUEUED
-          - SOLICITING
-          - DIALING
-          - RUNNING
-          - SUCCEEDED
-          - REFUSED
-          - FAILED
-          - CANCELLED
-          - EXPIRED
-        labels:
-          type: object
-          additionalProperties:
-            type: string
-        submittedAt:
-          type: string
-          format: date-time
+          description: >-
+            RUNNING from the first share on. SUCCEEDED if every item has a result, FAILED if some have none. A crawl has
+            SUCCEEDED if any page has a result.
+          enum: [QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+        labels: {type: object, additionalProperties: {type: string}}
+        submittedAt: {type: string, format: date-time}
         finishedAt:
           type: string
           format: date-time
@@ -4125,7 +1490,7 @@ components:
         running:
           type: integer
           format: int32
-          description: "Items that are at a worker, or will be soon."
+          description: Items that are at a worker, or will be soon.
         succeeded:
           type: integer
           format: int32
@@ -4144,68 +1509,45 @@ components:
           description: Workers that delivered results.
         waitsFor:
           type: string
-          description: "Why items wait, as a sentence for people."
+          description: Why items wait, as a sentence for people.
         refusals:
           type: array
-          description: "Why workers do not take the items that wait: their latest\
-            \ answers."
-          items:
-            $ref: "#/components/schemas/Refusal"
+          description: "Why workers do not take the items that wait: their latest answers."
+          items: {$ref: "#/components/schemas/Refusal"}
         failure:
           $ref: "#/components/schemas/Failure"
           description: Why not every item has a result.
       required:
-      - crawl
-      - failed
-      - id
-      - items
-      - labels
-      - queued
-      - refusals
-      - requester
-      - running
-      - shares
-      - status
-      - submittedAt
-      - succeeded
-      - type
-      - workers
+        [crawl, failed, id, items, labels, queued, refusals, requester, running, shares, status, submittedAt, succeeded,
+        type, workers]
+
     BatchPage:
       type: object
-      description: "Batches, the newest first."
+      description: Batches, the newest first.
       properties:
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/Batch"
+        items: {type: array, items: {$ref: "#/components/schemas/Batch"}}
         nextCursor:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: The cursor for the next page; null on the last one.
-      required:
-      - items
-      - nextCursor
+      required: [items, nextCursor]
+
     BatchSubmission:
       type: object
       additionalProperties: false
       description: Items of one work type. The query has the options.
       properties:
         type:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Work type; required unless the query has it.
-          examples:
-          - echo
+          examples: [echo]
         items:
           type: array
           description: "Inputs of the work type: JSON values that fit its schema."
           items: {}
           maxItems: 10000
           minItems: 1
-      required:
-      - items
+      required: [items]
+
     Bid:
       type: object
       description: A worker that was considered for an attempt.
@@ -4214,43 +1556,28 @@ components:
           type: integer
           format: int32
           description: The attempt for which it was considered.
-        worker:
-          type: string
+        worker: {type: string}
         workerName:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Name of the worker; null if unknown.
         score:
           type: number
           format: double
-          description: Seconds in which the result was expected from there; lower
-            is better. 0 if no such run was known.
+          description: Seconds in which the result was expected from there; lower is better. 0 if no such run was known.
           example: 0.25
         verdict:
           type: string
-          description: "CHOSEN: has the job, or delivered the result. FAILED: was\
-            \ chosen and failed. BUSY: held no slot for it. REJECTED: another one\
-            \ was better."
-          enum:
-          - CHOSEN
-          - FAILED
-          - BUSY
-          - REJECTED
+          description: >-
+            CHOSEN: has the job, or delivered the result. FAILED: was chosen and failed. BUSY: held no slot for it.
+            REJECTED: another one was better.
+          enum: [CHOSEN, FAILED, BUSY, REJECTED]
         freeSlots:
           type: integer
           format: int32
           description: Slots that the worker held for such jobs.
-        load:
-          $ref: "#/components/schemas/Load"
-      required:
-      - attempt
-      - freeSlots
-      - load
-      - score
-      - verdict
-      - worker
-      - workerName
+        load: {$ref: "#/components/schemas/Load"}
+      required: [attempt, freeSlots, load, score, verdict, worker, workerName]
+
     Connection:
       type: object
       description: A connection to another peer.
@@ -4259,9 +1586,7 @@ components:
           type: string
           description: The other peer.
         name:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Name of the peer; null if unknown.
         address:
           type: string
@@ -4271,103 +1596,90 @@ components:
           description: Whether this peer dialled.
         agent:
           type: string
-          description: "Software of the other peer, as it states."
-      required:
-      - address
-      - agent
-      - name
-      - outbound
-      - peerId
+          description: Software of the other peer, as it states.
+      required: [address, agent, name, outbound, peerId]
+
     CrawlSubmission:
       type: object
       additionalProperties: false
-      description: "Pages to fetch, and which of their links to follow. The query\
-        \ has the other options."
+      description: Pages to fetch, and which of their links to follow. The query has the other options.
       properties:
         urls:
           type: array
           description: The start pages.
-          examples:
-          - - https://example.com/
+          examples: [["https://example.com/"]]
           items:
             type: string
             maxLength: 2048
-            pattern: "^\\s*[hH][tT][tT][pP][sS]?://[^/?#@\\s]+([/?#]|\\s*$)"
+            pattern: ^\s*[hH][tT][tT][pP][sS]?://[^/?#@\s]+([/?#]|\s*$)
+            x-errorMessage:
+              type: must be a string
+              maxLength: must have at most 2048 characters
+              pattern: must be an absolute http or https URL without a user name
           maxItems: 10000
           minItems: 1
+          x-errorMessage:
+            type: must be a list of URLs
+            minItems: must have at least one URL
+            maxItems: must have at most 10000 URLs
         depth:
-          type:
-          - integer
-          - "null"
+          type: [integer, "null"]
           format: int32
-          description: "How many links a page may be away from the start pages. 0:\
-            \ only the start pages. Default: any number."
-          examples:
-          - 2
+          description: >-
+            How many links a page may be away from the start pages. 0: only the start pages. Default: any number.
+          examples: [2]
           maximum: 100000
           minimum: 0
+          x-errorMessage: must be a whole number from 0 to 100000
         maxPages:
-          type:
-          - integer
-          - "null"
+          type: [integer, "null"]
           format: int32
           description: "Most pages, start pages included. Default: 10000."
-          examples:
-          - 500
+          examples: [500]
           maximum: 100000
           minimum: 1
+          x-errorMessage: must be a whole number from 1 to 100000
         scope:
           anyOf:
-          - type: string
-            enum:
-            - HOST
-            - DOMAIN
-            - ANY
-          - type: "null"
-          description: "Which links are followed. HOST: those to the hosts of the\
-            \ start pages, with or without www. DOMAIN: also those to subdomains of\
-            \ these hosts. ANY: all. Default: HOST."
+            - type: string
+              enum: [HOST, DOMAIN, ANY]
+              x-errorMessage: must be HOST, DOMAIN or ANY
+            - type: "null"
+          description: >-
+            Which links are followed. HOST: those to the hosts of the start pages, with or without www. DOMAIN: also
+            those to subdomains of these hosts. ANY: all. Default: HOST.
         sitemap:
-          type:
-          - boolean
-          - "null"
-          description: "Whether the pages in the sitemaps of the start pages' sites\
-            \ are start pages too. Default: false."
+          type: [boolean, "null"]
+          description: >-
+            Whether the pages in the sitemaps of the start pages' sites are start pages too. Default: false.
+          x-errorMessage: must be true or false
         page:
-          type:
-          - object
-          - "null"
+          type: [object, "null"]
           description: Further members of each page's payload; see the work type web-scrape.
-      required:
-      - urls
+          x-errorMessage: must be an object
+      required: [urls]
+      x-errorMessage:
+        type: must be an object
+        additionalProperties: is not a member of a crawl; those are urls, depth, maxPages, scope, sitemap and page
+        required: {urls: "is required: a list of URLs"}
+
     Credentials:
       type: object
       description: The key of a client.
       properties:
-        key:
-          type:
-          - string
-          - "null"
-          maxLength: 4000
-          minLength: 1
-      required:
-      - key
+        key: {type: [string, "null"], maxLength: 4000, minLength: 1}
+      required: [key]
+
     EventPage:
       type: object
-      description: "The history of a job so far, the oldest entry first."
+      description: The history of a job so far, the oldest entry first.
       properties:
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/JobEvent"
+        items: {type: array, items: {$ref: "#/components/schemas/JobEvent"}}
         nextCursor:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: The cursor for the next page; null on the last one.
-      required:
-      - items
-      - nextCursor
+      required: [items, nextCursor]
+
     Failure:
       type: object
       description: Why a job did not succeed.
@@ -4376,29 +1688,18 @@ components:
           type: string
           description: For programs.
           enum:
-          - NO_WORKERS
-          - ALL_REFUSED
-          - ATTEMPTS_EXHAUSTED
-          - DEADLINE_EXCEEDED
-          - CANCELLED
-          - INPUT_REJECTED
-          - WORK_FAILED
-          - UNREACHABLE
-          - POSSIBLY_STARTED
-          - WORKER_STOPPING
-          - INTERNAL
+            [NO_WORKERS, ALL_REFUSED, ATTEMPTS_EXHAUSTED, DEADLINE_EXCEEDED, CANCELLED, INPUT_REJECTED, WORK_FAILED,
+            UNREACHABLE, POSSIBLY_STARTED, WORKER_STOPPING, INTERNAL]
         detail:
           type: string
           description: "For people: what happened and what to do."
         retryable:
           type: boolean
-          description: "Whether the same request may succeed if it is submitted again.\
-            \ False if it would fail again, if the client cancelled it, and if it\
-            \ may run only once and may have run."
-      required:
-      - code
-      - detail
-      - retryable
+          description: >-
+            Whether the same request may succeed if it is submitted again. False if it would fail again, if the client
+            cancelled it, and if it may run only once and may have run.
+      required: [code, detail, retryable]
+
     Fault:
       type: object
       description: An error in a request.
@@ -4416,43 +1717,28 @@ components:
         detail:
           type: string
           description: What is expected there.
-      required:
-      - detail
+      required: [detail]
+
     Finding:
       type: object
       properties:
-        severity:
-          type: string
-          enum:
-          - ERROR
-          - WARNING
-          - OK
-        subject:
-          type: string
-        message:
-          type: string
-        advice:
-          type:
-          - string
-          - "null"
-      required:
-      - advice
-      - message
-      - severity
-      - subject
+        severity: {type: string, enum: [ERROR, WARNING, OK]}
+        subject: {type: string}
+        message: {type: string}
+        advice: {type: [string, "null"]}
+      required: [advice, message, severity, subject]
+
     Findings:
       type: object
       properties:
-        findings:
-          type: array
-          items:
-            $ref: "#/components/schemas/Finding"
-      required:
-      - findings
+        findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
+      required: [findings]
+
     Invitation:
       type: object
-      description: A line that lets machines join the network. Keep it as secret as
-        a password. It is valid until a machine is removed.
+      description: >-
+        A line that lets machines join the network. Keep it as secret as a password. It is valid until a machine is
+        removed.
       properties:
         line:
           type: string
@@ -4461,210 +1747,108 @@ components:
           type: string
           description: Command to run on the new machine.
         warning:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: What to correct first; null if nothing is wrong.
-      required:
-      - command
-      - line
-      - warning
+      required: [command, line, warning]
+
     Job:
       type: object
       description: The state of a job.
       properties:
-        id:
-          type: string
-          format: uuid
-        type:
-          type: string
-          example: echo
+        id: {type: string, format: uuid}
+        type: {type: string, example: echo}
         status:
           type: string
-          description: "QUEUED: it waits for a worker. SOLICITING: it is the next\
-            \ of its kind, and an offer is out. DIALING: a worker was chosen. RUNNING:\
-            \ a worker has the job. The others are outcomes and final."
-          enum:
-          - QUEUED
-          - SOLICITING
-          - DIALING
-          - RUNNING
-          - SUCCEEDED
-          - REFUSED
-          - FAILED
-          - CANCELLED
-          - EXPIRED
-        labels:
-          type: object
-          additionalProperties:
-            type: string
-          example:
-            team: search
-        submittedAt:
-          type: string
-          format: date-time
+          description: >-
+            QUEUED: it waits for a worker. SOLICITING: it is the next of its kind, and an offer is out. DIALING: a
+            worker was chosen. RUNNING: a worker has the job. The others are outcomes and final.
+          enum: [QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+        labels: {type: object, additionalProperties: {type: string}, example: {team: search}}
+        submittedAt: {type: string, format: date-time}
         finishedAt:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           format: date-time
           description: Time of the outcome.
         requester:
           type: string
           description: Peer to which the job was submitted.
         requesterName:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Name of the requester; null if unknown.
         worker:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Worker of the latest attempt.
         workerName:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Name of the worker; null if unknown.
         timeout:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           example: PT30S
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$"
-        maxAttempts:
-          type:
-          - integer
-          - "null"
-          format: int32
-        delivery:
-          anyOf:
-          - type: string
-            enum:
-            - AT_LEAST_ONCE
-            - AT_MOST_ONCE
-            - LIVE
-          - type: "null"
+          pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$
+        maxAttempts: {type: [integer, "null"], format: int32}
+        delivery: {anyOf: [{type: string, enum: [AT_LEAST_ONCE, AT_MOST_ONCE, LIVE]}, {type: "null"}]}
         requirements:
-          anyOf:
-          - $ref: "#/components/schemas/Requirements"
-          - type: "null"
+          anyOf: [{$ref: "#/components/schemas/Requirements"}, {type: "null"}]
           description: Requirements on the worker; null for none.
         policy:
-          anyOf:
-          - type: string
-            enum:
-            - SOONEST
-            - FAIR
-          - type: "null"
+          anyOf: [{type: string, enum: [SOONEST, FAIR]}, {type: "null"}]
           description: How to choose the worker; null for the policy of the requester.
-        priority:
-          anyOf:
-          - type: string
-            enum:
-            - HIGH
-            - NORMAL
-            - LOW
-          - type: "null"
+        priority: {anyOf: [{type: string, enum: [HIGH, NORMAL, LOW]}, {type: "null"}]}
         hedged:
           type: boolean
           description: Whether a second worker may start when the first is slow.
         attemptTimeout:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Time for one attempt; null for the time that the job has left.
           example: PT10S
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$"
+          pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$
         workers:
           type: array
           description: The only workers that may run it; empty for any.
-          items:
-            type: string
+          items: {type: string}
         queuedFor:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Time from submission to the first award; null before.
           example: PT0.002S
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$"
+          pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$
         waitsFor:
-          type:
-          - string
-          - "null"
-          description: "What a job without a worker waits for, in a sentence; null\
-            \ in lists."
+          type: [string, "null"]
+          description: What a job without a worker waits for, in a sentence; null in lists.
           example: gpu-box is busy until about 14:05 CET. 3 such jobs wait.
         progress:
-          anyOf:
-          - $ref: "#/components/schemas/Progress"
-          - type: "null"
+          anyOf: [{$ref: "#/components/schemas/Progress"}, {type: "null"}]
           description: Progress of the latest attempt; null if none runs.
         attempts:
           type: array
           description: Attempts in the order of their start.
-          items:
-            $ref: "#/components/schemas/Attempt"
+          items: {$ref: "#/components/schemas/Attempt"}
         bids:
           type: array
-          description: "The workers that were considered for each attempt, the chosen\
-            \ one first."
-          items:
-            $ref: "#/components/schemas/Bid"
+          description: The workers that were considered for each attempt, the chosen one first.
+          items: {$ref: "#/components/schemas/Bid"}
         refusals:
           type: array
-          description: Workers that know the type and would not do a job that none
-            did.
-          items:
-            $ref: "#/components/schemas/Refusal"
+          description: Workers that know the type and would not do a job that none did.
+          items: {$ref: "#/components/schemas/Refusal"}
         failure:
-          anyOf:
-          - $ref: "#/components/schemas/Failure"
-          - type: "null"
+          anyOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]
           description: Why there is no result; only with an outcome other than SUCCEEDED.
         result:
-          anyOf:
-          - $ref: "#/components/schemas/Result"
-          - type: "null"
+          anyOf: [{$ref: "#/components/schemas/Result"}, {type: "null"}]
           description: What the worker delivered; only with SUCCEEDED.
         outcomeOnly:
           type: boolean
-          description: True if the requester cannot be reached. Then the answer has
-            only what the outcome told all peers; everything else is null or empty.
+          description: >-
+            True if the requester cannot be reached. Then the answer has only what the outcome told all peers;
+            everything else is null or empty.
       required:
-      - attemptTimeout
-      - attempts
-      - bids
-      - delivery
-      - failure
-      - finishedAt
-      - hedged
-      - id
-      - labels
-      - maxAttempts
-      - outcomeOnly
-      - policy
-      - priority
-      - progress
-      - queuedFor
-      - refusals
-      - requester
-      - requesterName
-      - requirements
-      - result
-      - status
-      - submittedAt
-      - timeout
-      - type
-      - waitsFor
-      - worker
-      - workerName
-      - workers
+        [attemptTimeout, attempts, bids, delivery, failure, finishedAt, hedged, id, labels, maxAttempts, outcomeOnly,
+        policy, priority, progress, queuedFor, refusals, requester, requesterName, requirements, result, status,
+        submittedAt, timeout, type, waitsFor, worker, workerName, workers]
+
     JobEvent:
       type: object
-      description: An entry in the history of a job. Its kind decides which optional
-        members it has.
+      description: An entry in the history of a job. Its kind decides which optional members it has.
       properties:
         sequence:
           type: integer
@@ -4673,41 +1857,27 @@ components:
         kind:
           type: string
           enum:
-          - SUBMITTED
-          - RESUMED
-          - OFFER_ANNOUNCED
-          - BID_REFUSED
-          - AWARDED
-          - ATTEMPT_STARTED
-          - PROGRESS_REPORTED
-          - ATTEMPT_ENDED
-          - CONCLUDED
-        at:
-          type: string
-          format: date-time
+            [SUBMITTED, RESUMED, OFFER_ANNOUNCED, BID_REFUSED, AWARDED, ATTEMPT_STARTED, PROGRESS_REPORTED,
+            ATTEMPT_ENDED, CONCLUDED]
+        at: {type: string, format: date-time}
         recipients:
           type: integer
           format: int32
           description: Peers that got the offer; 0 if none could be reached yet.
         worker:
           type: string
-          description: "The worker that refused, was chosen or delivered."
+          description: The worker that refused, was chosen or delivered.
         workerName:
           type: string
           description: Name of that worker.
         reason:
           type: string
           description: Of a refusal.
-          enum:
-          - BUSY
-          - NOT_ALLOWED
-          - SHUTTING_DOWN
-          - UNSUITABLE
-          - UNAVAILABLE
+          enum: [BUSY, NOT_ALLOWED, SHUTTING_DOWN, UNSUITABLE, UNAVAILABLE]
         attempt:
           type: integer
           format: int32
-          description: "Attempt, counted from 1."
+          description: Attempt, counted from 1.
         progress:
           $ref: "#/components/schemas/Progress"
           description: Of the attempt.
@@ -4715,18 +1885,8 @@ components:
           type: string
           description: Why the attempt ended.
           enum:
-          - SUCCEEDED
-          - DIAL_FAILED
-          - DECLINED
-          - CONNECTION_LOST
-          - HEARTBEATS_MISSED
-          - WORK_FAILED
-          - INVALID_RESULT
-          - TIMED_OUT
-          - HANDED_BACK
-          - NOT_BEGUN
-          - CANCELLED
-          - EXPIRED
+            [SUCCEEDED, DIAL_FAILED, DECLINED, CONNECTION_LOST, HEARTBEATS_MISSED, WORK_FAILED, INVALID_RESULT,
+            TIMED_OUT, HANDED_BACK, NOT_BEGUN, CANCELLED, EXPIRED]
         detail:
           type: string
           description: For people.
@@ -4739,158 +1899,131 @@ components:
         status:
           type: string
           description: The outcome.
-          enum:
-          - QUEUED
-          - SOLICITING
-          - DIALING
-          - RUNNING
-          - SUCCEEDED
-          - REFUSED
-          - FAILED
-          - CANCELLED
-          - EXPIRED
+          enum: [QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
         failure:
           $ref: "#/components/schemas/Failure"
-          description: "Why there is no result. Of an attempt, only if no other worker\
-            \ tries."
-      required:
-      - at
-      - kind
-      - sequence
+          description: Why there is no result. Of an attempt, only if no other worker tries.
+      required: [at, kind, sequence]
+
     JobPage:
       type: object
-      description: "Jobs, the newest first."
+      description: Jobs, the newest first.
       properties:
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/Job"
+        items: {type: array, items: {$ref: "#/components/schemas/Job"}}
         nextCursor:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: The cursor for the next page; null on the last one.
-      required:
-      - items
-      - nextCursor
+      required: [items, nextCursor]
+
     JobSubmission:
       type: object
       additionalProperties: false
-      description: "A job to run. Null and an empty list mean the same as leaving\
-        \ the member out. A job as GET shows it can be sent again once it has a payload:\
-        \ members that only answers have, such as id and status, are ignored. All\
-        \ other unknown members are refused."
+      description: >-
+        A job to run. Null and an empty list mean the same as leaving the member out. A job as GET shows it can be sent
+        again once it has a payload: members that only answers have, such as id and status, are ignored. All other
+        unknown members are refused.
       properties:
         type:
           type: string
           description: Work type; see /api/v1/work-types.
-          examples:
-          - echo
-          pattern: "^[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?$"
+          examples: [echo]
+          pattern: ^[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?$
+          x-errorMessage:
+            type: must be a string
+            pattern: must be 1 to 64 lower-case letters, digits, dots and hyphens, such as web-scrape
         payload:
-          description: "Input of the work type: any JSON value that fits its schema.\
-            \ The worker gets it byte for byte as it was sent."
+          description: >-
+            Input of the work type: any JSON value that fits its schema. The worker gets it byte for byte as it was
+            sent.
         timeout:
-          type:
-          - string
-          - "null"
-          description: "Time for the whole job, from submission to outcome. Default:\
-            \ that of the peer."
-          examples:
-          - 30s
-          - PT30S
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$"
+          type: [string, "null"]
+          description: "Time for the whole job, from submission to outcome. Default: that of the peer."
+          examples: [30s, PT30S]
+          pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$
+          x-errorMessage:
+            type: "must be a string: a time with its unit, such as 30s"
+            pattern: must be a time such as 500ms, 30s, 5m, 2h, 3d or PT30S
         labels:
-          type:
-          - object
-          - "null"
-          additionalProperties:
-            type: string
-          description: "Names and values by which lists can be filtered: at most 32,\
-            \ names of 1 to 63 characters without =, values of at most 255."
-          examples:
-          - team: search
+          type: [object, "null"]
+          additionalProperties: {type: string, x-errorMessage: must be a string}
+          description: >-
+            Names and values by which lists can be filtered: at most 32, names of 1 to 63 characters without =, values
+            of at most 255.
+          examples: [{team: search}]
           maxProperties: 32
+          x-errorMessage:
+            type: must be an object whose members are strings
+            maxProperties: must have at most 32 members
         maxAttempts:
-          type:
-          - integer
-          - "null"
+          type: [integer, "null"]
           format: int32
           description: "How often the job may be started. Default: that of the peer."
-          examples:
-          - 3
+          examples: [3]
           maximum: 2147483647
           minimum: 1
+          x-errorMessage:
+            type: must be a whole number, at least 1
+            minimum: must be a whole number, at least 1
+            maximum: is too large
         delivery:
           anyOf:
-          - type: string
-            enum:
-            - AT_LEAST_ONCE
-            - AT_MOST_ONCE
-            - LIVE
-          - type: "null"
-          description: "AT_LEAST_ONCE: another worker tries after a failure, so the\
-            \ job may run more than once. AT_MOST_ONCE: no retry once a worker may\
-            \ have started. LIVE: as /api/v1/jobs/live shows its jobs; the same as\
-            \ AT_LEAST_ONCE in a new one. Default: AT_LEAST_ONCE."
+            - type: string
+              enum: [AT_LEAST_ONCE, AT_MOST_ONCE, LIVE]
+              x-errorMessage: must be AT_LEAST_ONCE or AT_MOST_ONCE
+            - type: "null"
+          description: >-
+            AT_LEAST_ONCE: another worker tries after a failure, so the job may run more than once. AT_MOST_ONCE: no
+            retry once a worker may have started. LIVE: as /api/v1/jobs/live shows its jobs; the same as AT_LEAST_ONCE
+            in a new one. Default: AT_LEAST_ONCE.
         requirements:
-          anyOf:
-          - $ref: "#/components/schemas/Requirements"
-          - type: "null"
+          anyOf: [{$ref: "#/components/schemas/Requirements"}, {type: "null"}]
           description: "Requirements on the worker's attributes. Default: none."
         policy:
-          anyOf:
-          - type: string
-            enum:
-            - SOONEST
-            - FAIR
-          - type: "null"
-          description: "How to choose among the workers that bid. SOONEST: the one\
-            \ that is expected to deliver first. FAIR: the one that has done the least\
-            \ work. Default: that of the peer."
+          anyOf: [{type: string, enum: [SOONEST, FAIR], x-errorMessage: must be SOONEST or FAIR}, {type: "null"}]
+          description: >-
+            How to choose among the workers that bid. SOONEST: the one that is expected to deliver first. FAIR: the one
+            that has done the least work. Default: that of the peer.
         priority:
           anyOf:
-          - type: string
-            enum:
-            - HIGH
-            - NORMAL
-            - LOW
-          - type: "null"
-          description: "Priority in the queue of the peer. While jobs of all priorities\
-            \ wait, six of ten that start are HIGH, three NORMAL and one LOW. Default:\
-            \ NORMAL."
+            - type: string
+              enum: [HIGH, NORMAL, LOW]
+              x-errorMessage: must be HIGH, NORMAL or LOW
+            - type: "null"
+          description: >-
+            Priority in the queue of the peer. While jobs of all priorities wait, six of ten that start are HIGH, three
+            NORMAL and one LOW. Default: NORMAL.
         hedged:
-          type:
-          - boolean
-          - "null"
-          description: "Whether a second worker may start when the first takes unusually\
-            \ long. The first result wins and the other attempt is cancelled. Only\
-            \ with AT_LEAST_ONCE. Default: false."
+          type: [boolean, "null"]
+          description: >-
+            Whether a second worker may start when the first takes unusually long. The first result wins and the other
+            attempt is cancelled. Only with AT_LEAST_ONCE. Default: false.
+          x-errorMessage: must be true or false
         attemptTimeout:
-          type:
-          - string
-          - "null"
-          description: "Time for one attempt; then another worker gets the job. Default:\
-            \ the time that the job has left."
-          examples:
-          - 10s
-          - PT10S
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$"
+          type: [string, "null"]
+          description: >-
+            Time for one attempt; then another worker gets the job. Default: the time that the job has left.
+          examples: [10s, PT10S]
+          pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$
+          x-errorMessage:
+            type: "must be a string: a time with its unit, such as 10s"
+            pattern: must be a time such as 500ms, 10s, 5m, 2h, 3d or PT10S
         workers:
-          type:
-          - array
-          - "null"
-          description: "Peer ids of the only workers that may run the job. Default:\
-            \ any worker."
-          items:
-            type: string
+          type: [array, "null"]
+          description: "Peer ids of the only workers that may run the job. Default: any worker."
+          items: {type: string, x-errorMessage: "must be a peer id, as in /api/v1/workers"}
           maxItems: 64
-      required:
-      - payload
-      - type
+          x-errorMessage: {type: must be a list of peer ids, maxItems: must have at most 64 peer ids}
+      required: [payload, type]
+      x-errorMessage:
+        type: must be an object
+        additionalProperties: is not a member of a job
+        required:
+          type: "is required: the name of a work type, such as echo"
+          payload: "is required: the input of the work type, any JSON value"
+
     Load:
       type: object
-      description: "Load of a worker, as it reports it."
+      description: Load of a worker, as it reports it.
       properties:
         running:
           type: integer
@@ -4907,27 +2040,20 @@ components:
         cpu:
           type: number
           format: double
-          description: "Share of the processors in use, 0 to 1."
+          description: Share of the processors in use, 0 to 1.
         memory:
           type: number
           format: double
-          description: "Share of the memory in use, 0 to 1."
-      required:
-      - cpu
-      - memory
-      - reserved
-      - running
-      - slots
+          description: Share of the memory in use, 0 to 1.
+      required: [cpu, memory, reserved, running, slots]
+
     Member:
       type: object
       description: A peer that belongs to the network.
       properties:
-        peerId:
-          type: string
+        peerId: {type: string}
         name:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Name of the peer; null if unknown.
         self:
           type: boolean
@@ -4936,33 +2062,21 @@ components:
           type: boolean
           description: Whether it is connected with the peer that answers.
         lastSeen:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           format: date-time
-          description: Time of its last announcement; null if that was before this
-            peer started.
-      required:
-      - connected
-      - lastSeen
-      - name
-      - peerId
-      - self
+          description: Time of its last announcement; null if that was before this peer started.
+      required: [connected, lastSeen, name, peerId, self]
+
     MemberPage:
       type: object
-      description: "Members, this peer first, then the connected ones."
+      description: Members, this peer first, then the connected ones.
       properties:
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/Member"
+        items: {type: array, items: {$ref: "#/components/schemas/Member"}}
         privateNetwork:
           type: boolean
-          description: Whether the network has a key. Invitations and removals need
-            one.
-      required:
-      - items
-      - privateNetwork
+          description: Whether the network has a key. Invitations and removals need one.
+      required: [items, privateNetwork]
+
     Network:
       type: object
       description: The connections and topics of this peer.
@@ -4971,99 +2085,57 @@ components:
           type: string
           description: This peer.
         name:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Name of the peer; null if unknown.
         addresses:
           type: array
           description: Multiaddrs at which other peers can dial it.
-          items:
-            type: string
-        connections:
-          type: array
-          items:
-            $ref: "#/components/schemas/Connection"
-        topics:
-          type: array
-          items:
-            $ref: "#/components/schemas/Topic"
-      required:
-      - addresses
-      - connections
-      - name
-      - peerId
-      - topics
+          items: {type: string}
+        connections: {type: array, items: {$ref: "#/components/schemas/Connection"}}
+        topics: {type: array, items: {$ref: "#/components/schemas/Topic"}}
+      required: [addresses, connections, name, peerId, topics]
+
     Outcome:
       type: object
-      description: "The outcome of a job, as its requester broadcast it."
+      description: The outcome of a job, as its requester broadcast it.
       properties:
         position:
           type: integer
           format: int64
-          description: "Position in the ledger of this peer, from 1."
-        heardAt:
-          type: string
-          format: date-time
+          description: Position in the ledger of this peer, from 1.
+        heardAt: {type: string, format: date-time}
         conflicting:
           type: boolean
-          description: Whether the requester stated another outcome of this job before.
-            Then it is not counted in totals.
-        jobId:
-          type: string
-          format: uuid
-        type:
-          type: string
-          example: echo
+          description: >-
+            Whether the requester stated another outcome of this job before. Then it is not counted in totals.
+        jobId: {type: string, format: uuid}
+        type: {type: string, example: echo}
         status:
           type: string
           description: One of the five outcomes.
-          enum:
-          - QUEUED
-          - SOLICITING
-          - DIALING
-          - RUNNING
-          - SUCCEEDED
-          - REFUSED
-          - FAILED
-          - CANCELLED
-          - EXPIRED
-        requester:
-          type: string
+          enum: [QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
+        requester: {type: string}
         requesterName:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Name of the requester; null if unknown.
         worker:
-          type:
-          - string
-          - "null"
-          description: "The worker that delivered, or whose failure was final."
+          type: [string, "null"]
+          description: The worker that delivered, or whose failure was final.
         workerName:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Name of the worker; null if unknown.
         attempts:
           type: integer
           format: int32
           description: Number of attempts.
-        failure:
-          anyOf:
-          - $ref: "#/components/schemas/Failure"
-          - type: "null"
+        failure: {anyOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]}
         resultDigest:
-          type:
-          - string
-          - "null"
-          description: "HMAC-SHA256 of the result, in hexadecimal, with a key that\
-            \ only the requester and the worker have."
+          type: [string, "null"]
+          description: >-
+            HMAC-SHA256 of the result, in hexadecimal, with a key that only the requester and the worker have.
         usage:
-          anyOf:
-          - $ref: "#/components/schemas/Usage"
-          - type: "null"
-          description: "What it cost the worker, as the worker states."
+          anyOf: [{$ref: "#/components/schemas/Usage"}, {type: "null"}]
+          description: What it cost the worker, as the worker states.
         envelope:
           type: integer
           format: int64
@@ -5071,48 +2143,28 @@ components:
         place:
           type: integer
           format: int32
-          description: "Index of the outcome in the envelope, from 0."
+          description: Index of the outcome in the envelope, from 0.
       required:
-      - attempts
-      - conflicting
-      - envelope
-      - failure
-      - heardAt
-      - jobId
-      - place
-      - position
-      - requester
-      - requesterName
-      - resultDigest
-      - status
-      - type
-      - usage
-      - worker
-      - workerName
+        [attempts, conflicting, envelope, failure, heardAt, jobId, place, position, requester, requesterName,
+        resultDigest, status, type, usage, worker, workerName]
+
     OutcomePage:
       type: object
-      description: "Outcomes, the latest first."
+      description: Outcomes, the latest first.
       properties:
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/Outcome"
+        items: {type: array, items: {$ref: "#/components/schemas/Outcome"}}
         nextCursor:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: The cursor for the next page; null on the last one.
-      required:
-      - items
-      - nextCursor
+      required: [items, nextCursor]
+
     Problem:
       type: object
-      description: "The body of every error, as RFC 9457 defines it."
+      description: The body of every error, as RFC 9457 defines it.
       properties:
         type:
           type: string
-          description: Relative reference that identifies the type of problem; a closed
-            list.
+          description: Relative reference that identifies the type of problem; a closed list.
           example: /problems/job-not-found
         title:
           type: string
@@ -5132,54 +2184,33 @@ components:
         errors:
           type: array
           description: The parts of the request that are wrong.
-          items:
-            $ref: "#/components/schemas/Fault"
-      required:
-      - detail
-      - status
-      - title
-      - type
+          items: {$ref: "#/components/schemas/Fault"}
+      required: [detail, status, title, type]
+
     ProblemKind:
       type: object
       description: A type of problem.
       properties:
-        type:
-          type: string
-          example: /problems/job-not-found
-        title:
-          type: string
-          example: Job not found
-        status:
-          type: integer
-          format: int32
-          example: 404
+        type: {type: string, example: /problems/job-not-found}
+        title: {type: string, example: Job not found}
+        status: {type: integer, format: int32, example: 404}
         description:
           type: string
           description: What it means and what to do.
-      required:
-      - description
-      - status
-      - title
-      - type
+      required: [description, status, title, type]
+
     ProblemKindPage:
       type: object
       description: The types of problems.
       properties:
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/ProblemKind"
-      required:
-      - items
+        items: {type: array, items: {$ref: "#/components/schemas/ProblemKind"}}
+      required: [items]
+
     Progress:
       type: object
       description: Progress of an attempt.
       properties:
-        percent:
-          type: integer
-          format: int32
-          maximum: 100
-          minimum: 0
+        percent: {type: integer, format: int32, maximum: 100, minimum: 0}
         message:
           type: string
           description: For people; may be empty.
@@ -5187,37 +2218,22 @@ components:
           type: string
           format: date-time
           description: When the requester received it.
-      required:
-      - at
-      - message
-      - percent
+      required: [at, message, percent]
+
     Refusal:
       type: object
       description: A worker's refusal to bid for a job.
       properties:
-        worker:
-          type: string
+        worker: {type: string}
         workerName:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Name of the worker; null if unknown.
-        reason:
-          type: string
-          enum:
-          - BUSY
-          - NOT_ALLOWED
-          - SHUTTING_DOWN
-          - UNSUITABLE
-          - UNAVAILABLE
+        reason: {type: string, enum: [BUSY, NOT_ALLOWED, SHUTTING_DOWN, UNSUITABLE, UNAVAILABLE]}
         detail:
           type: string
           description: For people; may be empty.
-      required:
-      - detail
-      - reason
-      - worker
-      - workerName
+      required: [detail, reason, worker, workerName]
+
     Requirement:
       type: object
       additionalProperties: false
@@ -5226,57 +2242,61 @@ components:
         attribute:
           type: string
           description: Name of the worker's attribute.
-          examples:
-          - region
+          examples: [region]
           maxLength: 63
           minLength: 1
+          x-errorMessage:
+            type: must be a string
+            minLength: must have 1 to 63 characters
+            maxLength: must have 1 to 63 characters
         is:
           type: string
-          description: "EQUALS: exactly the value. DIFFERS: another value, or no such\
-            \ attribute. ONE_OF: one of several values, separated by commas. CONTAINS:\
-            \ the attribute is such a list, and has the value. AT_LEAST, AT_MOST:\
-            \ compares numbers."
-          enum:
-          - EQUALS
-          - DIFFERS
-          - ONE_OF
-          - CONTAINS
-          - AT_LEAST
-          - AT_MOST
+          description: >-
+            EQUALS: exactly the value. DIFFERS: another value, or no such attribute. ONE_OF: one of several values,
+            separated by commas. CONTAINS: the attribute is such a list, and has the value. AT_LEAST, AT_MOST: compares
+            numbers.
+          enum: [EQUALS, DIFFERS, ONE_OF, CONTAINS, AT_LEAST, AT_MOST]
+          x-errorMessage: must be EQUALS, DIFFERS, ONE_OF, CONTAINS, AT_LEAST or AT_MOST
         value:
           type: string
-          description: "A string, also for numbers."
-          examples:
-          - eu
+          description: A string, also for numbers.
+          examples: [eu]
           maxLength: 255
-      required:
-      - attribute
-      - is
-      - value
+          x-errorMessage: {type: "must be a string, also for numbers", maxLength: must have at most 255 characters}
+      required: [attribute, is, value]
+      x-errorMessage:
+        type: must be an object with attribute, is and value
+        additionalProperties: is not a member of a requirement; those are attribute, is and value
+        required:
+          attribute: "is required: the name of an attribute"
+          is: "is required: a comparison, such as EQUALS"
+          value: "is required: a string"
+
     Requirements:
       type: object
       additionalProperties: false
-      description: "Requirements on the worker's attributes; at most 16, hard and\
-        \ soft together."
+      description: Requirements on the worker's attributes; at most 16, hard and soft together.
       properties:
         hard:
           type: array
           description: A worker that misses one of these does not get the job.
-          items:
-            $ref: "#/components/schemas/Requirement"
+          items: {$ref: "#/components/schemas/Requirement"}
+          x-errorMessage: must be a list of requirements
         soft:
           type: array
           description: Workers that meet more of these are preferred.
-          items:
-            $ref: "#/components/schemas/Requirement"
+          items: {$ref: "#/components/schemas/Requirement"}
+          x-errorMessage: must be a list of requirements
+      x-errorMessage:
+        type: must be an object with the lists hard and soft
+        additionalProperties: is not a member of requirements; those are hard and soft
+
     Result:
       type: object
-      description: "The result of a job; its bytes are at /api/v1/jobs/{id}/result."
+      description: The result of a job; its bytes are at /api/v1/jobs/{id}/result.
       properties:
         mediaType:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Null in lists.
           example: application/json
         size:
@@ -5284,59 +2304,43 @@ components:
           format: int64
           description: Size in bytes.
         digest:
-          type:
-          - string
-          - "null"
-          description: "SHA-256 of the bytes, in hexadecimal. Null in lists."
+          type: [string, "null"]
+          description: SHA-256 of the bytes, in hexadecimal. Null in lists.
           example: 44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a
         json:
-          description: "The result itself if it is JSON of at most 64 KiB, as the\
-            \ worker wrote it. Null in lists."
-      required:
-      - digest
-      - json
-      - mediaType
-      - size
+          description: The result itself if it is JSON of at most 64 KiB, as the worker wrote it. Null in lists.
+      required: [digest, json, mediaType, size]
+
     Session:
       type: object
       description: The name and the rights of the client.
       properties:
         name:
           type: string
-          description: "Name of the key, or oidc: and the subject of the token; everyone\
-            \ where no key is needed."
+          description: "Name of the key, or oidc: and the subject of the token; everyone where no key is needed."
           example: admin
         rights:
           type: array
-          description: "Any of read, submit and admin."
-          example:
-          - read
-          - submit
-          items:
-            type: string
-      required:
-      - name
-      - rights
+          description: Any of read, submit and admin.
+          example: [read, submit]
+          items: {type: string}
+      required: [name, rights]
+
     Topic:
       type: object
       description: A gossip topic.
       properties:
-        name:
-          type: string
+        name: {type: string}
         subscribers:
           type: array
           description: Connected peers that subscribe.
-          items:
-            type: string
+          items: {type: string}
         mesh:
           type: array
           description: Peers that exchange full messages with this one.
-          items:
-            type: string
-      required:
-      - mesh
-      - name
-      - subscribers
+          items: {type: string}
+      required: [mesh, name, subscribers]
+
     Usage:
       type: object
       description: What an attempt cost its worker.
@@ -5344,7 +2348,7 @@ components:
         runTime:
           type: string
           example: PT0.012S
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$"
+          pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$
         payloadSize:
           type: integer
           format: int64
@@ -5353,10 +2357,8 @@ components:
           type: integer
           format: int64
           description: Bytes of the result.
-      required:
-      - payloadSize
-      - resultSize
-      - runTime
+      required: [payloadSize, resultSize, runTime]
+
     WorkTotal:
       type: object
       description: Sum over successful outcomes.
@@ -5365,9 +2367,7 @@ components:
           type: string
           description: The peer that did the work or asked for it.
         name:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Name of the peer; null if unknown.
         jobs:
           type: integer
@@ -5376,7 +2376,7 @@ components:
         runTime:
           type: string
           example: PT1H0.5S
-          pattern: "^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$"
+          pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$
         payloadSize:
           type: integer
           format: int64
@@ -5385,36 +2385,23 @@ components:
           type: integer
           format: int64
           description: Bytes of all results.
-      required:
-      - jobs
-      - name
-      - payloadSize
-      - peerId
-      - resultSize
-      - runTime
+      required: [jobs, name, payloadSize, peerId, resultSize, runTime]
+
     WorkTotalPage:
       type: object
-      description: "Sums of work, the longest run time first."
+      description: Sums of work, the longest run time first.
       properties:
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/WorkTotal"
+        items: {type: array, items: {$ref: "#/components/schemas/WorkTotal"}}
         nextCursor:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: The cursor for the next page; null on the last one.
-      required:
-      - items
-      - nextCursor
+      required: [items, nextCursor]
+
     WorkType:
       type: object
       description: A work type of this peer.
       properties:
-        name:
-          type: string
-          example: echo
+        name: {type: string, example: echo}
         description:
           type: string
           description: What it does.
@@ -5422,53 +2409,36 @@ components:
           description: JSON Schema (draft 2020-12) of the payload.
         example:
           description: A valid payload.
-      required:
-      - description
-      - example
-      - name
-      - payloadSchema
+      required: [description, example, name, payloadSchema]
+
     WorkTypePage:
       type: object
       description: Work types in the order of their names.
       properties:
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/WorkType"
+        items: {type: array, items: {$ref: "#/components/schemas/WorkType"}}
         nextCursor:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: The cursor for the next page; null on the last one.
-      required:
-      - items
-      - nextCursor
+      required: [items, nextCursor]
+
     Worker:
       type: object
       description: A known peer.
       properties:
-        peerId:
-          type: string
+        peerId: {type: string}
         name:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: Name of the peer; null if unknown.
         workTypes:
           type: array
-          description: Work types that it does now; empty for a peer that only submits
-            jobs.
-          items:
-            type: string
+          description: Work types that it does now; empty for a peer that only submits jobs.
+          items: {type: string}
         models:
           type: array
           description: Language models that it serves now.
-          items:
-            type: string
+          items: {type: string}
         load:
-          anyOf:
-          - $ref: "#/components/schemas/Load"
-          - type: "null"
+          anyOf: [{$ref: "#/components/schemas/Load"}, {type: "null"}]
           description: Its latest load; null for a peer that does no work.
         lastSeen:
           type: string
@@ -5480,295 +2450,14 @@ components:
         self:
           type: boolean
           description: Whether it is the peer that answers.
-      required:
-      - lastSeen
-      - load
-      - models
-      - name
-      - peerId
-      - self
-      - version
-      - workTypes
+      required: [lastSeen, load, models, name, peerId, self, version, workTypes]
+
     WorkerPage:
       type: object
       description: Peers in the order of their ids.
       properties:
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/Worker"
+        items: {type: array, items: {$ref: "#/components/schemas/Worker"}}
         nextCursor:
-          type:
-          - string
-          - "null"
+          type: [string, "null"]
           description: The cursor for the next page; null on the last one.
-      required:
-      - items
-      - nextCursor
-  examples:
-    malformed-json:
-      summary: Malformed JSON
-      value:
-        type: /problems/malformed-json
-        title: Malformed JSON
-        status: 400
-        detail: The body is not one JSON object in UTF-8 with unique member names.
-          The detail says what is wrong and where.
-    invalid-job:
-      summary: Invalid job
-      value:
-        type: /problems/invalid-job
-        title: Invalid job
-        status: 400
-        detail: "The body is JSON, but not a valid job. Each entry of errors points\
-          \ to a member and says what is wrong. Nothing was submitted."
-        errors:
-        - pointer: /payload/url
-          detail: must be a string
-    invalid-batch:
-      summary: Invalid batch
-      value:
-        type: /problems/invalid-batch
-        title: Invalid batch
-        status: 400
-        detail: "Items are missing or wrong. The detail has the number of the first\
-          \ wrong item, which is also that of its line. Nothing was submitted."
-    invalid-request:
-      summary: Invalid request
-      value:
-        type: /problems/invalid-request
-        title: Invalid request
-        status: 400
-        detail: "A parameter or a header is wrong, or the request is malformed. Each\
-          \ entry of errors names a parameter or header and says what is expected."
-    unauthenticated:
-      summary: Key needed
-      value:
-        type: /problems/unauthenticated
-        title: Key needed
-        status: 401
-        detail: "Other machines can reach this peer, so calls need a key: Authorization:\
-          \ Bearer KEY. The peer logs the address of its page with a key when it starts.\
-          \ Its operator can make more keys."
-    payload-private:
-      summary: Payload is private
-      value:
-        type: /problems/payload-private
-        title: Payload is private
-        status: 403
-        detail: "Only the client that submitted a job reads its payload, at the peer\
-          \ that stores the job."
-    right-missing:
-      summary: Right is missing
-      value:
-        type: /problems/right-missing
-        title: Right is missing
-        status: 403
-        detail: "The key lacks the right that this call needs: read, submit or admin.\
-          \ The operator sets the rights in grapevine.access.keys."
-    foreign-request:
-      summary: Foreign request
-      value:
-        type: /problems/foreign-request
-        title: Foreign request
-        status: 403
-        detail: "A web page of another site sent the request, or the request names\
-          \ an unknown host. This protects the peer from web pages that use a visitor's\
-          \ browser. Use the peer's IP address, or add its name to grapevine.rest.allowed-hosts."
-    not-found:
-      summary: Not found
-      value:
-        type: /problems/not-found
-        title: Not found
-        status: 404
-        detail: The resource does not exist. The API documentation of this peer lists
-          all calls.
-    job-not-found:
-      summary: Job not found
-      value:
-        type: /problems/job-not-found
-        title: Job not found
-        status: 404
-        detail: No reachable peer has a job with this id.
-    model-not-found:
-      summary: Model not found
-      value:
-        type: /problems/model-not-found
-        title: Model not found
-        status: 404
-        detail: No machine that is on serves this language model. The detail names
-          those that there are.
-    batch-not-found:
-      summary: Batch not found
-      value:
-        type: /problems/batch-not-found
-        title: Batch not found
-        status: 404
-        detail: No reachable peer has a batch with this id.
-    method-not-allowed:
-      summary: Method not allowed
-      value:
-        type: /problems/method-not-allowed
-        title: Method not allowed
-        status: 405
-        detail: The resource exists; the header Allow lists its methods.
-    not-acceptable:
-      summary: Not acceptable
-      value:
-        type: /problems/not-acceptable
-        title: Not acceptable
-        status: 406
-        detail: The resource is not available in any media type named in Accept.
-    job-finished:
-      summary: Job is finished
-      value:
-        type: /problems/job-finished
-        title: Job is finished
-        status: 409
-        detail: "The job already has its outcome, which is final."
-    no-result:
-      summary: No result
-      value:
-        type: /problems/no-result
-        title: No result
-        status: 409
-        detail: "The job is not over, or it did not succeed."
-    idempotency-conflict:
-      summary: Idempotency key was used before
-      value:
-        type: /problems/idempotency-conflict
-        title: Idempotency key was used before
-        status: 409
-        detail: The key belongs to a job from a different request. Use a new key.
-    network-key-fixed:
-      summary: Network key cannot be used here
-      value:
-        type: /problems/network-key-fixed
-        title: Network key cannot be used here
-        status: 409
-        detail: "This peer has no private network, or it cannot change the network's\
-          \ key. The detail says what to do."
-    content-too-large:
-      summary: Content too large
-      value:
-        type: /problems/content-too-large
-        title: Content too large
-        status: 413
-        detail: The body is too large for this peer.
-    unsupported-media-type:
-      summary: Unsupported media type
-      value:
-        type: /problems/unsupported-media-type
-        title: Unsupported media type
-        status: 415
-        detail: This call does not accept the media type of the body.
-    job-rejected:
-      summary: Job was rejected
-      value:
-        type: /problems/job-rejected
-        title: Job was rejected
-        status: 422
-        detail: "The worker rejected the payload of a live job, and other workers\
-          \ would do so too. The detail says why."
-    quota-exceeded:
-      summary: Quota exceeded
-      value:
-        type: /problems/quota-exceeded
-        title: Quota exceeded
-        status: 429
-        detail: "This client has too many jobs at this peer, or submits them too fast.\
-          \ Retry after the time in Retry-After."
-    internal:
-      summary: Internal error
-      value:
-        type: /problems/internal
-        title: Internal error
-        status: 500
-        detail: "An error of this peer. Its log has the cause, with the id in instance."
-    job-failed:
-      summary: Job failed
-      value:
-        type: /problems/job-failed
-        title: Job failed
-        status: 502
-        detail: A live job failed or was cancelled before its end. The detail says
-          why.
-    overloaded:
-      summary: Overloaded
-      value:
-        type: /problems/overloaded
-        title: Overloaded
-        status: 503
-        detail: This peer has no memory or time for more requests of this kind. Retry
-          after the time in Retry-After.
-    issuer-unreachable:
-      summary: Issuer is unreachable
-      value:
-        type: /problems/issuer-unreachable
-        title: Issuer is unreachable
-        status: 503
-        detail: "This peer cannot reach the OIDC issuer to check the token. Retry\
-          \ after the time in Retry-After, or use a key of this peer."
-    queue-full:
-      summary: Queue is full
-      value:
-        type: /problems/queue-full
-        title: Queue is full
-        status: 503
-        detail: "The queue for this priority is full. Retry after the time in Retry-After,\
-          \ or use another peer."
-    requester-unreachable:
-      summary: Requester cannot be reached
-      value:
-        type: /problems/requester-unreachable
-        title: Requester cannot be reached
-        status: 503
-        detail: The peer that accepted the job cannot be reached. It keeps its jobs
-          and continues them when it is back. Retry after the time in Retry-After.
-    storage-unavailable:
-      summary: Storage is unavailable
-      value:
-        type: /problems/storage-unavailable
-        title: Storage is unavailable
-        status: 503
-        detail: This peer cannot read or write its store. Jobs that it accepted before
-          are safe. Retry after the time in Retry-After; with an Idempotency-Key a
-          repeated request stays one job.
-    not-accepting:
-      summary: Not accepting jobs
-      value:
-        type: /problems/not-accepting
-        title: Not accepting jobs
-        status: 503
-        detail: "This peer accepts no jobs: it is only a worker, or it is stopping.\
-          \ Use another peer."
-    too-many-streams:
-      summary: Too many event streams
-      value:
-        type: /problems/too-many-streams
-        title: Too many event streams
-        status: 503
-        detail: "Too many event streams are open. Close one, retry later, or ask for\
-          \ JSON."
-    job-refused:
-      summary: No worker accepted the job
-      value:
-        type: /problems/job-refused
-        title: No worker accepted the job
-        status: 503
-        detail: No worker could or would do a live job. The detail says why. Retry
-          after the time in Retry-After.
-    job-expired:
-      summary: Job took too long
-      value:
-        type: /problems/job-expired
-        title: Job took too long
-        status: 504
-        detail: A live job was not done within its timeout.
-  securitySchemes:
-    key:
-      type: http
-      description: "A key of this peer, or a token of its OIDC issuer. Not needed\
-        \ on loopback unless keys are configured. Each call names the right that it\
-        \ needs: admin includes submit, and submit includes read."
-      scheme: bearer
+      required: [items, nextCursor]

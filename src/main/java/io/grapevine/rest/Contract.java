@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.toCollection;
 
+import io.grapevine.work.runner.JsonSchema;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -14,6 +15,7 @@ import java.util.TreeSet;
 import org.yaml.snakeyaml.Yaml;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The OpenAPI contract: {@code openapi/grapevine.yaml}, which the build copies beside this class.
@@ -62,6 +64,50 @@ public final class Contract {
                     .filter(parameter -> parameter.path("in").asString().equals("query"))
                     .map(parameter -> parameter.path("name").asString())
                     .collect(toCollection(TreeSet::new)));
+  }
+
+  /**
+   * Compiles the schema of a request body, such as {@code JobSubmission}. It refuses null, so the
+   * caller drops members that are null first.
+   */
+  public static JsonSchema schema(String name) {
+    return JsonSchema.compile(
+        forValidator(TREE.requiredAt("/components/schemas/" + name)).toString());
+  }
+
+  /**
+   * A copy without references, and without null as an alternative, for which the validator would
+   * report a second error.
+   */
+  private static JsonNode forValidator(JsonNode schema) {
+    if (!schema.isObject()) {
+      return schema;
+    }
+    if (schema.at("/anyOf/1/type").asString("").equals("null")) {
+      return forValidator(schema.at("/anyOf/0"));
+    }
+    ObjectNode copy = JsonMapper.shared().createObjectNode();
+    resolve(schema)
+        .forEachEntry(
+            (name, value) -> {
+              switch (name) {
+                case "x-errorMessage" -> copy.set("errorMessage", byKeyword(value, schema));
+                case "type" ->
+                    copy.set(name, value.isArray() ? value.path(0) : forValidator(value));
+                default -> copy.set(name, forValidator(value));
+              }
+            });
+    return copy;
+  }
+
+  /** A single sentence stands for all keywords of its schema. */
+  private static JsonNode byKeyword(JsonNode sentences, JsonNode schema) {
+    if (sentences.isObject()) {
+      return sentences;
+    }
+    ObjectNode all = JsonMapper.shared().createObjectNode();
+    schema.propertyNames().forEach(keyword -> all.set(keyword, sentences));
+    return all;
   }
 
   /** The target of a reference; any other node itself. */

@@ -12,7 +12,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -79,9 +82,7 @@ class OpenApiContractTest extends RestTest {
                       assertThat(operation.path("summary").asString("")).isNotBlank();
                       assertThat(operation.path("tags")).hasSize(1);
                       assertThat(
-                              operation
-                                  .path("responses")
-                                  .path("500")
+                              Contract.resolve(operation.at("/responses/500"))
                                   .path("content")
                                   .propertyNames())
                           .containsExactly("application/problem+json");
@@ -91,11 +92,24 @@ class OpenApiContractTest extends RestTest {
   }
 
   @Test
-  void problemsHaveValidExamples() throws Exception {
-    JsonNode examples = contract().at("/components/examples");
+  void responsesNameEachTypeOfProblemWithItsStatus() throws Exception {
+    Set<String> named = new TreeSet<>();
+    for (JsonNode responses : contract().path("paths").findValues("responses")) {
+      responses.forEachEntry(
+          (status, response) ->
+              Pattern.compile("`(.+?)`")
+                  .matcher(Contract.resolve(response).path("description").asString())
+                  .results()
+                  .forEach(slug -> named.add(status + " " + slug.group(1))));
+    }
 
-    assertThat(examples).hasSize(ProblemType.values().length);
-    examples.forEach(example -> assertValid("Problem", example.path("value").toString()));
+    assertThat(named)
+        .containsExactlyInAnyOrderElementsOf(
+            Stream.of(ProblemType.values())
+                .filter(type -> type != ProblemType.MODEL_NOT_FOUND) // Only in the other APIs.
+                .filter(type -> type != ProblemType.METHOD_NOT_ALLOWED) // Belongs to no call.
+                .map(type -> type.status() + " " + type.slug())
+                .toList());
   }
 
   @Test

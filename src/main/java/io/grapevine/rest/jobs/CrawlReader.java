@@ -2,8 +2,8 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.Content;
+import io.grapevine.rest.Contract;
 import io.grapevine.rest.JsonBody;
-import io.grapevine.rest.model.SubmissionSchema;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.HttpUrl;
@@ -40,7 +40,7 @@ final class CrawlReader {
   /** Members that the query may have instead of the body. */
   private static final List<String> IN_QUERY = List.of("depth", "maxPages", "scope", "sitemap");
 
-  private final JsonSchema schema = JsonSchema.compile(SubmissionSchema.text("CrawlSubmission"));
+  private final JsonSchema schema = Contract.schema("CrawlSubmission");
 
   /**
    * Reads a crawl.

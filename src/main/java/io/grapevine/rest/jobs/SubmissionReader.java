@@ -8,11 +8,11 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
+import io.grapevine.rest.Contract;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.OptionsView;
-import io.grapevine.rest.model.SubmissionSchema;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ValidationError;
 import io.grapevine.work.runner.JsonSchema;
@@ -49,7 +49,7 @@ final class SubmissionReader {
           .map(RecordComponent::getName)
           .collect(Collectors.toUnmodifiableSet());
 
-  private final JsonSchema schema = JsonSchema.compile(SubmissionSchema.text());
+  private final JsonSchema schema = Contract.schema("JobSubmission");
   private final CrawlReader crawls = new CrawlReader();
 
   /** Reads an example, so that the first client does not wait until the classes are loaded. */

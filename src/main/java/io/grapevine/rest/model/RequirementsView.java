@@ -6,7 +6,7 @@ import io.grapevine.job.Requirements;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Requirements on the worker; {@link SubmissionSchema} describes them. */
+/** Requirements on the worker. */
 public record RequirementsView(@Nullable List<Item> hard, @Nullable List<Item> soft) {
 
   static @Nullable RequirementsView of(Requirements requirements) {

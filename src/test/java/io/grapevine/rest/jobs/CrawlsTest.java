@@ -129,6 +129,8 @@ class CrawlsTest extends RestTest {
     assertThat(problem.path("errors").valueStream().map(error -> error.path("pointer").asString()))
         .containsExactlyInAnyOrder(
             "/urls/1", "/urls/2", "/depth", "/maxPages", "/scope", "/colour", "/page/url");
+    assertThat(problem.path("errors").findValuesAsString("detail"))
+        .contains("must be HOST, DOMAIN or ANY");
     assertThat(service.requests()).isEmpty();
   }
 
