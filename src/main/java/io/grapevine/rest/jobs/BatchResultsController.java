@@ -75,9 +75,9 @@ public final class BatchResultsController {
     }
     try {
       response.setContentType(ShareFormat.ITEMS_MEDIA_TYPE);
-      response.setHeader("X-Content-Type-Options", "nosniff");
+      ResponseHeaders.sandbox(response);
       if (follow) {
-        EventStreams.sendAtOnce(response);
+        ResponseHeaders.disableBuffering(response);
         response.flushBuffer();
       }
       write(results, follow, response.getOutputStream());

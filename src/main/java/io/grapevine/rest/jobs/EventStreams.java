@@ -147,13 +147,7 @@ final class EventStreams {
   private static void setHeaders(HttpServletResponse response) {
     response.setContentType(MediaType.TEXT_EVENT_STREAM_VALUE);
     response.setCharacterEncoding(UTF_8);
-    sendAtOnce(response);
-  }
-
-  /** Tells proxies to forward each write at once and to store nothing. */
-  static void sendAtOnce(HttpServletResponse response) {
-    response.setHeader("Cache-Control", "no-store, no-transform");
-    response.setHeader("X-Accel-Buffering", "no");
+    ResponseHeaders.disableBuffering(response);
   }
 
   int openCount() {

@@ -11,6 +11,7 @@ import io.grapevine.rest.access.Access;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
 import java.util.Base64;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
@@ -19,7 +20,6 @@ import org.springframework.http.ContentDisposition;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpRange;
 import org.springframework.http.HttpStatus;
-import org.springframework.http.InvalidMediaTypeException;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -33,8 +33,6 @@ import org.springframework.web.bind.annotation.RestController;
  */
 @RestController
 final class JobResultController {
-  /** Content of other peers runs no script and is isolated from this peer's pages. */
-  static final String STRANGERS_POLICY = "sandbox; default-src 'none'";
 
   private static final Set<String> SHOWN_INLINE =
       Set.of(
@@ -52,15 +50,17 @@ final class JobResultController {
   }
 
   @GetMapping(JobController.PATH + "/{id}/result")
-  ResponseEntity<Resource> result(@PathVariable String id, HttpServletRequest request) {
+  ResponseEntity<Resource> result(
+      @PathVariable String id, HttpServletRequest request, HttpServletResponse response) {
     JobId jobId = Parameters.jobId(id);
     Job job = service.find(jobId).orElseThrow(() -> Parameters.jobNotFound(id));
     ContentRange content = service.result(jobId, 0, 0).orElseThrow(() -> noResult(job));
-    return send(jobId, content, service::result, request);
+    return send(jobId, content, service::result, request, response);
   }
 
   @GetMapping(JobController.PATH + "/{id}/payload")
-  ResponseEntity<Resource> payload(@PathVariable String id, HttpServletRequest request) {
+  ResponseEntity<Resource> payload(
+      @PathVariable String id, HttpServletRequest request, HttpServletResponse response) {
     JobId jobId = Parameters.jobId(id);
     JobSpec job = service.find(jobId).orElseThrow(() -> Parameters.jobNotFound(id)).spec();
     if (job.isLive()) {
@@ -76,11 +76,15 @@ final class JobResultController {
     }
     ContentRange content =
         service.payload(jobId, 0, 0).orElseThrow(() -> Parameters.jobNotFound(id));
-    return send(jobId, content, service::payload, request);
+    return send(jobId, content, service::payload, request, response);
   }
 
   private ResponseEntity<Resource> send(
-      JobId id, ContentRange content, ContentResource.Source source, HttpServletRequest request) {
+      JobId id,
+      ContentRange content,
+      ContentResource.Source source,
+      HttpServletRequest request,
+      HttpServletResponse response) {
     Resource bytes = new ContentResource(source, id, content.size(), readers);
     String range = request.getHeader(HttpHeaders.RANGE);
     if (range != null && !canSend(range, bytes)) {
@@ -88,16 +92,15 @@ final class JobResultController {
           .header(HttpHeaders.CONTENT_RANGE, "bytes */" + content.size())
           .build();
     }
-    MediaType type = mediaType(content.mediaType());
+    ResponseHeaders.sandbox(response);
+    MediaType type = ResponseHeaders.contentType(content.mediaType());
     ResponseEntity.BodyBuilder answer =
         ResponseEntity.ok()
             .contentType(type)
             .eTag(content.digest().hex())
             .header(
                 "Repr-Digest",
-                "sha-256=:" + Base64.getEncoder().encodeToString(content.digest().toBytes()) + ":")
-            .header("X-Content-Type-Options", "nosniff")
-            .header("Content-Security-Policy", STRANGERS_POLICY);
+                "sha-256=:" + Base64.getEncoder().encodeToString(content.digest().toBytes()) + ":");
     if (!isShownInline(type)) {
       answer.header(
           HttpHeaders.CONTENT_DISPOSITION,
@@ -118,15 +121,6 @@ final class JobResultController {
   private static boolean isShownInline(MediaType type) {
     String essence = type.getType() + "/" + type.getSubtype();
     return SHOWN_INLINE.contains(essence) || "json".equals(type.getSubtypeSuffix());
-  }
-
-  static MediaType mediaType(String text) {
-    try {
-      MediaType type = MediaType.parseMediaType(text);
-      return type.isConcrete() ? type : MediaType.APPLICATION_OCTET_STREAM;
-    } catch (InvalidMediaTypeException odd) {
-      return MediaType.APPLICATION_OCTET_STREAM;
-    }
   }
 
   private static ProblemException noResult(Job job) {

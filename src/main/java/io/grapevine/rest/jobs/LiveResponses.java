@@ -106,10 +106,9 @@ public final class LiveResponses {
     if (worker != null) {
       response.setHeader("Grapevine-Worker", service.names().label(worker));
     }
-    response.setContentType(JobResultController.mediaType(mediaType).toString());
-    response.setHeader("X-Content-Type-Options", "nosniff");
-    response.setHeader("Content-Security-Policy", JobResultController.STRANGERS_POLICY);
-    EventStreams.sendAtOnce(response);
+    response.setContentType(ResponseHeaders.contentType(mediaType).toString());
+    ResponseHeaders.sandbox(response);
+    ResponseHeaders.disableBuffering(response);
   }
 
   private static void write(Bytes piece, HttpServletResponse response) throws IOException {

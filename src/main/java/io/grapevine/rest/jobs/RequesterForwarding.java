@@ -3,7 +3,6 @@ package io.grapevine.rest.jobs;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.job.JobId;
-import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.Access;
@@ -127,7 +126,8 @@ final class RequesterForwarding implements HandlerInterceptor {
       }
     }
     if (unreachable != null
-        && !(isAboutJobItself(id, request) && broadcastOutcome(id).isPresent())) {
+        && !(isAboutJobItself(id, request)
+            && JobController.broadcastOutcome(service, id).isPresent())) {
       throw unreachable(id, unreachable);
     }
     return false;
@@ -163,9 +163,7 @@ final class RequesterForwarding implements HandlerInterceptor {
                 response.setHeader(name, value);
               }
             });
-    // A hostile requester's response has the same origin as the page of this peer.
-    response.setHeader("Content-Security-Policy", JobResultController.STRANGERS_POLICY);
-    response.setHeader("X-Content-Type-Options", "nosniff");
+    ResponseHeaders.sandbox(response);
     copy(answer.body(), response);
   }
 
@@ -191,15 +189,11 @@ final class RequesterForwarding implements HandlerInterceptor {
         && request.getRequestURI().endsWith(JobController.PATH + "/" + id);
   }
 
-  private Optional<LedgerEntry> broadcastOutcome(JobId id) {
-    return JobController.broadcastOutcome(service, id);
-  }
-
   private ProblemException unreachable(JobId id, PeerId requester) {
     String name = service.names().label(requester);
     return ProblemException.temporary(
         ProblemType.REQUESTER_UNREACHABLE,
-        broadcastOutcome(id)
+        JobController.broadcastOutcome(service, id)
             .map(entry -> entry.outcome().status())
             .map(
                 status ->

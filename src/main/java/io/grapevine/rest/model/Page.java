@@ -16,10 +16,6 @@ public final class Page {
 
   public record Workers(List<WorkerView> items, @Nullable String nextCursor) {}
 
-  public record Members(List<MemberView> items, boolean privateNetwork) {}
-
-  public record Minutes(List<ActivityView> items) {}
-
   public record Outcomes(List<OutcomeView> items, @Nullable String nextCursor) {}
 
   public record WorkTotals(List<WorkTotalView> items, @Nullable String nextCursor) {}

@@ -7,25 +7,28 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.model.InvitationView;
-import io.grapevine.rest.model.MemberView;
-import io.grapevine.rest.model.Page;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
 /** The members of the private network. */
 @RestController
+@RequestMapping(path = "/api/v1/network", produces = MediaType.APPLICATION_JSON_VALUE)
 final class MemberController {
   private final CoordinationService service;
   private final NetworkMembers members;
@@ -35,7 +38,7 @@ final class MemberController {
     this.members = members;
   }
 
-  @PostMapping(path = "/api/v1/network/invitations", produces = MediaType.APPLICATION_JSON_VALUE)
+  @PostMapping("/invitations")
   @ResponseStatus(HttpStatus.CREATED)
   InvitationView invite() {
     try {
@@ -45,11 +48,11 @@ final class MemberController {
     }
   }
 
-  @GetMapping(path = "/api/v1/network/members", produces = MediaType.APPLICATION_JSON_VALUE)
-  Page.Members list() {
+  @GetMapping("/members")
+  Members list() {
     PeerId self = service.names().self();
     Set<PeerId> connected = connected();
-    return new Page.Members(
+    return new Members(
         known().stream()
             .map(
                 peer ->
@@ -69,9 +72,7 @@ final class MemberController {
         members.isPrivate());
   }
 
-  @DeleteMapping(
-      path = "/api/v1/network/members/{peerId}",
-      produces = MediaType.APPLICATION_JSON_VALUE)
+  @DeleteMapping("/members/{peerId}")
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void remove(@PathVariable("peerId") String peerId) {
     PeerId peer;
@@ -115,4 +116,13 @@ final class MemberController {
   private static ProblemException keyFixed(MembershipException fixed) {
     return ProblemException.of(ProblemType.NETWORK_KEY_FIXED, String.valueOf(fixed.getMessage()));
   }
+
+  record Members(List<MemberView> items, boolean privateNetwork) {}
+
+  record MemberView(
+      String peerId,
+      @Nullable String name,
+      boolean self,
+      boolean connected,
+      @Nullable Instant lastSeen) {}
 }

@@ -1,5 +1,6 @@
 package io.grapevine.rest.network;
 
+import io.grapevine.coordination.Activity;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.KnownPeer;
@@ -7,7 +8,6 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.inference.ModelDirectory;
-import io.grapevine.rest.model.ActivityView;
 import io.grapevine.rest.model.NetworkView;
 import io.grapevine.rest.model.Page;
 import io.grapevine.rest.model.WorkTypeView;
@@ -79,14 +79,16 @@ final class NetworkController {
   }
 
   @GetMapping("/activity")
-  Page.Minutes activity() {
-    return new Page.Minutes(service.activity().stream().map(ActivityView::of).toList());
+  Minutes activity() {
+    return new Minutes(service.activity());
   }
 
   @GetMapping("/doctor")
   Findings examine() {
     return new Findings(doctor.examine());
   }
+
+  record Minutes(List<Activity> items) {}
 
   record Findings(List<Finding> findings) {}
 }

@@ -20,19 +20,7 @@ public record Problem(
     @Nullable List<ValidationError> errors) {
 
   static Problem of(ProblemType type, String detail) {
-    return of(ProblemException.of(type, detail));
-  }
-
-  static Problem of(ProblemException cause) {
-    ProblemType type = cause.type();
-    List<ValidationError> faults = cause.errors();
-    return new Problem(
-        type.uri(),
-        type.title(),
-        type.status(),
-        cause.detail(),
-        null,
-        faults.isEmpty() ? null : faults);
+    return new Problem(type.uri(), type.title(), type.status(), detail, null, null);
   }
 
   /** The problem for an error of which only the status is known. */

@@ -13,7 +13,6 @@ import org.apache.tomcat.util.http.InvalidParameterException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.TypeMismatchException;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.MediaType;
@@ -23,7 +22,6 @@ import org.springframework.security.web.firewall.RequestRejectedException;
 import org.springframework.web.HttpMediaTypeNotAcceptableException;
 import org.springframework.web.HttpMediaTypeNotSupportedException;
 import org.springframework.web.HttpRequestMethodNotSupportedException;
-import org.springframework.web.bind.MissingServletRequestParameterException;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 import org.springframework.web.context.request.ServletWebRequest;
@@ -115,24 +113,17 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
                   .formatted(named(type.getSupportedMediaTypes())));
       case HttpMessageNotReadableException _ ->
           Problem.of(ProblemType.MALFORMED_JSON, "The body is missing or could not be read.");
-      case TypeMismatchException mismatch -> mismatch(mismatch);
-      case MissingServletRequestParameterException missing ->
-          Problem.of(
-              ProblemException.invalidRequest(
-                  ValidationError.inParameter(missing.getParameterName(), "is required")));
+      case MethodArgumentTypeMismatchException mismatch -> mismatch(mismatch);
       default -> status >= 500 ? internal(cause) : Problem.ofStatus(status);
     };
   }
 
-  private static Problem mismatch(TypeMismatchException mismatch) {
-    String name =
-        mismatch instanceof MethodArgumentTypeMismatchException argument
-            ? argument.getName()
-            : String.valueOf(mismatch.getPropertyName());
-    Class<?> type = mismatch.getRequiredType();
-    String expected = type == null ? "something else" : "a value of type " + type.getSimpleName();
-    return Problem.of(
-        ProblemException.invalidRequest(ValidationError.inParameter(name, "is not " + expected)));
+  private static Problem mismatch(MethodArgumentTypeMismatchException mismatch) {
+    String expected =
+        mismatch.getRequiredType() == boolean.class ? "must be true or false" : "is malformed";
+    return ProblemException.invalidRequest(
+            ValidationError.inParameter(mismatch.getName(), expected))
+        .problem();
   }
 
   private static Problem internal(Exception cause) {

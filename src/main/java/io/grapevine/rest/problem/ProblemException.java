@@ -10,8 +10,7 @@ public final class ProblemException extends RuntimeException {
   private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
 
   private final ProblemType type;
-  private final String detail;
-  private final List<ValidationError> errors;
+  private final Problem problem;
   private final @Nullable Duration retryAfter;
 
   private ProblemException(
@@ -21,8 +20,14 @@ public final class ProblemException extends RuntimeException {
       @Nullable Duration retryAfter) {
     super(type.slug() + ": " + detail, null, false, false);
     this.type = type;
-    this.detail = detail;
-    this.errors = List.copyOf(errors);
+    this.problem =
+        new Problem(
+            type.uri(),
+            type.title(),
+            type.status(),
+            detail,
+            null,
+            errors.isEmpty() ? null : List.copyOf(errors));
     this.retryAfter = retryAfter;
   }
 
@@ -68,12 +73,8 @@ public final class ProblemException extends RuntimeException {
     return type;
   }
 
-  String detail() {
-    return detail;
-  }
-
-  List<ValidationError> errors() {
-    return errors;
+  Problem problem() {
+    return problem;
   }
 
   /** Value of {@code Retry-After}, rounded up; 0 if there is none. */

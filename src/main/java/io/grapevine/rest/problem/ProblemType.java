@@ -131,9 +131,6 @@ public enum ProblemType {
           + " Retry-After."),
   JOB_EXPIRED(504, "Job took too long", "A live job was not done within its timeout.");
 
-  /** Path of the pages that explain the types. */
-  public static final String PATH = "/problems/";
-
   private final int status;
   private final String title;
   private final String description;
@@ -165,7 +162,7 @@ public enum ProblemType {
 
   /** The relative reference that identifies it (RFC 9457 section 3.1.1). */
   public String uri() {
-    return PATH + slug();
+    return "/problems/" + slug();
   }
 
   /** The type with this last segment. */

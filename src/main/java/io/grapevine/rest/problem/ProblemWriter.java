@@ -9,9 +9,9 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Writes problems outside of Spring MVC, in the form of the API that was called. */
+/** Writes problems in the form of the API that was called. */
 public final class ProblemWriter {
-  private static final JsonMapper JSON = JsonMapper.builder().build();
+  private static final JsonMapper JSON = JsonMapper.shared();
 
   private ProblemWriter() {}
 
@@ -30,7 +30,7 @@ public final class ProblemWriter {
         && !response.containsHeader(HttpHeaders.WWW_AUTHENTICATE)) {
       response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer");
     }
-    write(request, response, Problem.of(cause));
+    write(request, response, cause.problem());
   }
 
   static void write(HttpServletRequest request, HttpServletResponse response, Problem problem)
@@ -54,7 +54,7 @@ public final class ProblemWriter {
       return false;
     }
     String error =
-        JSON.writeValueAsString(api.error(Problem.of(cause).below(request.getContextPath())));
+        JSON.writeValueAsString(api.error(cause.problem().below(request.getContextPath())));
     String text = hasEvents ? "\nevent: error\ndata: " + error + "\n\n" : error + "\n";
     response.getOutputStream().write(text.getBytes(UTF_8));
     return true;
