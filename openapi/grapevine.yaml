@@ -1892,7 +1892,7 @@ components:
           description: For people.
         requester:
           type: string
-          description: The peer that took the job over.
+          description: The peer that has the job.
         requesterName:
           type: string
           description: Name of that requester.

@@ -32,44 +32,6 @@ class OpenApiContractTest extends RestTest {
   }
 
   @Test
-  void contractHasAllPaths() throws Exception {
-    JsonNode paths = contract().path("paths");
-
-    assertThat(new TreeSet<>(paths.propertyNames()))
-        .containsExactly(
-            "/api/v1/activity",
-            "/api/v1/batches",
-            "/api/v1/batches/{id}",
-            "/api/v1/batches/{id}/cancel",
-            "/api/v1/batches/{id}/results",
-            "/api/v1/crawls",
-            "/api/v1/crawls/{id}",
-            "/api/v1/crawls/{id}/cancel",
-            "/api/v1/crawls/{id}/results",
-            "/api/v1/doctor",
-            "/api/v1/jobs",
-            "/api/v1/jobs/events",
-            "/api/v1/jobs/live",
-            "/api/v1/jobs/{id}",
-            "/api/v1/jobs/{id}/cancel",
-            "/api/v1/jobs/{id}/events",
-            "/api/v1/jobs/{id}/payload",
-            "/api/v1/jobs/{id}/result",
-            "/api/v1/network",
-            "/api/v1/network/invitations",
-            "/api/v1/network/members",
-            "/api/v1/network/members/{peerId}",
-            "/api/v1/outcomes",
-            "/api/v1/outcomes/envelopes/{number}",
-            "/api/v1/outcomes/totals",
-            "/api/v1/session",
-            "/api/v1/work-types",
-            "/api/v1/workers",
-            "/problems",
-            "/problems/{name}");
-  }
-
-  @Test
   void operationsHaveNamesAndProblems() throws Exception {
     List<String> names = new ArrayList<>();
     contract()
@@ -110,6 +72,14 @@ class OpenApiContractTest extends RestTest {
                 .filter(type -> type != ProblemType.METHOD_NOT_ALLOWED) // Belongs to no call.
                 .map(type -> type.status() + " " + type.slug())
                 .toList());
+  }
+
+  @Test
+  void problemsHaveValidExamples() throws Exception {
+    for (JsonNode response : contract().requiredAt("/components/responses")) {
+      assertValid(
+          "Problem", response.requiredAt("/content/application~1problem+json/example").toString());
+    }
   }
 
   @Test

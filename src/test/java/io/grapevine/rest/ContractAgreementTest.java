@@ -1,0 +1,241 @@
+package io.grapevine.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.grapevine.rest.access.Right;
+import io.grapevine.rest.model.OptionsView;
+import io.grapevine.rest.model.RawJson;
+import io.grapevine.rest.model.RequirementsView;
+import io.grapevine.rest.problem.Api;
+import io.grapevine.rest.problem.Problem;
+import java.lang.reflect.Parameter;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.assertj.core.api.SoftAssertions;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.core.ResolvableType;
+import org.springframework.http.ResponseEntity;
+import org.springframework.util.ClassUtils;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RequestMethod;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.method.HandlerMethod;
+import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandlerMapping;
+import tools.jackson.databind.JsonNode;
+
+/** Holds the controllers and their records against the contract, in both directions. */
+class ContractAgreementTest extends RestTest {
+  private static final JsonNode CONTRACT = Contract.json("/");
+
+  /** Query parameters that calls read from the request, so that their signatures lack them. */
+  private static final Map<String, String> READ_BY_HAND =
+      Map.of(
+          "listJobs", "label",
+          "followJobs", "label",
+          "submitBatch",
+              "type delivery policy timeout label maxAttempts priority requirements worker",
+          "submitCrawl",
+              "depth maxPages scope sitemap timeout label maxAttempts priority requirements"
+                  + " worker");
+
+  private static final Map<Class<?>, String> JSON_TYPES =
+      Map.of(
+          Boolean.class,
+          "boolean",
+          Integer.class,
+          "integer",
+          Long.class,
+          "integer",
+          Double.class,
+          "number");
+
+  /** In these, a nullable member is one that a client may leave out. */
+  private static final Set<Class<?>> ALSO_SUBMITTED =
+      Set.of(OptionsView.class, RequirementsView.class);
+
+  private final SoftAssertions softly = new SoftAssertions();
+
+  @Autowired RequestMappingHandlerMapping requestMappingHandlerMapping;
+
+  @AfterEach
+  void reportDifferences() {
+    softly.assertAll();
+  }
+
+  @Test
+  void routesAreThoseOfTheContract() {
+    List<String> described = new ArrayList<>();
+    CONTRACT
+        .path("paths")
+        .forEachEntry(
+            (path, calls) ->
+                calls
+                    .propertyNames()
+                    .forEach(
+                        method -> described.add(method.toUpperCase(Locale.ROOT) + " " + path)));
+
+    assertThat(routes()).map(Route::name).containsExactlyInAnyOrderElementsOf(described);
+  }
+
+  @Test
+  void queryParametersAreThoseOfTheContract() {
+    for (Route route : routes()) {
+      String byHand = READ_BY_HAND.get(route.operation().path("operationId").asString(""));
+      Set<String> read = new TreeSet<>(byHand == null ? List.of() : List.of(byHand.split(" ")));
+      for (Parameter parameter : route.handler().getMethod().getParameters()) {
+        if (parameter.isAnnotationPresent(RequestParam.class)) {
+          read.add(parameter.getName());
+        } else if (parameter.getType().isRecord()
+            && !parameter.isAnnotationPresent(RequestBody.class)) {
+          members(parameter.getType()).forEach(member -> read.add(member.getName()));
+        }
+      }
+      softly
+          .assertThat(Contract.queryParameters(route.method(), route.path()))
+          .as(route.name())
+          .contains(read);
+    }
+  }
+
+  @Test
+  void rightsAreThoseOfTheContract() {
+    for (Route route : routes()) {
+      Right needed = Right.neededFor(route.method(), route.path());
+      softly
+          .assertThat(texts(route.operation().at("/security/0/key")))
+          .as(route.name())
+          .isEqualTo(needed == null ? List.of() : List.of(needed.authority()));
+    }
+  }
+
+  @Test
+  void responsesHaveTheMembersTypesAndConstantsOfTheContract() {
+    compare(
+        "Problem",
+        ResolvableType.forClass(Problem.class),
+        CONTRACT.at("/components/schemas/Problem"));
+    for (Route route : routes()) {
+      ResolvableType returned = ResolvableType.forMethodReturnType(route.handler().getMethod());
+      ResolvableType body =
+          returned.toClass() == ResponseEntity.class ? returned.getGeneric() : returned;
+      route
+          .operation()
+          .path("responses")
+          .forEachEntry(
+              (status, response) -> {
+                JsonNode schema = response.at("/content/application~1json/schema");
+                if (status.matches("20[012]")
+                    && (body.toClass().isRecord() || schema.has("$ref"))) {
+                  compare(route.name() + " ", body, schema);
+                }
+              });
+    }
+  }
+
+  private void compare(String place, ResolvableType type, JsonNode described) {
+    JsonNode schema =
+        Contract.resolve(described.has("anyOf") ? described.at("/anyOf/0") : described);
+    Class<?> raw = ClassUtils.resolvePrimitiveIfNecessary(type.toClass());
+    if (raw == RawJson.class || raw == JsonNode.class) {
+      return; // Its form is not in its type.
+    }
+    String expected = JSON_TYPES.getOrDefault(raw, "string");
+    if (raw.isRecord()) {
+      expected = "object";
+      compareMembers(place, type, schema);
+    } else if (Map.class.isAssignableFrom(raw)) {
+      expected = "object";
+      compare(place + "/*", type.getGeneric(1), schema.path("additionalProperties"));
+    } else if (Collection.class.isAssignableFrom(raw)) {
+      expected = "array";
+      compare(place + "/*", type.getGeneric(), schema.path("items"));
+    } else if (raw.isEnum()) {
+      softly
+          .assertThat(texts(schema.path("enum")))
+          .as(place)
+          .containsExactlyInAnyOrderElementsOf(texts(JSON.valueToTree(raw.getEnumConstants())));
+    }
+    softly.assertThat(texts(schema.path("type"))).as(place).contains(expected);
+  }
+
+  private void compareMembers(String place, ResolvableType type, JsonNode schema) {
+    List<RecordComponent> members = members(type.toClass()).toList();
+    softly
+        .assertThat(schema.path("properties").propertyNames())
+        .as(place)
+        .containsExactlyInAnyOrderElementsOf(
+            members.stream().map(RecordComponent::getName).toList());
+    for (RecordComponent member : members) {
+      String at = place + "/" + member.getName();
+      JsonNode property = schema.path("properties").path(member.getName());
+      compare(at, ResolvableType.forType(member.getGenericType(), type), property);
+      if (member.getType() != RawJson.class
+          && !ALSO_SUBMITTED.contains(member.getDeclaringRecord())) {
+        boolean isNullable = member.getAnnotatedType().isAnnotationPresent(Nullable.class);
+        boolean omitsNull = member.getDeclaringRecord().isAnnotationPresent(JsonInclude.class);
+        softly
+            .assertThat(texts(schema.path("required")).contains(member.getName()))
+            .as(at + " is required")
+            .isEqualTo(!isNullable || !omitsNull);
+        softly
+            .assertThat(property.has("anyOf") || texts(property.path("type")).contains("null"))
+            .as(at + " may be null")
+            .isEqualTo(isNullable && !omitsNull);
+      }
+    }
+  }
+
+  private static Stream<RecordComponent> members(Class<?> record) {
+    return Stream.of(record.getRecordComponents())
+        .flatMap(
+            member ->
+                member.getAccessor().isAnnotationPresent(JsonUnwrapped.class)
+                    ? members(member.getType())
+                    : Stream.of(member));
+  }
+
+  private static List<String> texts(JsonNode oneOrMany) {
+    return oneOrMany.isString()
+        ? List.of(oneOrMany.asString())
+        : oneOrMany.valueStream().map(JsonNode::asString).toList();
+  }
+
+  /** The routes of the own API, without those of its documentation. */
+  private List<Route> routes() {
+    List<Route> routes = new ArrayList<>();
+    requestMappingHandlerMapping
+        .getHandlerMethods()
+        .forEach(
+            (mapping, handler) -> {
+              for (RequestMethod method : mapping.getMethodsCondition().getMethods()) {
+                mapping.getPatternValues().stream()
+                    .filter(path -> Api.ofPath(path) == Api.GRAPEVINE)
+                    .filter(path -> !path.matches("/(v3/api-docs|swagger-ui).*"))
+                    .forEach(path -> routes.add(new Route(method.name(), path, handler)));
+              }
+            });
+    return routes;
+  }
+
+  private record Route(String method, String path, HandlerMethod handler) {
+    String name() {
+      return method + " " + path;
+    }
+
+    JsonNode operation() {
+      return CONTRACT.path("paths").path(path).path(method.toLowerCase(Locale.ROOT));
+    }
+  }
+}
