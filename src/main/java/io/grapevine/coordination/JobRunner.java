@@ -3,11 +3,11 @@ package io.grapevine.coordination;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
-import io.grapevine.job.Model;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.Usage;
+import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
 import io.grapevine.worker.Assignment;
 import java.io.IOException;
@@ -30,8 +30,8 @@ public interface JobRunner extends AutoCloseable {
     return Optional.empty();
   }
 
-  /** The language models that jobs can require at the moment. Never waits. */
-  default List<Model> models() {
+  /** The variants that jobs can require at the moment. Never waits. */
+  default List<Variant> variants() {
     return List.of();
   }
 

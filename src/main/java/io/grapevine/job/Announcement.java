@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param workTypes what the peer does at the moment; empty for a peer without a worker
  * @param load absent for a peer without a worker
  * @param version of its software
- * @param models language models that the peer serves at the moment, at most {@value
- *     Model#COUNT_MAX}
+ * @param variants of the work types that the peer serves at the moment, at most {@value
+ *     Variant#COUNT_MAX}
  */
 public record Announcement(
     PeerId peer,
@@ -24,17 +24,17 @@ public record Announcement(
     SortedSet<WorkType> workTypes,
     @Nullable Load load,
     String version,
-    List<Model> models) {
+    List<Variant> variants) {
   /** Longest name. */
   public static final int NAME_LENGTH_MAX = 63;
 
   /** Copies the types. */
   public Announcement {
     workTypes = Collections.unmodifiableSortedSet(new TreeSet<>(workTypes));
-    models = List.copyOf(models);
+    variants = List.copyOf(variants);
   }
 
-  /** A peer without models. */
+  /** A peer without variants. */
   public Announcement(
       PeerId peer,
       String name,

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
  *     off"; absent if it can
  * @param runTime expected run time; absent to use that of earlier runs
  * @param isFault whether the obstacle is something that an operator should remove
- * @param attributes attributes that jobs can require besides those of the worker, such as the
- *     loaded models
- * @param slots most jobs at once among those that get the same attributes, such as the requests
- *     that the servers of one model take; 0 if only the limit of the work type applies
+ * @param attributes attributes that jobs can require besides those of the worker, such as the paper
+ *     in a printer
+ * @param slots most jobs at once among those that get the same attributes, such as the jobs of one
+ *     {@link Variant}; 0 if only the limit of the work type applies
  */
 public record Readiness(
     @Nullable String obstacle,

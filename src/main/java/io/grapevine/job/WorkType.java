@@ -18,7 +18,7 @@ public record WorkType(String name) implements Comparable<WorkType> {
     if (!isValid(name)) {
       throw new IllegalArgumentException(
           "a work type is 1 to 64 lower-case letters, digits, dots and hyphens, such as"
-              + " web-scrape");
+              + " word-count");
     }
   }
 

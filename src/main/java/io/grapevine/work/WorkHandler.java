@@ -2,9 +2,9 @@ package io.grapevine.work;
 
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
-import io.grapevine.job.Model;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
+import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
 import java.util.List;
 
@@ -71,8 +71,8 @@ public interface WorkHandler {
     return BatchPlan.FIXED;
   }
 
-  /** The language models that this handler has at the moment; called once a second. */
-  default List<Model> models() {
+  /** The variants that this handler offers at the moment; called once a second. */
+  default List<Variant> variants() {
     return List.of();
   }
 

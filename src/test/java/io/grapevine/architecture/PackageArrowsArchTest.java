@@ -27,6 +27,13 @@ import org.junit.jupiter.api.Tag;
 class PackageArrowsArchTest {
   private static final String BASE = "io.grapevine.";
   private static final Set<String> NAMED = new TreeSet<>();
+
+  /** The interface of work types, without the packages below it. */
+  private static final String WORK = BASE + "work";
+
+  private static final String[] HTTP_WORK = {
+    WORK, "job", "work.http", "org.apache.hc", "tools.jackson", "org.slf4j"
+  };
   private static final String[] VALUES = {
     "libp2p.multiformats", "libp2p.protobuf", "libp2p.peer", "libp2p.identity"
   };
@@ -145,29 +152,58 @@ class PackageArrowsArchTest {
       only("membership", "job", "libp2p.peer", "libp2p.pnet", "libp2p.multiformats");
 
   @ArchTest
-  static final ArchRule workIsAnAdapterOnHandlers =
+  static final ArchRule interfaceOfWorkTypesSeesJob =
+      classes()
+          .that()
+          .resideInAPackage(WORK)
+          .should()
+          .onlyDependOnClassesThat()
+          .resideInAnyPackage(WORK, named("job"), "java..", "tools.jackson..", "org.jspecify..");
+
+  @ArchTest
+  static final ArchRule runnerIsAnAdapterOnHandlers =
       only(
-          "work",
+          "work.runner",
+          WORK,
           "coordination",
           "worker",
           "job",
-          "libp2p.peer",
-          "libp2p.multiformats",
-          "libp2p.resources",
-          "limits",
-          "crawlercommons.robots",
-          "org.jsoup",
-          "org.apache.fontbox",
-          "org.apache.pdfbox",
-          "io.airlift.compress",
-          "org.brotli.dec",
-          "org.mozilla.universalchardet",
-          "com.fasterxml.jackson.annotation",
           "com.networknt",
           "tools.jackson",
-          "org.apache.hc",
-          "com.google.protobuf",
           "org.slf4j");
+
+  @ArchTest static final ArchRule echoSeesTheInterface = only("work.echo", WORK, "job");
+
+  @ArchTest static final ArchRule httpSeesTheInterface = only("work.http", HTTP_WORK);
+
+  @ArchTest static final ArchRule modelsSeeTheInterface = only("work.models", HTTP_WORK);
+
+  @ArchTest
+  static final ArchRule webSeesTheInterface =
+      only(
+          "work.web",
+          with(
+              HTTP_WORK,
+              "libp2p.multiformats",
+              "libp2p.resources",
+              "crawlercommons.robots",
+              "org.jsoup",
+              "org.apache.fontbox",
+              "org.apache.pdfbox",
+              "io.airlift.compress",
+              "org.brotli.dec",
+              "org.mozilla.universalchardet",
+              "com.fasterxml.jackson.annotation"));
+
+  @ArchTest
+  static final ArchRule webBorrowsOnlyAddressRangesFromTheStack =
+      noClasses()
+          .that()
+          .resideInAPackage(named("work.web"))
+          .should()
+          .dependOnClassesThat()
+          .haveNameMatching(
+              BASE + "libp2p.(?!resources.NetworkRange$|multiformats.MalformedException$).*");
 
   @ArchTest
   static final ArchRule storageIsAnAdapterOnSql =
@@ -270,7 +306,7 @@ class PackageArrowsArchTest {
       boolean outside =
           Stream.of("org.", "com.", "tools.", "javax.", "io.airlift.", "crawlercommons.")
               .anyMatch(other::startsWith);
-      allowed.add(outside ? other + ".." : named(other));
+      allowed.add(outside ? other + ".." : other.equals(WORK) ? WORK : named(other));
     }
     return classes()
         .that()

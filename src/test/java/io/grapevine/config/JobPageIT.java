@@ -54,7 +54,7 @@ class JobPageIT extends PageFixture {
         .until(
             () ->
                 laptop().coordination().workers().stream()
-                    .anyMatch(known -> !known.announcement().models().isEmpty()));
+                    .anyMatch(known -> !known.announcement().variants().isEmpty()));
   }
 
   @AfterAll

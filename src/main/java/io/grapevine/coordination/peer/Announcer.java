@@ -2,7 +2,7 @@ package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.job.Announcement;
-import io.grapevine.job.Model;
+import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 
 /**
  * Announces the work types and the load of this peer: often at the start, later once per interval,
- * and within a second after a change of the work types or models.
+ * and within a second after a change of the work types or variants.
  */
 final class Announcer implements DeadlineListener {
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
@@ -28,7 +28,7 @@ final class Announcer implements DeadlineListener {
   private Instant due;
   private Instant next;
   private SortedSet<WorkType> workTypes = Collections.emptySortedSet();
-  private List<Model> models = List.of();
+  private List<Variant> variants = List.of();
 
   Announcer(
       Supplier<Announcement> announcement,
@@ -62,7 +62,7 @@ final class Announcer implements DeadlineListener {
       due = now.plus(pause);
       pause = pause.multipliedBy(2);
       announce(latest);
-    } else if (!latest.workTypes().equals(workTypes) || !latest.models().equals(models)) {
+    } else if (!latest.workTypes().equals(workTypes) || !latest.variants().equals(variants)) {
       announce(latest);
     }
     Instant look = now.plus(LOOK_INTERVAL);
@@ -71,7 +71,7 @@ final class Announcer implements DeadlineListener {
 
   private void announce(Announcement latest) {
     workTypes = latest.workTypes();
-    models = latest.models();
+    variants = latest.variants();
     audience.accept(latest);
   }
 }

@@ -425,7 +425,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         available,
         load,
         components.version(),
-        isStopping ? List.of() : components.runner().models());
+        isStopping ? List.of() : components.runner().variants());
   }
 
   private void announce(Announcement announcement) {

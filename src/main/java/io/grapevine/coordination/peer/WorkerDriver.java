@@ -250,7 +250,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   private void carryOut(WorkerEffect.StorageEffect task) {
     switch (task) {
-      // What people ask a language model, and what it says, is on no disk.
+      // The output of a live job may be private, and is on no disk.
       case WorkerEffect.StoreResult(StoredResult about, Content _)
           when network.isLive(about.assignment()) ->
           tell(new WorkerEvent.ResultNotStored(about.assignment()));

@@ -4,15 +4,15 @@ import static io.grapevine.network.wire.WireFields.require;
 
 import com.google.protobuf.ByteString;
 import io.grapevine.job.Announcement;
+import io.grapevine.job.Attributes;
 import io.grapevine.job.Load;
-import io.grapevine.job.Model;
+import io.grapevine.job.Variant;
 import io.grapevine.job.WellFormedText;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -28,11 +28,8 @@ public final class AnnouncementCodec {
   static final int WORK_TYPES_MAX = 64;
   static final int VERSION_LENGTH_MAX = 64;
 
-  /** Room for the models, so that the message is never too long; further ones are left out. */
-  private static final int MODELS_BYTES_MAX = 8 << 10;
-
-  /** Bytes of a model besides its name. */
-  private static final int MODEL_OVERHEAD_MAX = 52;
+  /** Bytes before a variant: its tag and its length. */
+  private static final int VARIANT_OVERHEAD_MAX = 3;
 
   private AnnouncementCodec() {}
 
@@ -56,24 +53,26 @@ public final class AnnouncementCodec {
     announcement.workTypes().stream()
         .limit(WORK_TYPES_MAX)
         .forEach(type -> message.addWorkTypes(type.name()));
-    int length = 0;
-    for (Model model : announcement.models()) {
-      length += model.name().length() + MODEL_OVERHEAD_MAX;
-      if (length <= MODELS_BYTES_MAX) {
-        message
-            .addModelsBuilder()
-            .setName(model.name())
-            .setSize(model.size())
-            .setDigest(ByteString.copyFrom(HexFormat.of().parseHex(model.digest())))
-            .setLoaded(model.isLoaded());
-      }
-    }
     Load load = announcement.load();
     if (load != null) {
       message.setLoad(WireFields.load(load));
     }
     if (peerRecord.length <= PEER_RECORD_BYTES_MAX) {
       message.setPeerRecord(ByteString.copyFrom(peerRecord));
+    }
+    // Variants that would make the message too long are left out.
+    int length = message.build().getSerializedSize();
+    for (Variant variant : announcement.variants()) {
+      var encoded =
+          io.grapevine.network.wire.Variant.newBuilder()
+              .setWorkType(variant.type().name())
+              .setName(variant.name())
+              .addAllDetails(WireFields.attributes(variant.details()))
+              .build();
+      length += encoded.getSerializedSize() + VARIANT_OVERHEAD_MAX;
+      if (length <= BYTES_MAX) {
+        message.addVariants(encoded);
+      }
     }
     return message.build().toByteArray();
   }
@@ -97,23 +96,25 @@ public final class AnnouncementCodec {
     String name = message.getName();
     require(name.isEmpty() || Announcement.isName(name), "the name of the peer is not printable");
     return new Decoded(
-        new Announcement(author, name, types, load, version, models(message)),
+        new Announcement(author, name, types, load, version, variants(message)),
         peerRecord(message.getPeerRecord(), author));
   }
 
-  private static List<Model> models(io.grapevine.network.wire.Announcement message)
+  private static List<Variant> variants(io.grapevine.network.wire.Announcement message)
       throws MalformedException {
-    require(message.getModelsCount() <= Model.COUNT_MAX, "announcement names too many models");
-    List<Model> models = new ArrayList<>();
-    for (var model : message.getModelsList()) {
+    require(
+        message.getVariantsCount() <= Variant.COUNT_MAX, "announcement names too many variants");
+    List<Variant> variants = new ArrayList<>();
+    for (var variant : message.getVariantsList()) {
       try {
-        String digest = HexFormat.of().formatHex(model.getDigest().toByteArray());
-        models.add(new Model(model.getName(), model.getSize(), digest, model.getLoaded()));
+        WorkType type = WireFields.workType(variant.getWorkType());
+        Attributes details = WireFields.attributes(variant.getDetailsList());
+        variants.add(new Variant(type, variant.getName(), details));
       } catch (IllegalArgumentException wrong) {
         throw new MalformedException(String.valueOf(wrong.getMessage()));
       }
     }
-    return models;
+    return variants;
   }
 
   /** A record that cannot be read does not make the rest of the announcement malformed. */

@@ -258,12 +258,12 @@ public final class WireFields {
   }
 
   static Attributes attributes(List<Attribute> attributes) throws MalformedException {
-    require(attributes.size() <= Attributes.COUNT_MAX, "a bid has too many attributes");
+    require(attributes.size() <= Attributes.COUNT_MAX, "the message has too many attributes");
     Map<String, String> values = new TreeMap<>();
     for (Attribute attribute : attributes) {
       require(
           values.put(attribute.getName(), attribute.getValue()) == null,
-          "a bid names an attribute twice");
+          "the message names an attribute twice");
     }
     return Attributes.of(values);
   }

@@ -8,9 +8,9 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JsonText;
 import io.grapevine.job.KeyedDigest;
-import io.grapevine.job.Model;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
+import io.grapevine.job.Variant;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -71,7 +71,7 @@ record InferenceCall(String url, String model, @Nullable Digest conversation, Co
       if (parser.nextToken() != null) {
         throw malformed("There is more after the end of the object.");
       }
-      if (!Model.isName(model)) {
+      if (!Variant.isName(model)) {
         throw ProblemException.of(
             ProblemType.INVALID_REQUEST,
             "The member model must be the name of a language model, as text.");

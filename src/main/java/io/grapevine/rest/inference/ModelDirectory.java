@@ -5,9 +5,9 @@ import static io.grapevine.limits.Comparables.max;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.WorkTypeDescription;
-import io.grapevine.job.Model;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.work.models.InferenceHandler;
+import io.grapevine.work.models.Model;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -55,7 +55,7 @@ public final class ModelDirectory {
     Map<String, Entry> entries = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     for (KnownPeer peer : service.workers()) {
       String machine = service.names().label(peer.announcement().peer());
-      for (Model model : peer.announcement().models()) {
+      for (Model model : Model.allOf(peer.announcement())) {
         entries.merge(model.name(), new Entry(model, machine, peer.lastSeen()), Entry::and);
       }
     }

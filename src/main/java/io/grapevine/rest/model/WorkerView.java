@@ -3,9 +3,9 @@ package io.grapevine.rest.model;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Announcement;
-import io.grapevine.job.Model;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.model.JobView.LoadView;
+import io.grapevine.work.models.Model;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,7 @@ public record WorkerView(
         said.peer().toString(),
         Views.name(names, said.peer()),
         said.workTypes().stream().map(WorkType::name).toList(),
-        said.models().stream().map(Model::name).toList(),
+        Model.allOf(said).stream().map(Model::name).toList(),
         LoadView.ofNullable(said.load()),
         known.lastSeen(),
         said.version(),

@@ -3,10 +3,10 @@ package io.grapevine.work.models;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
-import io.grapevine.job.Model;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
+import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
@@ -150,7 +150,11 @@ public final class InferenceHandler implements WorkHandler {
   }
 
   @Override
-  public List<Model> models() {
+  public List<Variant> variants() {
+    return models().stream().map(Model::toVariant).toList();
+  }
+
+  List<Model> models() {
     Map<String, Model> models = new LinkedHashMap<>();
     servers.stream()
         .map(ModelServer::models)
@@ -169,7 +173,7 @@ public final class InferenceHandler implements WorkHandler {
             TokenFilter.Inclusion.ONLY_INCLUDE_ALL,
             false)) {
       String model = parser.nextToken() == JsonToken.VALUE_STRING ? parser.getString() : "";
-      return Model.isName(model)
+      return Variant.isName(model)
           ? new Requirements(List.of(requirementFor(model)), List.of())
           : Requirements.NONE;
     } catch (JacksonException notJson) {

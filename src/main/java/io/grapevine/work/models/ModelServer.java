@@ -1,6 +1,6 @@
 package io.grapevine.work.models;
 
-import io.grapevine.job.Model;
+import io.grapevine.job.Variant;
 import io.grapevine.limits.BoundedMap;
 import java.io.IOException;
 import java.time.Duration;
@@ -15,7 +15,7 @@ final class ModelServer {
 
   private final ServerClient client;
   private final ServerWatch watch;
-  private final BoundedMap<String, ModelPace> paces = new BoundedMap<>(Model.COUNT_MAX);
+  private final BoundedMap<String, ModelPace> paces = new BoundedMap<>(Variant.COUNT_MAX);
   private final BoundedMap<String, String> conversations = new BoundedMap<>(CONVERSATIONS_MAX);
   private int running;
 

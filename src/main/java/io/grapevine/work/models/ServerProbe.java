@@ -1,6 +1,6 @@
 package io.grapevine.work.models;
 
-import io.grapevine.job.Model;
+import io.grapevine.job.Variant;
 import io.grapevine.work.http.Responses;
 import java.io.IOException;
 import java.time.Duration;
@@ -8,7 +8,6 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,7 +30,6 @@ final class ServerProbe implements ServerWatch.Probe {
 
   private static final Duration LIMIT = Duration.ofSeconds(5);
   private static final int ANSWER_SIZE_MAX = 4 << 20;
-  private static final Pattern DIGEST = Pattern.compile("[0-9a-f]{64}");
 
   private static final Logger LOG = LoggerFactory.getLogger(ServerProbe.class);
 
@@ -57,11 +55,11 @@ final class ServerProbe implements ServerWatch.Probe {
     for (JsonNode entry : list) {
       String name = entry.path(isOllama ? "name" : "id").stringValue("");
       // Ollama lists models that run at its makers, too; prompts must not leave the network.
-      if (Model.isName(name) && !entry.has("remote_host") && models.size() < Model.COUNT_MAX) {
+      if (Variant.isName(name) && !entry.has("remote_host") && models.size() < Variant.COUNT_MAX) {
         models.put(name, model(name, entry));
         // The other names that llama.cpp gives to its model.
         for (JsonNode alias : entry.path("aliases")) {
-          if (Model.isName(alias.stringValue("")) && models.size() < Model.COUNT_MAX) {
+          if (Variant.isName(alias.stringValue("")) && models.size() < Variant.COUNT_MAX) {
             models.put(alias.stringValue(""), model(alias.stringValue(""), entry));
           }
         }
@@ -79,7 +77,7 @@ final class ServerProbe implements ServerWatch.Probe {
   private static Model model(String name, JsonNode entry) {
     String digest = entry.path("digest").stringValue("");
     long size = entry.path("size").asLong(entry.path("meta").path("size").asLong(0));
-    return new Model(name, Math.max(0, size), DIGEST.matcher(digest).matches() ? digest : "");
+    return new Model(name, size, digest, false);
   }
 
   /** The models of a list that are in memory. LM Studio and llama.cpp also list others. */

@@ -1,6 +1,5 @@
 package io.grapevine.work.models;
 
-import io.grapevine.job.Model;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;

@@ -7,11 +7,11 @@ import io.grapevine.job.Attributes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.Model;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
+import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
@@ -114,13 +114,13 @@ public final class HandlerRunner implements JobRunner {
   }
 
   @Override
-  public List<Model> models() {
+  public List<Variant> variants() {
     return offDuty().isPresent()
         ? List.of()
         : concurrency.keySet().stream()
             .flatMap(type -> catalog.handler(type).stream())
-            .flatMap(handler -> handler.models().stream())
-            .limit(Model.COUNT_MAX)
+            .flatMap(handler -> handler.variants().stream())
+            .limit(Variant.COUNT_MAX)
             .toList();
   }
 

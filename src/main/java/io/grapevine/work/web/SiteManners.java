@@ -3,7 +3,6 @@ package io.grapevine.work.web;
 import crawlercommons.robots.SimpleRobotRules;
 import crawlercommons.robots.SimpleRobotRules.RobotRulesMode;
 import crawlercommons.robots.SimpleRobotRulesParser;
-import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.SharedPace;
@@ -59,7 +58,10 @@ final class SiteManners {
   private final ScrapeConfig.Manners config;
   private final SharedPace pace;
   private final RobotsFile robots;
-  private final InstantSource clock = new MonotonicClock();
+
+  /** For pauses only: a step of the wall clock must not change them. */
+  private final InstantSource clock = () -> Instant.EPOCH.plusNanos(System.nanoTime());
+
   private final BoundedMap<String, CompletableFuture<Rules>> rules = new BoundedMap<>(SITES_MAX);
   private final BoundedMap<String, Instant> closedUntil = new BoundedMap<>(SITES_MAX);
 
@@ -155,7 +157,9 @@ final class SiteManners {
 
   private Optional<Duration> retryAfter(FetchedPage page) {
     return Responses.retryAfter(
-            page.header(HttpHeaders.RETRY_AFTER), page.header(HttpHeaders.DATE), clock)
+            page.header(HttpHeaders.RETRY_AFTER),
+            page.header(HttpHeaders.DATE),
+            InstantSource.system())
         .map(pause -> Comparables.min(pause, Failure.RETRY_AFTER_MAX));
   }
 

@@ -5,13 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grapevine.job.Announcement;
-import io.grapevine.job.Model;
+import io.grapevine.job.Attributes;
+import io.grapevine.job.Variant;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.fuzz.TestKeys;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
@@ -37,12 +41,16 @@ class AnnouncementCodecTest {
   }
 
   @Test
-  void modelsArriveAsTheyWereAnnounced() throws Exception {
-    List<Model> models = List.of(new Model("a", 7, "0f".repeat(32)).loaded(), new Model("b"));
-    Announcement said = new Announcement(AUTHOR.peerId(), "", new TreeSet<>(), null, "1", models);
+  void variantsArriveAsFarAsTheyFit() throws Exception {
+    Variant variant =
+        new Variant(
+            new WorkType("print"), "n".repeat(200), Attributes.of(Map.of("tray", "t".repeat(200))));
+    List<Variant> variants = Collections.nCopies(Variant.COUNT_MAX, variant);
+    Announcement said = new Announcement(AUTHOR.peerId(), "", new TreeSet<>(), null, "1", variants);
     byte[] message = AnnouncementCodec.encode(said, new byte[0]);
-    assertThat(AnnouncementCodec.decode(message, AUTHOR.peerId()).announcement().models())
-        .isEqualTo(models);
+    assertThat(AnnouncementCodec.decode(message, AUTHOR.peerId()).announcement().variants())
+        .hasSize(38)
+        .containsOnly(variant);
   }
 
   @Test

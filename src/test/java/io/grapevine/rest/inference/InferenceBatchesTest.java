@@ -13,7 +13,6 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.Model;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Requirement;
 import io.grapevine.rest.FakeBatchService;
@@ -21,6 +20,7 @@ import io.grapevine.rest.RestTest;
 import io.grapevine.rest.model.Labels;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.work.models.InferenceHandler;
+import io.grapevine.work.models.Model;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -168,7 +168,12 @@ class InferenceBatchesTest extends RestTest {
     service.know(
         new KnownPeer(
             new Announcement(
-                JobSamples.peer(3), "", new TreeSet<>(), null, "1.0", List.of(new Model("m"))),
+                JobSamples.peer(3),
+                "",
+                new TreeSet<>(),
+                null,
+                "1.0",
+                List.of(new Model("m", 0, "", false).toVariant())),
             JobSamples.START,
             false));
     assertThat(json(get("/v1/batches/" + batch.path("id").asString())).has("errors")).isFalse();

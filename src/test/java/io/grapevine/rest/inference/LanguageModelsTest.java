@@ -19,18 +19,19 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.Model;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobStories;
+import io.grapevine.work.models.Model;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -46,8 +47,8 @@ class LanguageModelsTest extends RestTest {
 
   @BeforeEach
   void knowMachines() {
-    know(1, new Model("llama3:latest"), new Model("org/tiny:1b", 5, DIGEST));
-    know(2, new Model("llama3:latest", 7, DIGEST));
+    know(1, new Model("llama3:latest", 0, "", false), new Model("org/tiny:1b", 5, DIGEST, false));
+    know(2, new Model("llama3:latest", 7, DIGEST, false));
   }
 
   private void know(int machine, Model... models) {
@@ -55,7 +56,12 @@ class LanguageModelsTest extends RestTest {
     service.know(
         new KnownPeer(
             new Announcement(
-                Peers.numbered(machine), "", new TreeSet<>(), null, "1.0", List.of(models)),
+                Peers.numbered(machine),
+                "",
+                new TreeSet<>(),
+                null,
+                "1.0",
+                Stream.of(models).map(Model::toVariant).toList()),
             JobStories.NOW,
             false));
   }
@@ -268,7 +274,7 @@ class LanguageModelsTest extends RestTest {
     for (String name : List.of("org/tiny:1b", "org%2Ftiny:1b", "org%2ftiny%3A1b", "Org/Tiny:1B")) {
       assertThat(json(get("/v1/models/" + name))).isEqualTo(list.at("/data/1"));
     }
-    know(2, new Model("untagged"));
+    know(2, new Model("untagged", 0, "", false));
     assertThat(json(get("/v1/models/untagged:latest")).path("id").asString()).isEqualTo("untagged");
   }
 
@@ -281,7 +287,7 @@ class LanguageModelsTest extends RestTest {
     assertThat(models.path(0).path("digest").asString()).isEqualTo(DIGEST);
     assertThat(models.path(1).path("model").asString()).isEqualTo("org/tiny:1b");
     assertThat(json(get("/api/ps")).path("models")).isEmpty();
-    know(3, new Model("llama3:latest", 7, DIGEST).loaded());
+    know(3, new Model("llama3:latest", 7, DIGEST, false).loaded());
     JsonNode loaded = json(get("/api/ps")).path("models");
     assertThat(loaded).hasSize(1);
     assertThat(loaded.path(0).path("name").asString()).isEqualTo("llama3:latest");
@@ -293,7 +299,7 @@ class LanguageModelsTest extends RestTest {
   @ParameterizedTest
   @CsvSource({"gone, a-chat-model", "llama3, llama3"})
   void exampleNamesAModelThatIsThere(String model, String suggested) {
-    know(3, new Model("a-chat-model"), new Model("a-embed-model"));
+    know(3, new Model("a-chat-model", 0, "", false), new Model("a-embed-model", 0, "", false));
     String example = "{\"url\":\"/v1/chat/completions\",\"body\":{\"model\":\"%s\"}}";
     WorkTypeDescription type =
         new WorkTypeDescription(new WorkType("inference"), "", "true", example.formatted(model));

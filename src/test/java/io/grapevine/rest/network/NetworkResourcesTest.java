@@ -6,16 +6,19 @@ import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Attributes;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.Load;
-import io.grapevine.job.Model;
 import io.grapevine.job.OutcomeEnvelope;
+import io.grapevine.job.SignedOutcome;
+import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobStories;
+import io.grapevine.work.models.Model;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -185,7 +188,9 @@ class NetworkResourcesTest extends RestTest {
             workTypes,
             new Load(1, 0, 4, 0.5, 0.25),
             "1.0",
-            List.of(new Model("llama3:8b"))),
+            List.of(
+                new Model("llama3:8b", 0, "", false).toVariant(),
+                new Variant(new WorkType("print"), "no-model", Attributes.NONE))),
         JobStories.NOW,
         self);
   }

@@ -8,7 +8,6 @@ import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.Model;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
@@ -98,7 +97,8 @@ class InferenceHandlerTest {
       assertThat(handler(empty).readiness(Requirements.NONE).obstacle()).isNotNull();
     }
     assertThat(handler(server).readiness(Requirements.NONE)).isEqualTo(Readiness.READY);
-    assertThat(handler(server, server).models()).containsExactly(new Model("m").loaded());
+    assertThat(handler(server, server).models())
+        .containsExactly(new Model("m", 0, "", false).loaded());
   }
 
   @Test
@@ -125,7 +125,7 @@ class InferenceHandlerTest {
           .stream(CHAT, out -> out.write(EVENT.repeat(20).getBytes(UTF_8)));
       InferenceHandler handler = handler(ollama);
       handler.run(streamed());
-      assertThat(handler.models()).containsExactly(new Model("m:latest").loaded());
+      assertThat(handler.models()).containsExactly(new Model("m:latest", 0, "", false).loaded());
     }
   }
 

@@ -3,7 +3,7 @@ package io.grapevine.work.models;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.job.Model;
+import io.grapevine.job.Variant;
 import io.grapevine.work.http.BoundedHttpClient;
 import java.time.Duration;
 import java.util.Map;
@@ -58,7 +58,7 @@ class ServerProbeTest {
     assertThat(found.isOllama()).isTrue();
     assertThat(found.slots()).isEqualTo(DEFAULT_SLOTS);
     assertThat(found.models().values())
-        .containsExactly(new Model("a:1b", 7, DIGEST), new Model("b:2b"));
+        .containsExactly(new Model("a:1b", 7, DIGEST, false), new Model("b:2b", 0, "", false));
     assertThat(found.loaded()).containsExactly("b:2b");
   }
 
@@ -70,7 +70,7 @@ class ServerProbeTest {
     ServerState found = look(null);
     assertThat(found).isNotNull();
     assertThat(found.slots()).isEqualTo(4);
-    assertThat(found.models().get("m")).isEqualTo(new Model("m", 9, ""));
+    assertThat(found.models().get("m")).isEqualTo(new Model("m", 9, "", false));
     assertThat(found.loaded()).containsExactly("m");
     assertThat(look(found)).isEqualTo(found);
     assertThat(server.requests())
@@ -142,6 +142,6 @@ class ServerProbeTest {
     models(list.toString());
     ServerState found = look(null);
     assertThat(found).isNotNull();
-    assertThat(found.models()).hasSize(Model.COUNT_MAX).containsKey("first");
+    assertThat(found.models()).hasSize(Variant.COUNT_MAX).containsKey("first");
   }
 }

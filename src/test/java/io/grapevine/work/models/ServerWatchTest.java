@@ -2,7 +2,6 @@ package io.grapevine.work.models;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Model;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
@@ -19,7 +18,10 @@ import org.junit.jupiter.api.Test;
 class ServerWatchTest {
   private static final ServerState FOUND =
       new ServerState(
-          true, 1, new TreeMap<>(Map.of("llama3:latest", new Model("llama3:latest"))), Set.of());
+          true,
+          1,
+          new TreeMap<>(Map.of("llama3:latest", new Model("llama3:latest", 0, "", false))),
+          Set.of());
 
   private final Deque<Runnable> looks = new ArrayDeque<>();
   private Duration now = Duration.ZERO;

@@ -1,0 +1,31 @@
+package io.grapevine.job;
+
+import java.util.regex.Pattern;
+
+/**
+ * One of several forms in which a worker offers a work type, such as a printer for the type print.
+ * Workers announce their variants, so that any peer can list them.
+ *
+ * @param name by which clients request it, see {@link #isName}
+ * @param details that only the work type understands
+ */
+public record Variant(WorkType type, String name, Attributes details) {
+  /** Most variants of one worker. */
+  public static final int COUNT_MAX = 64;
+
+  private static final Pattern NAME = Pattern.compile("[!-~]{1,200}");
+
+  /**
+   * @throws IllegalArgumentException if the name is malformed
+   */
+  public Variant {
+    if (!isName(name)) {
+      throw new IllegalArgumentException("the name of a variant is malformed");
+    }
+  }
+
+  /** Whether the text has 1 to 200 printable ASCII characters without spaces. */
+  public static boolean isName(String text) {
+    return NAME.matcher(text).matches();
+  }
+}
