@@ -3,7 +3,8 @@ package io.grapevine.job;
 import java.time.Duration;
 
 /**
- * A pace that all workers of a work type keep together, such as that of the requests to one server. Safe for use by many threads.
+ * A pace that all workers of a work type keep together, such as that of the requests to one server.
+ * Safe for use by many threads.
  */
 @FunctionalInterface
 public interface SharedPace {

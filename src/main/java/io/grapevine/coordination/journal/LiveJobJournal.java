@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A journal that has live jobs in memory and all others in another journal. A live job ends with
- * its client, so it need not survive the process, and does not wait for a disk. Its payload and its output are stored nowhere. When there are too many live jobs or bytes, the job that
- * finished first is removed.
+ * its client, so it need not survive the process, and does not wait for a disk. Its payload and its
+ * output are stored nowhere. When there are too many live jobs or bytes, the job that finished
+ * first is removed.
  */
 public final class LiveJobJournal implements JobJournal {
   static final int LIVE_JOBS_MAX = 1_000;

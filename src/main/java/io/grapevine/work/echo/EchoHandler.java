@@ -9,6 +9,7 @@ import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import java.time.Duration;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -137,18 +138,10 @@ public final class EchoHandler implements WorkHandler {
     }
   }
 
-  /** The first 53 bits of a mix of job and attempt, as a fraction, are below the rate. */
+  /** The same for one attempt at every worker. */
   static boolean isUnlucky(AttemptId attempt, double rate) {
     long bits = attempt.job().value().getLeastSignificantBits() + attempt.number();
-    return (mix(bits) >>> 11) * 0x1.0p-53 < rate;
-  }
-
-  /** The finaliser of SplitMix64 (Steele, Lea and Flood, 2014, variant 13). */
-  private static long mix(long seed) {
-    long bits = seed * 0x9E3779B97F4A7C15L;
-    bits = (bits ^ (bits >>> 30)) * 0xBF58476D1CE4E5B9L;
-    bits = (bits ^ (bits >>> 27)) * 0x94D049BB133111EBL;
-    return bits ^ (bits >>> 31);
+    return new SplittableRandom(bits).nextDouble() < rate;
   }
 
   /** The members that control a run. Others are skipped, since a payload may be large. */

@@ -30,6 +30,7 @@ import org.apache.hc.core5.http.HttpHost;
 import org.apache.hc.core5.http.config.Http1Config;
 import org.apache.hc.core5.http.impl.io.DefaultHttpResponseParserFactory;
 import org.apache.hc.core5.http.io.SocketConfig;
+import org.apache.hc.core5.io.Closer;
 import org.apache.hc.core5.util.Timeout;
 
 /**
@@ -161,7 +162,7 @@ public final class BoundedHttpClient implements AutoCloseable {
     } finally {
       // Closing alone would first read the rest of the body, however long that is.
       request.cancel();
-      closeQuietly(response);
+      Closer.closeQuietly(response);
     }
   }
 
@@ -181,21 +182,9 @@ public final class BoundedHttpClient implements AutoCloseable {
     };
   }
 
-  private static void closeQuietly(ClassicHttpResponse response) {
-    try {
-      response.close();
-    } catch (IOException expected) {
-      // The connection is gone already.
-    }
-  }
-
   @Override
   public void close() {
-    try {
-      client.close();
-    } catch (IOException ignored) {
-      // Nothing can be lost.
-    }
+    Closer.closeQuietly(client);
   }
 
   /** Reads the needed part of a response. */

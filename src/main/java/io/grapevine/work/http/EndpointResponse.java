@@ -3,7 +3,6 @@ package io.grapevine.work.http;
 import io.grapevine.job.Content;
 import io.grapevine.work.JobContext;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Locale;
@@ -62,7 +61,7 @@ public record EndpointResponse(
       body =
           status / 100 == 2
               ? Responses.body(response, sizeMax)
-              : Responses.beginning(response, ERROR_SIZE_MAX);
+              : Responses.content(response).readNBytes(ERROR_SIZE_MAX);
     }
     return new EndpointResponse(
         status,
@@ -104,7 +103,7 @@ public record EndpointResponse(
   /** The status, and the body if it is readable. */
   public String describe() {
     boolean isText = content.mediaType().startsWith("text/plain") || content.isJson();
-    String text = isText ? new String(content.bytes().array(), StandardCharsets.UTF_8) : "";
+    String text = isText ? content.bytes().text() : "";
     return text.isBlank() ? "answered " + status : "answered " + status + ": " + text.strip();
   }
 }

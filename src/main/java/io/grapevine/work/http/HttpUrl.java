@@ -1,13 +1,15 @@
 package io.grapevine.work.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.work.WorkException;
 import java.net.IDN;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HexFormat;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -33,7 +35,9 @@ public record HttpUrl(URI uri) {
       Pattern.compile("(\\[[0-9a-fA-F:.]+(?:%[0-9a-zA-Z._-]+)?]|[^:\\[\\]@%]+)(?::([0-9]{0,5}))?");
   private static final Pattern ABSOLUTE = Pattern.compile("(?is)([a-z][a-z0-9+.-]*):(.*)");
   private static final Pattern SLASHES = Pattern.compile("^[/\\\\]+");
-  private static final String LITERAL = "-._~!$&'()*+,;=:@/?%[]";
+  private static final Pattern FORBIDDEN =
+      Pattern.compile("[^-a-zA-Z0-9._~!$&'()*+,;=:@/?%]|%(?![0-9a-fA-F]{2})");
+  private static final HexFormat PERCENT = HexFormat.of().withPrefix("%").withUpperCase();
 
   /**
    * Reads a URL of a client or of a redirect.
@@ -103,25 +107,9 @@ public record HttpUrl(URI uri) {
 
   /** Escapes what RFC 3986 does not allow in a path and query; valid escapes stay. */
   static String escape(String text) {
-    StringBuilder escaped = new StringBuilder(text.length() + 16);
-    for (byte unit : text.getBytes(StandardCharsets.UTF_8)) {
-      char character = (char) (unit & 0xFF);
-      boolean plain =
-          (character >= 'a' && character <= 'z')
-              || (character >= 'A' && character <= 'Z')
-              || (character >= '0' && character <= '9')
-              || LITERAL.indexOf(character) >= 0;
-      if (plain) {
-        escaped.append(character);
-      } else {
-        escaped.append('%').append(String.format(Locale.ROOT, "%02X", unit & 0xFF));
-      }
-    }
-    return escapeStrays(escaped.toString()).replace("[", "%5B").replace("]", "%5D");
-  }
-
-  private static String escapeStrays(String text) {
-    return text.replaceAll("%(?![0-9a-fA-F]{2})", "%25");
+    return FORBIDDEN
+        .matcher(text)
+        .replaceAll(found -> PERCENT.formatHex(found.group().getBytes(UTF_8)));
   }
 
   /**

@@ -43,11 +43,6 @@ public final class Responses {
     return bytes;
   }
 
-  /** Reads the first bytes of the body. */
-  static byte[] beginning(ClassicHttpResponse response, int size) throws IOException {
-    return content(response).readNBytes(size);
-  }
-
   /** The body as it arrives; a missing one is empty. */
   public static InputStream content(ClassicHttpResponse response) throws IOException {
     HttpEntity body = response.getEntity();

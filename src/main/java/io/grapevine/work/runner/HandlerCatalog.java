@@ -1,5 +1,7 @@
 package io.grapevine.work.runner;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
@@ -8,7 +10,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
 import io.grapevine.work.WorkHandler;
-import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -96,7 +97,7 @@ public final class HandlerCatalog implements WorkCatalog {
         throw new IllegalArgumentException("the work type " + type + " has a negative concurrency");
       }
       JsonSchema schema = compile(type, handler.payloadSchema());
-      Content example = Content.of(Content.JSON, utf8(handler.example()));
+      Content example = Content.of(Content.JSON, handler.example().getBytes(UTF_8));
       List<PayloadError> errors = schema.check(example);
       if (!errors.isEmpty()) {
         throw new IllegalArgumentException(
@@ -118,10 +119,6 @@ public final class HandlerCatalog implements WorkCatalog {
             "the payload schema of the work type " + type + " is unusable: " + broken.getMessage(),
             broken);
       }
-    }
-
-    private static byte[] utf8(String text) {
-      return text.getBytes(StandardCharsets.UTF_8);
     }
   }
 }

@@ -17,12 +17,11 @@ import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.worker.Assignment;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -53,7 +52,7 @@ public final class HandlerRunner implements JobRunner {
           FailureCode.WORK_FAILED, "the handler crashed and what it threw cannot be read");
 
   private final HandlerCatalog catalog;
-  private final SortedMap<WorkType, Integer> concurrency;
+  private final Set<WorkType> enabled;
   private final RunnerConfig config;
   private final Availability availability;
   private final JobTracing tracing;
@@ -64,8 +63,8 @@ public final class HandlerRunner implements JobRunner {
 
   private final Map<Assignment, HandlerRun> runs = new ConcurrentHashMap<>();
   private final CrashLog crashes = new CrashLog();
+
   private final AtomicInteger abandoned = new AtomicInteger();
-  private final AtomicInteger abandonedAlive = new AtomicInteger();
   private volatile boolean closed;
 
   /** Available at any time, and without traces. */
@@ -84,7 +83,7 @@ public final class HandlerRunner implements JobRunner {
       Availability availability,
       JobTracing tracing) {
     this.catalog = catalog;
-    this.concurrency = Collections.unmodifiableSortedMap(new TreeMap<>(concurrency));
+    this.enabled = new TreeSet<>(concurrency.keySet());
     this.config = config;
     this.availability = availability;
     this.tracing = tracing;
@@ -117,7 +116,7 @@ public final class HandlerRunner implements JobRunner {
   public List<Variant> variants() {
     return offDuty().isPresent()
         ? List.of()
-        : concurrency.keySet().stream()
+        : enabled.stream()
             .flatMap(type -> catalog.handler(type).stream())
             .flatMap(handler -> handler.variants().stream())
             .limit(Variant.COUNT_MAX)
@@ -125,18 +124,13 @@ public final class HandlerRunner implements JobRunner {
   }
 
   /** Runs in progress. */
-  public int running() {
+  int running() {
     return runs.size();
   }
 
-  /** Runs whose handler ignored its interrupt. */
+  /** Threads that have ignored their interrupt and are still alive. */
   public int abandoned() {
-    return abandoned.get();
-  }
-
-  /** Threads of such runs that are still alive. */
-  public int abandonedAlive() {
-    return Math.max(0, abandonedAlive.get());
+    return Math.max(0, abandoned.get());
   }
 
   @Override
@@ -172,7 +166,7 @@ public final class HandlerRunner implements JobRunner {
       // An interrupt that came too late must not reach the listener's queue.
       Thread.interrupted();
       if (!finish(run, ending)) {
-        abandonedAlive.decrementAndGet();
+        abandoned.decrementAndGet();
       }
     }
   }
@@ -192,11 +186,11 @@ public final class HandlerRunner implements JobRunner {
     if (closed) {
       return Optional.of(SHUTTING_DOWN);
     }
-    if (!concurrency.containsKey(type)) {
+    if (!enabled.contains(type)) {
       return Optional.of(
           Failure.transientFailure(FailureCode.WORK_FAILED, type + " is not done by this worker"));
     }
-    int stuck = abandonedAlive.get();
+    int stuck = abandoned.get();
     return stuck < config.abandonedMax()
         ? Optional.empty()
         : Optional.of(
@@ -209,15 +203,12 @@ public final class HandlerRunner implements JobRunner {
     if (!ShareFormat.isShare(run.payload())) {
       return guarded(run, type, () -> result(run, type, handler));
     }
-    ShareRunner.Step step =
-        item -> {
-          RunResult ending = guarded(run, type, () -> result(item, type, handler));
-          if (run.isCancelled()) {
-            throw new InterruptedException("the share was stopped");
-          }
-          return ending;
-        };
-    return guarded(run, type, () -> new ShareRunner(run, config.resultSizeMax(), step).work());
+    ShareRunner share =
+        new ShareRunner(
+            run,
+            config.resultSizeMax(),
+            item -> guarded(run, type, () -> result(item, type, handler)));
+    return guarded(run, type, share::work);
   }
 
   private Content result(RunContext job, WorkType type, WorkHandler handler)
@@ -290,8 +281,8 @@ public final class HandlerRunner implements JobRunner {
 
   private void abandon(HandlerRun run) {
     // Counted before the end is reported.
-    abandoned.incrementAndGet();
-    int alive = abandonedAlive.incrementAndGet();
+
+    int alive = abandoned.incrementAndGet();
     if (finish(run, new RunResult.Failed(CANCELLED))) {
       LOG.warn(
           "The handler of {} ignored its interrupt for {}. Its thread is abandoned; {} such threads"
@@ -300,8 +291,8 @@ public final class HandlerRunner implements JobRunner {
           config.stopGrace(),
           alive);
     } else {
+
       abandoned.decrementAndGet();
-      abandonedAlive.decrementAndGet();
     }
   }
 

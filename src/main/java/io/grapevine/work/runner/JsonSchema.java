@@ -116,7 +116,7 @@ public final class JsonSchema {
     try {
       return schema.validate(tree, JsonSchema::limit).stream()
           .limit(ERRORS_MAX)
-          .map(error -> new PayloadError(pointer(error), sentence(error)))
+          .map(error -> new PayloadError(pointer(error), shortened(error.getMessage())))
           .distinct()
           .toList();
     } catch (ValidationLimitExceededException tooMuch) {
@@ -150,10 +150,6 @@ public final class JsonSchema {
             ? error.getInstanceLocation()
             : error.getInstanceLocation().append(member))
         .toString();
-  }
-
-  private static String sentence(Error error) {
-    return shortened(error.getMessage());
   }
 
   private static String shortened(String text) {

@@ -12,8 +12,8 @@ import java.util.Arrays;
 
 /** The result of a run that its handler writes piece by piece. For the thread of the handler. */
 abstract sealed class RunOutput extends OutputStream {
-  private final String mediaType;
-  private long size;
+  final String mediaType;
+  long size;
 
   private RunOutput(String mediaType) {
     this.mediaType = mediaType;
@@ -30,14 +30,6 @@ abstract sealed class RunOutput extends OutputStream {
   /** Whether more was written than a result may have. */
   boolean isTooLarge() {
     return false;
-  }
-
-  long size() {
-    return size;
-  }
-
-  String mediaType() {
-    return mediaType;
   }
 
   abstract void add(byte[] source, int offset, int length) throws IOException;
@@ -71,7 +63,7 @@ abstract sealed class RunOutput extends OutputStream {
         for (int from = offset; from < end; from += RunListener.PIECE_MAX) {
           byte[] piece =
               Arrays.copyOfRange(source, from, Math.min(end, from + RunListener.PIECE_MAX));
-          listener.written(assignment, mediaType(), Bytes.wrap(piece));
+          listener.written(assignment, mediaType, Bytes.wrap(piece));
         }
       } catch (InterruptedException stopped) {
         Thread.currentThread().interrupt();
@@ -81,12 +73,12 @@ abstract sealed class RunOutput extends OutputStream {
 
     @Override
     long sent() {
-      return size();
+      return size;
     }
 
     @Override
     Content rest() {
-      return Content.of(mediaType(), new byte[0]);
+      return Content.of(mediaType, new byte[0]);
     }
   }
 
@@ -110,12 +102,12 @@ abstract sealed class RunOutput extends OutputStream {
 
     @Override
     boolean isTooLarge() {
-      return size() > sizeMax;
+      return size > sizeMax;
     }
 
     @Override
     Content rest() {
-      return Content.of(mediaType(), content.toByteArray());
+      return Content.of(mediaType, content.toByteArray());
     }
   }
 }

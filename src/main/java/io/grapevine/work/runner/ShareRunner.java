@@ -9,6 +9,7 @@ import io.grapevine.work.WorkException;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * Runs the handler for each item of a share (a part of a batch), one after the other in one slot. A
@@ -21,19 +22,14 @@ final class ShareRunner {
 
   private final HandlerRun run;
   private final int roomMax;
-  private final Step step;
+  private final Function<RunContext, RunResult> step;
   private final ByteArrayOutputStream lines = new ByteArrayOutputStream();
-
-  /** Runs the handler for one item. */
-  interface Step {
-    /** How the item ended, as if it were a job. */
-    RunResult work(ItemContext item) throws InterruptedException;
-  }
 
   /**
    * @param roomMax most bytes of results
+   * @param step runs the handler for one item, as if it were a job
    */
-  ShareRunner(HandlerRun run, int roomMax, Step step) {
+  ShareRunner(HandlerRun run, int roomMax, Function<RunContext, RunResult> step) {
     this.run = run;
     this.roomMax = roomMax;
     this.step = step;
@@ -49,7 +45,7 @@ final class ShareRunner {
     List<BatchItem> items = items();
     int done = 0;
     for (BatchItem item : items) {
-      if (done > 0 && (isTimeUp() || lines.size() > roomMax / 2)) {
+      if (done > 0 && (run.elapsed().compareTo(SLICE) > 0 || lines.size() > roomMax / 2)) {
         add(ItemResult.deferred(item.number(), Duration.ZERO));
         continue;
       }
@@ -71,13 +67,9 @@ final class ShareRunner {
     }
   }
 
-  private boolean isTimeUp() {
-    return run.elapsed().compareTo(SLICE) > 0;
-  }
-
-  private ItemResult outcomeOf(BatchItem item) throws InterruptedException {
+  private ItemResult outcomeOf(BatchItem item) {
     ItemContext context = new ItemContext(run, item, roomMax);
-    RunResult ending = step.work(context);
+    RunResult ending = step.apply(context);
     Duration pause = context.pause();
     return switch (ending) {
       case RunResult.Completed done -> result(item, done.result());

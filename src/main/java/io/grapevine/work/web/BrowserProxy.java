@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.hc.core5.io.Closer;
 
 /**
  * A SOCKS 5 proxy (RFC 1928) on loopback, through which a browser reaches only what this worker may
@@ -134,22 +135,14 @@ final class BrowserProxy implements Closeable {
       }
       to.shutdownOutput();
     } catch (IOException broken) {
-      closeQuietly(from);
-      closeQuietly(to);
-    }
-  }
-
-  private static void closeQuietly(Closeable socket) {
-    try {
-      socket.close();
-    } catch (IOException ignored) {
-      // Nothing can be lost.
+      Closer.closeQuietly(from);
+      Closer.closeQuietly(to);
     }
   }
 
   @Override
   public void close() {
-    closeQuietly(server);
-    open.forEach(BrowserProxy::closeQuietly);
+    Closer.closeQuietly(server);
+    open.forEach(Closer::closeQuietly);
   }
 }

@@ -1,12 +1,17 @@
 package io.grapevine.work.web;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.grapevine.work.web.page.Body;
 import io.grapevine.work.web.page.DocumentKind;
+import io.grapevine.work.web.page.DocumentReader;
 import io.grapevine.work.web.page.FeedEntry;
 import io.grapevine.work.web.page.HtmlContent;
+import io.grapevine.work.web.page.PlainText;
 import io.grapevine.work.web.page.Relation;
+import io.grapevine.work.web.page.WebDocument;
 import java.util.List;
 import java.util.Map;
+import org.apache.hc.core5.http.HttpHeaders;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -63,4 +68,47 @@ record ScrapedPage(
     boolean needsScripts,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) String etag,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<FeedEntry> entries,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable JsonNode json) {}
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable JsonNode json) {
+  private static final int HEADER_LENGTH_MAX = 2_000;
+
+  /** Reads the page that was fetched for a URL. */
+  static ScrapedPage read(String url, FetchedPage page, HtmlContent.Limits limits)
+      throws InterruptedException {
+    String address = page.address().toString();
+    WebDocument document =
+        new DocumentReader(address, page.type(), limits)
+            .read(new Body(page.body().array(), page.truncated()));
+    HtmlContent content = document.content();
+    return new ScrapedPage(
+        url,
+        address,
+        page.statusCode(),
+        header(page, HttpHeaders.CONTENT_TYPE),
+        document.kind(),
+        page.size(),
+        document.truncated(),
+        content.title(),
+        content.language().isEmpty()
+            ? header(page, HttpHeaders.CONTENT_LANGUAGE)
+            : content.language(),
+        content.description(),
+        content.authors(),
+        content.published(),
+        content.metadata(),
+        content.headings(),
+        document.text(),
+        document.kind() == DocumentKind.MARKDOWN ? document.text() : content.markdown(),
+        content.links(),
+        content.images(),
+        content.relations(),
+        content.structuredData(),
+        content.needsScripts(),
+        header(page, HttpHeaders.ETAG),
+        document.entries(),
+        document.json());
+  }
+
+  private static String header(FetchedPage page, String name) {
+    return PlainText.shorten(page.header(name), HEADER_LENGTH_MAX);
+  }
+}

@@ -75,7 +75,7 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
       """;
 
   private final PageFetcher fetcher;
-  private final PageReader reader;
+  private final ScrapeConfig config;
   private final Readiness readiness;
 
   /**
@@ -90,7 +90,7 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
       Supplier<Set<InetAddress>> own,
       SharedPace pace) {
     this.fetcher = new PageFetcher(config, resolver, tls, own, pace);
-    this.reader = new PageReader(config);
+    this.config = config;
     this.readiness =
         fetcher.renders()
             ? new Readiness(null, Attributes.of(Map.of("browser", "chromium")))
@@ -138,7 +138,7 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
     job.progress(0, "fetching " + request.url());
     FetchedPage page = fetcher.fetch(request, job);
     job.progress(80, "reading " + page.body().size() + " bytes");
-    ScrapedPage read = reader.read(request.url(), page);
+    ScrapedPage read = ScrapedPage.read(request.url(), page, config.limits());
     fetcher.checkRefusal(
         page, PlainText.shorten((read.title() + " " + read.text()).strip(), SEEN_LENGTH_MAX));
     return WorkResult.json(read);

@@ -12,7 +12,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.Load;
 import io.grapevine.job.OutcomeEnvelope;
-import io.grapevine.job.SignedOutcome;
 import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.RestTest;

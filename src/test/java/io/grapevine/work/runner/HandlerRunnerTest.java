@@ -406,9 +406,9 @@ class HandlerRunnerTest {
     runner.stop(FIRST);
     assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
     assertThat(runner.abandoned()).isEqualTo(1);
-    assertThat(runner.abandonedAlive()).isEqualTo(1);
+
     release.countDown();
-    await().until(() -> runner.abandonedAlive() == 0);
+    await().until(() -> runner.abandoned() == 0);
     assertThat(heard.unexpectedEndings()).isZero();
   }
 

@@ -51,16 +51,13 @@ final class Inflation {
   /** Inflates all members of gzip; other bytes behind them are ignored, as browsers do. */
   private static Body members(byte[] in, int sizeMax) {
     Inflation inflation = new Inflation(in, sizeMax);
-    Inflater inflater = new Inflater(true);
     boolean complete = true;
-    try {
+    try (Inflater inflater = new Inflater(true)) {
       for (int start = 0; complete && isMember(in, start); ) {
         inflater.reset();
         complete = inflation.run(inflater, inflation.contentStart(start));
         start = in.length - inflater.getRemaining() + GZIP_TRAILER_SIZE;
       }
-    } finally {
-      inflater.end();
     }
     return new Body(inflation.out.toByteArray(), !complete);
   }
@@ -71,12 +68,9 @@ final class Inflation {
             && (in[0] & 0x0F) == METHOD_DEFLATE
             && (((in[0] & 0xFF) << 8) | (in[1] & 0xFF)) % 31 == 0;
     Inflation inflation = new Inflation(in, sizeMax);
-    Inflater inflater = new Inflater(!isZlib);
-    try {
+    try (Inflater inflater = new Inflater(!isZlib)) {
       boolean complete = inflation.run(inflater, 0);
       return new Body(inflation.out.toByteArray(), !complete);
-    } finally {
-      inflater.end();
     }
   }
 

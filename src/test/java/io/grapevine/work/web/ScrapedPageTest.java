@@ -7,7 +7,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Bytes;
-import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.HttpUrl;
@@ -26,18 +25,18 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class PageReaderTest {
+class ScrapedPageTest {
   private static final String URL = "http://h.example/a/b";
 
-  private final PageReader reader = new PageReader(ScrapeConfig.DEFAULT);
+  private final HtmlContent.Limits limits = ScrapeConfig.DEFAULT.limits();
 
   private ScrapedPage read(String contentType, byte[] body) throws Exception {
-    return read(reader, contentType, body);
+    return read(limits, contentType, body);
   }
 
-  private static ScrapedPage read(PageReader reader, String contentType, byte[] body)
+  private static ScrapedPage read(HtmlContent.Limits limits, String contentType, byte[] body)
       throws Exception {
-    return reader.read(URL, page(Map.of("Content-Type", contentType), body));
+    return ScrapedPage.read(URL, page(Map.of("Content-Type", contentType), body), limits);
   }
 
   private static FetchedPage page(Map<String, String> headers, byte[] body) throws WorkException {
@@ -161,16 +160,14 @@ class PageReaderTest {
   void languageOfTheHeaderIsTheFallback() throws Exception {
     FetchedPage page =
         page(Map.of("content-type", "text/html", "content-language", "de"), new byte[0]);
-    assertThat(reader.read(URL, page).language()).isEqualTo("de");
+    assertThat(ScrapedPage.read(URL, page, limits).language()).isEqualTo("de");
     assertThat(html("<html xml:lang=fr>").language()).isEqualTo("fr");
     assertThat(html("<meta http-equiv=Content-Language content=it>").language()).isEqualTo("it");
   }
 
   @Test
   void collectedPartsAreLimited() throws Exception {
-    PageReader narrow =
-        new PageReader(
-            Records.with(ScrapeConfig.DEFAULT, Map.of("limits", new HtmlContent.Limits(5, 2, 1))));
+    HtmlContent.Limits narrow = new HtmlContent.Limits(5, 2, 1);
     byte[] two = "<p>12345</p><a href=1>x</a><a href=2>x</a><img src=1>".getBytes(UTF_8);
     assertThat(read(narrow, "text/html", two).text()).isEqualTo("12345");
     assertThat(read(narrow, "text/html", two).links()).hasSize(2);
