@@ -29,19 +29,19 @@ public interface JobJournal extends AutoCloseable {
    *
    * @param key absent if the client gave none
    * @param isFollowed whether the award follows at once: then both can become durable together
-   * @return completed when the job is durable and can be read; failed with {@link JournalException}
-   *     when it cannot be kept
+   * @return accepted when the job is durable and can be read; repeated or a conflict if the key is
+   *     known; failed with {@link JournalException} when it cannot be kept
    */
-  CompletableFuture<Admission> admit(
+  CompletableFuture<Submission> admit(
       JobEvent.Submitted event, @Nullable Key key, boolean isFollowed);
 
   /** Adds a new job whose award does not follow at once. */
-  default CompletableFuture<Admission> admit(JobEvent.Submitted event, @Nullable Key key) {
+  default CompletableFuture<Submission> admit(JobEvent.Submitted event, @Nullable Key key) {
     return admit(event, key, false);
   }
 
   /** The answer of {@link #admit} for a request with this key, if the key was used before. */
-  Optional<Admission> recall(Key key);
+  Optional<Submission> recall(Key key);
 
   /**
    * Adds an entry to a job's history. Never waits. Entries of one job are kept in the order in
@@ -158,16 +158,4 @@ public interface JobJournal extends AutoCloseable {
    *     has the same key
    */
   record Key(String value, Digest fingerprint) {}
-
-  /** The answer to a new job. */
-  sealed interface Admission {
-    /** The job is in the journal. */
-    record Admitted(Job job) implements Admission {}
-
-    /** The key was used before for the same request. */
-    record Repeated(Job job) implements Admission {}
-
-    /** The key was used before for another request. */
-    record Conflict(JobId existing) implements Admission {}
-  }
 }

@@ -1,6 +1,7 @@
 package io.grapevine.coordination.journal;
 
 import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.Submission;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.scheduler.SchedulerEffect;
@@ -59,16 +60,15 @@ public final class JournalWriter {
    * @param isFollowed whether the award is written next
    * @return the journal's answer, which the scheduler gets first
    */
-  public CompletableFuture<JobJournal.Admission> admit(
+  public CompletableFuture<Submission> admit(
       long write, JobEvent.Submitted entry, JobJournal.@Nullable Key key, boolean isFollowed) {
-    CompletableFuture<JobJournal.Admission> written =
-        attempt(() -> journal.admit(entry, key, isFollowed));
+    CompletableFuture<Submission> written = attempt(() -> journal.admit(entry, key, isFollowed));
     Consumer<SchedulerEvent> receiver = receiver(written);
     return written.whenComplete(
         (admission, failure) -> {
           if (failure != null) {
             receiver.accept(new SchedulerEvent.StoreFailed(entry.job(), write));
-          } else if (admission instanceof JobJournal.Admission.Admitted) {
+          } else if (admission instanceof Submission.Accepted) {
             receiver.accept(new SchedulerEvent.Stored(entry.job(), write));
           } else {
             receiver.accept(new SchedulerEvent.Duplicate(entry.job()));

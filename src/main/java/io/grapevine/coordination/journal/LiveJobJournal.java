@@ -3,6 +3,7 @@ package io.grapevine.coordination.journal;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
 import io.grapevine.job.ContentRange;
 import io.grapevine.job.Job;
@@ -49,18 +50,18 @@ public final class LiveJobJournal implements JobJournal {
   }
 
   @Override
-  public CompletableFuture<Admission> admit(
+  public CompletableFuture<Submission> admit(
       JobEvent.Submitted event, @Nullable Key key, boolean isFollowed) {
     if (!event.spec().isLive()) {
       return lasting.admit(event, key, isFollowed);
     }
     JobInMemory job = new JobInMemory(event);
     live.put(event.job(), job);
-    return CompletableFuture.completedFuture(new Admission.Admitted(job.job()));
+    return CompletableFuture.completedFuture(new Submission.Accepted(job.job()));
   }
 
   @Override
-  public Optional<Admission> recall(Key key) {
+  public Optional<Submission> recall(Key key) {
     return lasting.recall(key);
   }
 

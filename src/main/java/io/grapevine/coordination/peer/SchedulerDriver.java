@@ -150,7 +150,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   /** The answer for a key that was used before; empty if it is new. Waits for the journal. */
   Optional<Submission> recall(JobJournal.Key key) {
     try {
-      Optional<Submission> earlier = journal.recall(key).map(SchedulerDriver::answer);
+      Optional<Submission> earlier = journal.recall(key);
       if (earlier.orElse(null) instanceof Submission.Repeated(Job job)
           && !job.status().isFinal()
           && job.requester().equals(config.self())) {
@@ -161,15 +161,6 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     } catch (JournalException _) {
       return Optional.of(new Submission.StorageUnavailable(JobQueueLimits.RETRY_AFTER_MIN));
     }
-  }
-
-  /** The answer to the client for an answer of the journal. */
-  private static Submission answer(JobJournal.Admission admission) {
-    return switch (admission) {
-      case JobJournal.Admission.Admitted(Job job) -> new Submission.Accepted(job);
-      case JobJournal.Admission.Repeated(Job job) -> new Submission.Repeated(job);
-      case JobJournal.Admission.Conflict(JobId existing) -> new Submission.KeyConflict(existing);
-    };
   }
 
   /** Posts an event for the scheduler; false if the loop is stopped. For any thread. */
@@ -318,7 +309,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
                       .answer()
                       .complete(
                           failure == null
-                              ? answer(admission)
+                              ? admission
                               : new Submission.StorageUnavailable(JobQueueLimits.RETRY_AFTER_MIN)));
     }
   }

@@ -41,6 +41,7 @@ import org.springframework.web.bind.annotation.RestController;
 @RequestMapping(produces = MediaType.APPLICATION_JSON_VALUE)
 public final class BatchController {
   static final String PATH = "/api/v1/batches";
+  static final String CRAWLS = "/api/v1/crawls";
 
   private final CoordinationService service;
   private final BatchService batches;
@@ -76,7 +77,27 @@ public final class BatchController {
         batch, request.getContextPath() + PATH, prefer, this::view, this::bare);
   }
 
-  @GetMapping({PATH + "/{id}", CrawlController.PATH + "/{id}"})
+  @PostMapping(
+      path = CRAWLS,
+      consumes = {MediaType.APPLICATION_JSON_VALUE, MediaType.TEXT_PLAIN_VALUE})
+  ResponseEntity<BatchView> submitCrawl(
+      HttpServletRequest request,
+      @RequestBody(required = false) byte @Nullable [] body,
+      @RequestHeader("Idempotency-Key") @Nullable String idempotencyKey,
+      @RequestHeader("Prefer") @Nullable String prefer) {
+    return submissions.submit(
+        reader.crawl(
+            request,
+            body == null ? new byte[0] : body,
+            submissions.client(request),
+            Parameters.idempotencyKey(idempotencyKey)),
+        request.getContextPath() + CRAWLS,
+        prefer,
+        this::view,
+        this::bare);
+  }
+
+  @GetMapping({PATH + "/{id}", CRAWLS + "/{id}"})
   BatchView find(@PathVariable String id) {
     return view(batch(id));
   }
@@ -92,7 +113,7 @@ public final class BatchController {
     return new Page.Batches(page.jobs().stream().map(this::view).toList(), Views.text(page.next()));
   }
 
-  @PostMapping({PATH + "/{id}/cancel", CrawlController.PATH + "/{id}/cancel"})
+  @PostMapping({PATH + "/{id}/cancel", CRAWLS + "/{id}/cancel"})
   @ResponseStatus(HttpStatus.ACCEPTED)
   BatchView cancel(@PathVariable String id) {
     return view(submissions.cancel(batch(id).id()).orElseThrow(() -> Parameters.batchNotFound(id)));

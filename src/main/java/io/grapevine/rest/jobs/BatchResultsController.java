@@ -46,7 +46,7 @@ public final class BatchResultsController {
   }
 
   @GetMapping(
-      path = {BatchController.PATH + "/{id}/results", CrawlController.PATH + "/{id}/results"},
+      path = {BatchController.PATH + "/{id}/results", BatchController.CRAWLS + "/{id}/results"},
       produces = ShareFormat.ITEMS_MEDIA_TYPE)
   void results(
       @PathVariable String id,

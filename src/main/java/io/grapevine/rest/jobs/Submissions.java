@@ -91,20 +91,7 @@ public final class Submissions {
    * @throws ProblemException if it is not accepted
    */
   public Job accept(JobRequest request) {
-    return accepted(request, service.submit(request));
-  }
-
-  private Job awaited(Job job, Duration limit) {
-    try {
-      return service.await(job.id(), limit).orElse(job);
-    } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-      return job;
-    }
-  }
-
-  private static Job accepted(JobRequest request, Submission submission) {
-    return switch (submission) {
+    return switch (service.submit(request)) {
       case Submission.Accepted(Job job) -> job;
       case Submission.Repeated(Job job) -> job;
       case Submission.KeyConflict conflict ->
@@ -139,6 +126,15 @@ public final class Submissions {
           throw ProblemException.temporary(
               ProblemType.NOT_ACCEPTING, not.detail(), not.retryAfter());
     };
+  }
+
+  private Job awaited(Job job, Duration limit) {
+    try {
+      return service.await(job.id(), limit).orElse(job);
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      return job;
+    }
   }
 
   /**

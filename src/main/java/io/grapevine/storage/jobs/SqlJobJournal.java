@@ -4,6 +4,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
 import io.grapevine.job.ContentRange;
 import io.grapevine.job.Job;
@@ -94,7 +95,7 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   @Override
-  public CompletableFuture<Admission> admit(
+  public CompletableFuture<Submission> admit(
       JobEvent.Submitted event, @Nullable Key key, boolean isFollowed) {
     String encoded = EventCodec.encode(event);
     if (key == null) {
@@ -102,7 +103,7 @@ public final class SqlJobJournal implements JobJournal {
     }
     CompletableFuture<Void> done = new CompletableFuture<>();
     CompletableFuture<Void> earlier = keys.putIfAbsent(key.value(), done);
-    CompletableFuture<Admission> admission =
+    CompletableFuture<Submission> admission =
         earlier != null
             ? earlier.thenCompose(_ -> CompletableFuture.failedFuture(new KeyTakenException()))
             : insert(event, encoded, key, isFollowed)
@@ -120,13 +121,13 @@ public final class SqlJobJournal implements JobJournal {
         Thread::startVirtualThread);
   }
 
-  private Admission earlierAdmission(Key key) {
+  private Submission earlierAdmission(Key key) {
     return recall(key)
         .orElseThrow(
             () -> new JournalException("the job of this idempotency key is being removed"));
   }
 
-  private CompletableFuture<Admission> insert(
+  private CompletableFuture<Submission> insert(
       JobEvent.Submitted event, String encoded, @Nullable Key key, boolean isFollowed) {
     UnfinishedJob job = UnfinishedJob.submitted(event);
     Write write =
@@ -152,7 +153,7 @@ public final class SqlJobJournal implements JobJournal {
                 }
               })
           .orTimeout(WRITE_LIMIT.toSeconds(), TimeUnit.SECONDS)
-          .<Admission>thenApply(_ -> new Admission.Admitted(Job.submitted(event)))
+          .<Submission>thenApply(_ -> new Submission.Accepted(Job.submitted(event)))
           .exceptionallyCompose(
               failure -> {
                 RuntimeException cause = journalException(failure);
@@ -238,15 +239,15 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   @Override
-  public Optional<Admission> recall(Key key) {
+  public Optional<Submission> recall(Key key) {
     Optional<KeyUse> use = read(() -> tables.keyUse(key.value()));
     if (use.isEmpty()) {
       return Optional.empty();
     }
     JobId job = use.get().job();
     return use.get().key().equals(key)
-        ? find(job).map(Admission.Repeated::new)
-        : Optional.of(new Admission.Conflict(job));
+        ? find(job).map(Submission.Repeated::new)
+        : Optional.of(new Submission.KeyConflict(job));
   }
 
   /** An unfinished job that the database has. */

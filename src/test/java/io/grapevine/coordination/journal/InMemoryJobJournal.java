@@ -4,6 +4,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -30,11 +31,11 @@ public final class InMemoryJobJournal implements JobJournal {
   private final Map<String, KeyUse> keys = new HashMap<>();
 
   @Override
-  public CompletableFuture<Admission> admit(
+  public CompletableFuture<Submission> admit(
       JobEvent.Submitted event, @Nullable Key key, boolean isFollowed) {
     lock.lock();
     try {
-      Optional<Admission> earlier = key == null ? Optional.empty() : recall(key);
+      Optional<Submission> earlier = key == null ? Optional.empty() : recall(key);
       if (earlier.isPresent()) {
         return CompletableFuture.completedFuture(earlier.get());
       }
@@ -47,14 +48,14 @@ public final class InMemoryJobJournal implements JobJournal {
         keys.put(key.value(), new KeyUse(key, event.job()));
       }
 
-      return CompletableFuture.completedFuture(new Admission.Admitted(file.job()));
+      return CompletableFuture.completedFuture(new Submission.Accepted(file.job()));
     } finally {
       lock.unlock();
     }
   }
 
   @Override
-  public Optional<Admission> recall(Key key) {
+  public Optional<Submission> recall(Key key) {
     lock.lock();
     try {
       KeyUse use = keys.get(key.value());
@@ -64,8 +65,8 @@ public final class InMemoryJobJournal implements JobJournal {
       }
       return Optional.of(
           use.key().equals(key)
-              ? new Admission.Repeated(file.job())
-              : new Admission.Conflict(use.job()));
+              ? new Submission.Repeated(file.job())
+              : new Submission.KeyConflict(use.job()));
     } finally {
       lock.unlock();
     }

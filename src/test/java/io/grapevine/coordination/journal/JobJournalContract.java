@@ -13,10 +13,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.JobJournal.Admission;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.ContentRange;
@@ -61,7 +61,7 @@ public abstract class JobJournalContract {
   @Test
   void admittedJobIsFound() {
     assertThat(journal.admit(submitted(1), null).join())
-        .isEqualTo(new Admission.Admitted(Job.submitted(submitted(1))));
+        .isEqualTo(new Submission.Accepted(Job.submitted(submitted(1))));
     assertThat(journal.find(job(1))).contains(Job.submitted(submitted(1)));
     assertThat(journal.history(job(1))).containsExactly(submitted(1));
     assertThat(journal.result(job(1))).isEmpty();
@@ -115,8 +115,8 @@ public abstract class JobJournalContract {
     assertThat(journal.recall(KEY)).isEmpty();
     journal.admit(submitted(1), KEY).join();
     Job first = journal.find(job(1)).orElseThrow();
-    assertThat(journal.recall(KEY)).contains(new Admission.Repeated(first));
-    assertThat(journal.admit(submitted(2), KEY).join()).isEqualTo(new Admission.Repeated(first));
+    assertThat(journal.recall(KEY)).contains(new Submission.Repeated(first));
+    assertThat(journal.admit(submitted(2), KEY).join()).isEqualTo(new Submission.Repeated(first));
     assertThat(journal.find(job(2))).isEmpty();
   }
 
@@ -124,25 +124,26 @@ public abstract class JobJournalContract {
   void sameKeyWithAnotherRequestIsAConflict() {
     journal.admit(submitted(1), KEY).join();
     JobJournal.Key other = new JobJournal.Key(KEY.value(), Digest.of(new byte[] {2}));
-    assertThat(journal.recall(other)).contains(new Admission.Conflict(job(1)));
-    assertThat(journal.admit(submitted(2), other).join()).isEqualTo(new Admission.Conflict(job(1)));
+    assertThat(journal.recall(other)).contains(new Submission.KeyConflict(job(1)));
+    assertThat(journal.admit(submitted(2), other).join())
+        .isEqualTo(new Submission.KeyConflict(job(1)));
     assertThat(journal.find(job(2))).isEmpty();
   }
 
   @Test
   void oneOfManyConcurrentRequestsWithOneKeyIsAdmitted() throws Exception {
-    List<Callable<Admission>> racers = new ArrayList<>();
+    List<Callable<Submission>> racers = new ArrayList<>();
     for (int i = 0; i < 16; i++) {
       int number = i;
       racers.add(() -> journal.admit(submitted(number), KEY).join());
     }
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      List<Admission> answers = new ArrayList<>();
+      List<Submission> answers = new ArrayList<>();
       for (var answer : threads.invokeAll(racers)) {
         answers.add(answer.get());
       }
-      assertThat(answers).filteredOn(Admission.Admitted.class::isInstance).hasSize(1);
-      assertThat(answers).filteredOn(Admission.Repeated.class::isInstance).hasSize(15);
+      assertThat(answers).filteredOn(Submission.Accepted.class::isInstance).hasSize(1);
+      assertThat(answers).filteredOn(Submission.Repeated.class::isInstance).hasSize(15);
     }
   }
 

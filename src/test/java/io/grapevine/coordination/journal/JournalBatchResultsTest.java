@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.Submission;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Bytes;
@@ -110,7 +111,7 @@ class JournalBatchResultsTest {
     JobSpec spec =
         new JobSpec(id, CoordinationSamples.ECHO, payload, JobSamples.OPTIONS, BATCH, null);
     JobEvent.Submitted submitted = new JobEvent.Submitted(id, T0, spec, CoordinationSamples.SELF);
-    return ((JobJournal.Admission.Admitted) journal.admit(submitted, null).join()).job();
+    return ((Submission.Accepted) journal.admit(submitted, null).join()).job();
   }
 
   private void conclude(Outcome outcome, @Nullable Content result) {

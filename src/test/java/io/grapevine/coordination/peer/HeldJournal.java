@@ -4,6 +4,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -130,7 +131,7 @@ final class HeldJournal implements JobJournal {
   }
 
   @Override
-  public synchronized CompletableFuture<Admission> admit(
+  public synchronized CompletableFuture<Submission> admit(
       JobEvent.Submitted event, @Nullable Key key, boolean isFollowed) {
     if (admissions == Admissions.WAIT) {
       return nextAdmissions().thenCompose(_ -> admit(event, key, isFollowed));
@@ -139,14 +140,14 @@ final class HeldJournal implements JobJournal {
       return CompletableFuture.failedFuture(new JournalException("the disk is full"));
     }
     admitted.add(event.job());
-    CompletableFuture<Admission> admission = kept.admit(event, key, isFollowed);
+    CompletableFuture<Submission> admission = kept.admit(event, key, isFollowed);
     return admissions == Admissions.FAIL_THOUGH_KEPT
         ? CompletableFuture.failedFuture(new JournalException("the database fell silent"))
         : admission;
   }
 
   @Override
-  public Optional<Admission> recall(Key key) {
+  public Optional<Submission> recall(Key key) {
     return kept.recall(key);
   }
 

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.JobJournal.Admission;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.Submission;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JobEvent;
 import io.grapevine.storage.sql.Database;
@@ -61,7 +61,7 @@ class BrokenConnectionTest {
       JobJournal.Key key = new JobJournal.Key("k" + number, Digest.of(new byte[] {1}));
       unreliable.breakNext(fault, 1);
       assertThat(journal.admit(submitted(number), key).join())
-          .isInstanceOf(Admission.Admitted.class);
+          .isInstanceOf(Submission.Accepted.class);
       List<JobEvent> expected = new ArrayList<>(List.of(submitted(number)));
       for (JobEvent event : StoredJobs.success(number, content("done"))) {
         unreliable.breakNext(fault, 1);
@@ -118,7 +118,7 @@ class BrokenConnectionTest {
         .hasCauseInstanceOf(JournalException.class);
     unreliable.mend();
     assertThat(journal.recall(KEY)).isEmpty();
-    assertThat(journal.admit(submitted(2), KEY).join()).isInstanceOf(Admission.Admitted.class);
+    assertThat(journal.admit(submitted(2), KEY).join()).isInstanceOf(Submission.Accepted.class);
     assertThat(journal.find(job(1))).isEmpty();
   }
 }

@@ -11,6 +11,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
@@ -75,8 +76,7 @@ abstract class MigrationContract {
           .extracting(Job::id)
           .containsExactly(job(8));
       assertThat(journal.recall(new JobJournal.Key("order 9", Digest.of(new byte[] {1}))))
-          .hasValueSatisfying(
-              answer -> assertThat(answer).isInstanceOf(JobJournal.Admission.Repeated.class));
+          .hasValueSatisfying(answer -> assertThat(answer).isInstanceOf(Submission.Repeated.class));
       journal.append(refused(1), null).join();
       assertThat(journal.find(job(1)).map(Job::status)).contains(JobStatus.REFUSED);
     }

@@ -9,10 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.JobJournal.Admission;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQuery.Scope;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.journal.JobJournalContract;
 import io.grapevine.job.Content;
 import io.grapevine.job.ContentRange;
@@ -73,7 +73,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     assertThat(second.result(job(1), 1, 2)).contains(ContentRange.of(result, 1, 2));
     assertThat(second.result(job(1), 99, 2)).contains(ContentRange.of(result, 99, 2));
     assertThat(second.history(job(1))).hasSize(later.size() + 1).endsWith(later.getLast());
-    assertThat(second.recall(key)).contains(new Admission.Repeated(before));
+    assertThat(second.recall(key)).contains(new Submission.Repeated(before));
     assertThat(second.unfinished()).isEmpty();
   }
 
