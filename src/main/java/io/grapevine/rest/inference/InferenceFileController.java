@@ -13,6 +13,7 @@ import io.grapevine.rest.Parameters;
 import io.grapevine.rest.inference.UploadedFiles.Upload;
 import io.grapevine.rest.jobs.BatchController;
 import io.grapevine.rest.jobs.BatchResultsController;
+import io.grapevine.rest.jobs.MappedResults;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
@@ -149,10 +150,8 @@ final class InferenceFileController {
       JobId batch = batch(kind, id).id();
       BatchResults lines =
           batches.results(batch, 0).orElseThrow(() -> Parameters.batchNotFound(id));
-      results.send(
-          new InferenceBatchOutput(lines, batch, customIds(batch), kind.equals(ERRORS)),
-          false,
-          response);
+      var output = new InferenceBatchOutput(batch, customIds(batch), kind.equals(ERRORS));
+      results.send(new MappedResults(lines, output::convert), false, response);
     }
   }
 

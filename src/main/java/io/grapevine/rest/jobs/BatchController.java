@@ -14,7 +14,7 @@ import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.BatchView;
-import io.grapevine.rest.model.Page;
+import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.Views;
 import io.grapevine.rest.model.WaitText;
 import io.grapevine.rest.problem.ProblemException;
@@ -103,14 +103,14 @@ public final class BatchController {
   }
 
   @GetMapping(PATH)
-  Page.Batches list(
+  PageView<BatchView> list(
       @RequestParam @Nullable String type,
       @RequestParam @Nullable String limit,
       @RequestParam @Nullable String cursor) {
     JobPage page =
         page(
             Parameters.workType(type), Parameters.jobId("cursor", cursor), Parameters.limit(limit));
-    return new Page.Batches(page.jobs().stream().map(this::view).toList(), Views.text(page.next()));
+    return new PageView<>(page.jobs().stream().map(this::view).toList(), Views.text(page.next()));
   }
 
   @PostMapping({PATH + "/{id}/cancel", CRAWLS + "/{id}/cancel"})

@@ -16,6 +16,7 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpMethod;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -32,6 +33,9 @@ public final class BatchResultsController {
 
   /** Longest wait for memory that other clients use. */
   private static final Duration WAIT_MAX = Duration.ofSeconds(20);
+
+  private static final Pattern FAILURE =
+      Pattern.compile("\\{\"item\":[0-9]+,(\"url\":\"[^\"]*\",)?\"failure\":");
 
   private final BatchService batches;
   private final Semaphore streams;
@@ -60,13 +64,23 @@ public final class BatchResultsController {
     send(
         JobId.parse(id)
             .flatMap(batch -> batches.results(batch, last))
-            .map(all -> failed ? new FailedItems(all) : all)
+            .map(all -> failed ? new MappedResults(all, BatchResultsController::ifFailed) : all)
             .orElseThrow(() -> Parameters.batchNotFound(id)),
         // Nothing is written to such a client, so its stream would not notice that it has left.
         follow && !request.getMethod().equals(HttpMethod.HEAD.name()),
         response);
   }
 
+  private static Optional<String> ifFailed(String line) {
+    return FAILURE.matcher(line).lookingAt() ? Optional.of(line) : Optional.empty();
+  }
+
+  /**
+   * Streams results to a client.
+   *
+   * @param follow whether to continue until the batch ends
+   * @throws ProblemException if too many clients read results
+   */
   public void send(BatchResults results, boolean follow, HttpServletResponse response)
       throws IOException, InterruptedException {
     if (!streams.tryAcquire()) {

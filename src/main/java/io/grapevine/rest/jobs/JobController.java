@@ -11,7 +11,7 @@ import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobView;
-import io.grapevine.rest.model.Page;
+import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.ResultView;
 import io.grapevine.rest.model.Views;
 import io.grapevine.rest.model.WaitText;
@@ -74,7 +74,7 @@ final class JobController {
   }
 
   @GetMapping
-  Page.Jobs list(
+  PageView<JobView> list(
       JobFilter filter,
       @RequestParam @Nullable String batch,
       @RequestParam @Nullable String submittedAfter,
@@ -98,7 +98,7 @@ final class JobController {
     pages.acquireUninterruptibly();
     try {
       JobPage page = service.list(query);
-      return new Page.Jobs(
+      return new PageView<>(
           page.jobs().stream()
               .filter(isFound)
               .map(job -> JobView.summary(job, service.names()))

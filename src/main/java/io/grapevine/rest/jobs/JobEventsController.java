@@ -6,7 +6,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.EventView;
-import io.grapevine.rest.model.Page;
+import io.grapevine.rest.model.PageView;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ final class JobEventsController {
   @GetMapping(
       path = JobController.PATH + "/{id}/events",
       produces = {MediaType.APPLICATION_JSON_VALUE, MediaType.TEXT_EVENT_STREAM_VALUE})
-  @Nullable ResponseEntity<Page.Events> events(
+  @Nullable ResponseEntity<PageView<EventView>> events(
       @PathVariable String id,
       @RequestHeader("Last-Event-ID") @Nullable String lastEventId,
       HttpServletRequest request,
@@ -56,7 +56,7 @@ final class JobEventsController {
       }
       return ResponseEntity.ok()
           .contentType(MediaType.APPLICATION_JSON)
-          .body(new Page.Events(views, null));
+          .body(new PageView<>(views, null));
     }
     int sent = Parameters.lastEventId(lastEventId);
     if (sent >= history.size() && history.getLast() instanceof JobEvent.Concluded) {

@@ -9,7 +9,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.inference.ModelDirectory;
 import io.grapevine.rest.model.NetworkView;
-import io.grapevine.rest.model.Page;
+import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.WorkTypeView;
 import io.grapevine.rest.model.WorkerView;
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class NetworkController {
   }
 
   @GetMapping("/workers")
-  Page.Workers workers(
+  PageView<WorkerView> workers(
       @RequestParam @Nullable String type,
       @RequestParam @Nullable String limit,
       @RequestParam @Nullable String cursor) {
@@ -55,7 +55,7 @@ final class NetworkController {
             .limit(most + 1L)
             .toList();
     List<KnownPeer> shown = found.subList(0, Math.min(most, found.size()));
-    return new Page.Workers(
+    return new PageView<>(
         shown.stream().map(peer -> WorkerView.of(peer, service.names())).toList(),
         found.size() > most ? shown.getLast().announcement().peer().toString() : null);
   }
@@ -69,8 +69,8 @@ final class NetworkController {
   }
 
   @GetMapping("/work-types")
-  Page.WorkTypes workTypes() {
-    return new Page.WorkTypes(
+  PageView<WorkTypeView> workTypes() {
+    return new PageView<>(
         service.catalog().all().stream()
             .map(models::suggestingModel)
             .map(WorkTypeView::of)

@@ -8,7 +8,7 @@ import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.WorkRole;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.OutcomeView;
-import io.grapevine.rest.model.Page;
+import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.Views;
 import io.grapevine.rest.model.WorkTotalView;
 import io.grapevine.rest.problem.ProblemException;
@@ -31,7 +31,7 @@ final class OutcomeController {
   }
 
   @GetMapping(path = "/api/v1/outcomes", produces = MediaType.APPLICATION_JSON_VALUE)
-  Page.Outcomes list(
+  PageView<OutcomeView> list(
       @RequestParam @Nullable String status,
       @RequestParam @Nullable String requester,
       @RequestParam @Nullable String worker,
@@ -51,7 +51,7 @@ final class OutcomeController {
                     Parameters.peer("worker", worker, service.names()),
                     Parameters.workType(type),
                     Parameters.instant("since", since)));
-    return new Page.Outcomes(
+    return new PageView<>(
         page.outcomes().stream().map(entry -> OutcomeView.of(entry, service.names())).toList(),
         Views.text(page.next()));
   }
@@ -71,13 +71,14 @@ final class OutcomeController {
   }
 
   @GetMapping(path = "/api/v1/outcomes/totals", produces = MediaType.APPLICATION_JSON_VALUE)
-  Page.WorkTotals totals(@RequestParam @Nullable String by, @RequestParam @Nullable String limit) {
+  PageView<WorkTotalView> totals(
+      @RequestParam @Nullable String by, @RequestParam @Nullable String limit) {
     List<WorkTotalView> items =
         service.ledger().totals(role(by)).stream()
             .limit(Parameters.limit(limit))
             .map(total -> WorkTotalView.of(total, service.names()))
             .toList();
-    return new Page.WorkTotals(items, null);
+    return new PageView<>(items, null);
   }
 
   private static WorkRole role(@Nullable String text) {

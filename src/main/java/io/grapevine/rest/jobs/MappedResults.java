@@ -6,22 +6,25 @@ import static java.util.stream.Collectors.joining;
 import io.grapevine.coordination.BatchResults;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.regex.Pattern;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
-/** The lines of those items of a batch that failed. */
-record FailedItems(BatchResults all) implements BatchResults {
-  private static final Pattern HEAD =
-      Pattern.compile("\\{\"item\":[0-9]+,(\"url\":\"[^\"]*\",)?\"failure\":");
+/**
+ * The results of a batch with each line replaced while it is read.
+ *
+ * @param mapping gives the new line without its line break; empty to leave the line out
+ */
+public record MappedResults(BatchResults all, Function<String, Optional<String>> mapping)
+    implements BatchResults {
 
   @Override
   public Optional<byte[]> next(Duration limit) throws InterruptedException {
-    return all.next(limit).map(FailedItems::failures);
+    return all.next(limit).map(this::map);
   }
 
-  private static byte[] failures(byte[] lines) {
-    return new String(lines, UTF_8)
-        .lines()
-        .filter(line -> HEAD.matcher(line).lookingAt())
+  private byte[] map(byte[] lines) {
+    return Stream.of(new String(lines, UTF_8).split("\n", -1))
+        .flatMap(line -> mapping.apply(line).stream())
         .map(line -> line + "\n")
         .collect(joining())
         .getBytes(UTF_8);
