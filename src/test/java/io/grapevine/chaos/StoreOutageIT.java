@@ -203,7 +203,6 @@ class StoreOutageIT {
       JsonNode over =
           await("outcome of job " + job + ", logs in " + directory)
               .atMost(PATIENCE)
-              .pollDelay(Duration.ZERO)
               .pollInterval(Duration.ofMillis(20))
               .until(
                   () -> read(first, "/api/v1/jobs/" + job),
@@ -233,7 +232,6 @@ class StoreOutageIT {
   private JsonNode read(ClusterPeer member, String path) {
     return await(path)
         .atMost(PATIENCE)
-        .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(20))
         .until(() -> clients.get(member, path), Optional::isPresent)
         .orElseThrow();

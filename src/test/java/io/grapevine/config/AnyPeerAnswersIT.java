@@ -16,9 +16,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -29,6 +33,8 @@ import tools.jackson.databind.json.JsonMapper;
  * Two whole peers, each with its own HTTP API and store; the one that is asked is not the
  * requester.
  */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class AnyPeerAnswersIT {
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -39,11 +45,11 @@ class AnyPeerAnswersIT {
 
   private final HttpClient client = HttpClient.newHttpClient();
   private final List<ConfigurableApplicationContext> peers = new ArrayList<>();
-  @TempDir Path data;
+  @TempDir private static Path data;
   private ConfigurableApplicationContext requester;
   private ConfigurableApplicationContext other;
 
-  @BeforeEach
+  @BeforeAll
   void startTwoPeers() {
     requester =
         start(
@@ -55,10 +61,10 @@ class AnyPeerAnswersIT {
             "other",
             "--server.servlet.context-path=/work",
             "--grapevine.network.bootstrap=" + address(requester));
-    await().atMost(PATIENCE).until(() -> get(other, "/api/v1/workers").path("items").size() == 2);
+    awaitKnownToOther(requester);
   }
 
-  @AfterEach
+  @AfterAll
   void stop() {
     peers.reversed().forEach(ConfigurableApplicationContext::close);
     client.close();
@@ -79,13 +85,14 @@ class AnyPeerAnswersIT {
   }
 
   @Test
+  @Order(Order.DEFAULT + 1) // Adds a peer.
   void jobsAreNotReadableByOtherPeersOfAnOpenNetwork() throws Exception {
     ConfigurableApplicationContext open =
         start(
             "open",
             "--grapevine.network.open=true",
             "--grapevine.network.bootstrap=" + address(requester));
-    await().atMost(PATIENCE).until(() -> get(other, "/api/v1/workers").path("items").size() == 3);
+    awaitKnownToOther(open);
     String secret = submit(open, "{\"type\":\"echo\",\"payload\":\"secret\"}", "wait=20");
 
     assertThat(send(open, "/api/v1/jobs/" + secret, "GET").body()).contains("secret");
@@ -140,6 +147,7 @@ class AnyPeerAnswersIT {
   }
 
   @Test
+  @Order(Order.DEFAULT + 2) // Disconnects the requester.
   void outcomeIsKnownEverywhereEvenIfTheRequesterIsOff() throws Exception {
     String done = submit("{\"type\":\"echo\",\"payload\":{\"a\":1}}", "wait=20");
     String running =
@@ -159,6 +167,11 @@ class AnyPeerAnswersIT {
     }
   }
 
+  private void awaitKnownToOther(ConfigurableApplicationContext peer) {
+    String id = peer.getBean(Peer.class).peerId().toString();
+    await().atMost(PATIENCE).until(() -> get(other, "/api/v1/workers").toString().contains(id));
+  }
+
   private static void readUntil(InputStream events, StringBuilder read, String wanted)
       throws IOException {
     while (read.indexOf(wanted) < 0) {
@@ -173,6 +186,7 @@ class AnyPeerAnswersIT {
         new ArrayList<>(
             List.of(
                 "--server.port=0",
+                "--grapevine.jobs.drain-limit=1s",
                 "--grapevine.name=" + name,
                 "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
                 "--grapevine.network.mdns=false",

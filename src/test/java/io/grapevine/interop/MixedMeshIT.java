@@ -179,7 +179,6 @@ class MixedMeshIT {
     await(reader + " hears: " + text)
         .atMost(LIMIT)
         .pollInterval(Duration.ofMillis(10))
-        .pollDelay(Duration.ZERO)
         .until(() -> reader.has(text));
   }
 

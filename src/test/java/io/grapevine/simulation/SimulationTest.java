@@ -28,13 +28,17 @@ class SimulationTest {
   }
 
   @Test
-  void worldsSeeEveryOutcomeAndEveryEndOfAnAttempt() {
+  void worldsSeeEveryOutcomeEventAndEffect() {
     Set<JobStatus> outcomes = EnumSet.noneOf(JobStatus.class);
     Set<AttemptEnd> ends = EnumSet.noneOf(AttemptEnd.class);
+    Set<Class<?>> seen = new LinkedHashSet<>();
+    long recovered = 0;
     for (long seed = 0; seed < 300; seed++) {
-      Safety seen = Simulation.run(seed);
-      outcomes.addAll(seen.outcomes().keySet());
-      ends.addAll(seen.ends().keySet());
+      Safety world = Simulation.run(seed);
+      outcomes.addAll(world.outcomes().keySet());
+      ends.addAll(world.ends().keySet());
+      seen.addAll(world.seen());
+      recovered += world.recovered();
     }
     assertThat(outcomes)
         .containsExactlyInAnyOrder(
@@ -44,10 +48,11 @@ class SimulationTest {
             JobStatus.CANCELLED,
             JobStatus.EXPIRED);
     assertThat(ends).containsExactlyInAnyOrder(AttemptEnd.values());
+    assertThat(seen).containsAll(eventsAndEffectsWithoutDefects());
+    assertThat(recovered).as("results that outlived their worker").isPositive();
   }
 
-  @Test
-  void worldsSeeEveryEventAndEffectOfASchedulerWithoutDefects() {
+  private static Set<Class<?>> eventsAndEffectsWithoutDefects() {
     Set<Class<?>> expected = new LinkedHashSet<>();
     expected.addAll(List.of(SchedulerEvent.class.getPermittedSubclasses()));
     expected.addAll(List.of(SchedulerEffect.class.getPermittedSubclasses()));
@@ -63,20 +68,7 @@ class SimulationTest {
             SchedulerEffect.Faulted.class,
             // With a store that does not outlive the process.
             SchedulerEvent.CancelAll.class));
-    Set<Class<?>> seen = new LinkedHashSet<>();
-    for (long seed = 0; seed < 300 && !seen.containsAll(expected); seed++) {
-      seen.addAll(Simulation.run(seed).seen());
-    }
-    assertThat(seen).containsAll(expected);
-  }
-
-  @Test
-  void someWorldsSeeAResultThatOutlivedItsWorker() {
-    long recovered = 0;
-    for (long seed = 0; seed < 300; seed++) {
-      recovered += Simulation.run(seed).recovered();
-    }
-    assertThat(recovered).isPositive();
+    return expected;
   }
 
   @Test

@@ -94,10 +94,7 @@ public final class Browser implements AutoCloseable {
 
   /** Waits until this text is seen. */
   public void see(String text) {
-    await(text)
-        .atMost(PATIENCE)
-        .pollInterval(Duration.ofMillis(50))
-        .untilAsserted(() -> assertThat(text()).contains(text));
+    await(text).atMost(PATIENCE).untilAsserted(() -> assertThat(text()).contains(text));
   }
 
   /** Waits until this text is not seen. */
@@ -139,7 +136,6 @@ public final class Browser implements AutoCloseable {
   private void act(By what, Consumer<WebElement> action) {
     await(what.toString())
         .atMost(PATIENCE)
-        .pollInterval(Duration.ofMillis(50))
         .ignoreExceptionsInstanceOf(WebDriverException.class)
         .until(
             () -> {

@@ -123,6 +123,7 @@ public final class DocumentedCode {
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
                 "-Dslf4j.provider=" + NOP_FallbackServiceProvider.class.getName(),
                 "-classpath",
                 directory + File.pathSeparator + classPath(),

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -32,6 +33,7 @@ public final class TcpRelay implements AutoCloseable {
   private final Duration oneWay;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition healed = lock.newCondition();
+  private final CountDownLatch closed = new CountDownLatch(1);
   private final List<Socket> sockets = new ArrayList<>();
   private int target;
   private boolean cut;
@@ -81,7 +83,7 @@ public final class TcpRelay implements AutoCloseable {
       try {
         Socket near = listener.accept();
         Thread.ofVirtual().name("relay-connect").start(() -> connect(near));
-      } catch (IOException closed) {
+      } catch (IOException ended) {
         return;
       }
     }
@@ -115,7 +117,7 @@ public final class TcpRelay implements AutoCloseable {
         awaitHealth();
         transit.put(new Chunk(System.nanoTime() + oneWay.toNanos(), Arrays.copyOf(buffer, length)));
       } while (length > 0);
-    } catch (IOException closed) {
+    } catch (IOException ended) {
       transit.add(new Chunk(System.nanoTime(), new byte[0]));
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
@@ -137,12 +139,14 @@ public final class TcpRelay implements AutoCloseable {
     try (to;
         OutputStream output = to.getOutputStream()) {
       for (Chunk next = transit.take(); next.bytes.length > 0; next = transit.take()) {
-        TimeUnit.NANOSECONDS.sleep(next.dueNanos - System.nanoTime());
+        if (closed.await(next.dueNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+          return;
+        }
         awaitHealth();
         output.write(next.bytes);
       }
       awaitHealth();
-    } catch (IOException closed) {
+    } catch (IOException ended) {
       // The receiver is gone; the sender notices when its socket is closed.
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
@@ -185,6 +189,7 @@ public final class TcpRelay implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    closed.countDown();
     listener.close();
     heal();
     locked(this::closeAll);

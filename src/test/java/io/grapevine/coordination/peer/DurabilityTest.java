@@ -41,7 +41,7 @@ class DurabilityTest {
 
   private final HeldJournal journal = new HeldJournal();
   private final PeerFixture bench =
-      new PeerFixture(PeerFixture.bounds(1_000, Duration.ofSeconds(3)), s -> s.journal(journal));
+      new PeerFixture(PeerFixture.bounds(1_000, Duration.ZERO), s -> s.journal(journal));
 
   @AfterEach
   void stop() {

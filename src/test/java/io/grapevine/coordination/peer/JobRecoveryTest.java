@@ -86,7 +86,7 @@ class JobRecoveryTest {
   @Test
   void restartedRequesterOffersAJobWithoutAWorkerAgain() {
     journal.finding(history());
-    assertThat(nextAwarded(start(Duration.ZERO, s -> s.journal(journal)))).isEqualTo(JOB);
+    assertThat(nextAwarded(start())).isEqualTo(JOB);
   }
 
   @Test
@@ -100,7 +100,7 @@ class JobRecoveryTest {
 
   @Test
   void jobOfADeadRequesterIsTakenOver() {
-    PeerFixture bench = start(Duration.ZERO, s -> s.journal(journal));
+    PeerFixture bench = start();
     journal.finding(history());
     journal.ownership().takenOver(history());
     assertThat(nextAwarded(bench)).isEqualTo(JOB);
@@ -157,7 +157,7 @@ class JobRecoveryTest {
     bench.close();
     assertThat(bench.peer.find(job.id()).orElseThrow().status().isFinal()).isFalse();
     assertThat(bench.network.all()).noneMatch(Outcome.class::isInstance);
-    PeerFixture successor = start(Duration.ZERO, s -> s.journal(journal));
+    PeerFixture successor = start();
     assertThat(nextAwarded(successor)).isEqualTo(job.id());
   }
 
@@ -216,7 +216,7 @@ class JobRecoveryTest {
   }
 
   private PeerFixture start() {
-    return start(LIMIT, s -> s.journal(journal));
+    return start(Duration.ZERO, s -> s.journal(journal));
   }
 
   private PeerFixture start(Duration drainLimit, UnaryOperator<PeerComponentsBuilder> change) {

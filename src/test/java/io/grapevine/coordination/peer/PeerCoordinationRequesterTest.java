@@ -43,7 +43,7 @@ class PeerCoordinationRequesterTest {
   private static final Duration LIMIT = Duration.ofSeconds(5);
   private static final Content RESULT = content("result");
 
-  private final PeerFixture bench = new PeerFixture();
+  private PeerFixture bench = new PeerFixture();
 
   @AfterEach
   void stop() {
@@ -200,6 +200,8 @@ class PeerCoordinationRequesterTest {
 
   @Test
   void stopWaitsForRunningJobs() throws InterruptedException {
+    bench.close();
+    bench = new PeerFixture(Duration.ofMinutes(1));
     Job job = bench.submit("hello");
     SchedulerEffect.Dial dial = bench.awardTo(peer(1), job);
     bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));

@@ -123,6 +123,8 @@ class PeerCoordinationWorkerTest {
 
   @Test
   void stopWaitsForRunningAttempts() throws InterruptedException {
+    bench.close();
+    bench = new PeerFixture(Duration.ofMinutes(1));
     FakeRunner.Run run = startRun();
     CountDownLatch closed = new CountDownLatch(1);
     Thread.startVirtualThread(

@@ -48,8 +48,13 @@ final class PeerFixture implements AutoCloseable {
   final PeerCoordination peer;
   private int bids;
 
+  /** A peer that does not wait for its jobs when it stops. */
   PeerFixture() {
-    this(bounds(1_000, Duration.ofSeconds(3)), setup -> setup);
+    this(Duration.ZERO);
+  }
+
+  PeerFixture(Duration drainLimit) {
+    this(bounds(1_000, drainLimit), setup -> setup);
   }
 
   PeerFixture(CoordinationConfig bounds, UnaryOperator<PeerComponentsBuilder> change) {

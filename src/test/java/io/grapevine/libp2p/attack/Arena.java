@@ -39,9 +39,13 @@ final class Arena implements AutoCloseable {
   private static final long PUBLISH_EVERY_MILLIS = 10;
   private static final long MIB = 1 << 20;
 
+  /** File for the measurements; empty for none. */
+  private static final String TABLE = System.getProperty("attack.table", "");
+
   final HonestPeer target;
   private final List<HonestPeer> peers = new ArrayList<>();
   private final Deque<Closeable> attackers = new ConcurrentLinkedDeque<>();
+  private long heapLimit;
   private long peakHeap;
 
   /** What attackers do, while honest peers publish. */
@@ -102,7 +106,13 @@ final class Arena implements AutoCloseable {
 
   /** Measures the live heap in the midst of an attack too. */
   void measure() {
-    peakHeap = Math.max(peakHeap, Gauges.liveHeap());
+    peakHeap = Math.max(peakHeap, heap());
+  }
+
+  /** At least the live heap. A heap that is within the limit with its garbage is not collected. */
+  private long heap() {
+    long used = Gauges.usedHeap();
+    return used < heapLimit && TABLE.isEmpty() ? used : Gauges.liveHeap();
   }
 
   /**
@@ -113,6 +123,7 @@ final class Arena implements AutoCloseable {
   void endures(String name, int growthMib, Attack attack) throws Exception {
     int threadsBefore = Gauges.stackThreads();
     long heapBefore = Gauges.liveHeap();
+    heapLimit = heapBefore + growthMib * MIB;
     peakHeap = heapBefore;
     long start = System.nanoTime();
     Publisher publisher = new Publisher();
@@ -135,7 +146,7 @@ final class Arena implements AutoCloseable {
     String turnedAway = target.counts.toString();
     dismissAttackers();
     eventually(() -> assertThat(Gauges.stackThreads()).isLessThanOrEqualTo(threadsBefore));
-    long heapAfter = Gauges.liveHeap();
+    long heapAfter = heap();
     record(name, turnedAway, published, millis, heapBefore, heapAfter);
     assertThat(peers).allSatisfy(peer -> assertThat(peer.repeated).hasValue(0));
     assertThat(peakHeap - heapBefore).as("growth under attack").isLessThan(growthMib * MIB);
@@ -157,8 +168,7 @@ final class Arena implements AutoCloseable {
   private void record(
       String name, String turnedAway, long published, long millis, long before, long after)
       throws IOException {
-    String file = System.getProperty("attack.table", "");
-    if (file.isEmpty()) {
+    if (TABLE.isEmpty()) {
       return;
     }
     String row =
@@ -172,11 +182,11 @@ final class Arena implements AutoCloseable {
                 peakHeap / (double) MIB,
                 after / (double) MIB,
                 millis / 1000.0);
-    Files.writeString(Path.of(file), row, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    Files.writeString(Path.of(TABLE), row, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
   }
 
   static void eventually(ThrowingRunnable assertion) {
-    await().atMost(SOON).pollInterval(Duration.ofMillis(10)).untilAsserted(assertion);
+    await().atMost(SOON).untilAsserted(assertion);
   }
 
   @Override

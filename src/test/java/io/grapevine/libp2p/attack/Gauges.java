@@ -19,7 +19,11 @@ final class Gauges {
   /** Bytes of live objects: what is used right after a collection. */
   static long liveHeap() {
     System.gc();
-    System.gc();
+    return usedHeap();
+  }
+
+  /** Bytes of live objects and garbage. */
+  static long usedHeap() {
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 

@@ -270,7 +270,7 @@ class CodecsTest {
     try {
       assertThat(reader.read(encoded)).isNotNull();
     } catch (MalformedException expected) {
-      assertThat(expected).hasMessageMatching("(?s).+");
+      assertThat(expected.getMessage()).isNotEmpty();
     }
   }
 
