@@ -58,8 +58,17 @@ public record Attributes(SortedMap<String, String> values) {
       throw new IllegalArgumentException(
           "the value of an attribute has at most " + VALUE_LENGTH_MAX + " characters");
     }
-    if (!(name + value).chars().allMatch(character -> character >= ' ' && character <= '~')) {
+    if (!isPrintable(name) || !isPrintable(value)) {
       throw new IllegalArgumentException("attributes are of printable ASCII characters");
     }
+  }
+
+  private static boolean isPrintable(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (text.charAt(i) < ' ' || text.charAt(i) > '~') {
+        return false;
+      }
+    }
+    return true;
   }
 }
