@@ -40,6 +40,7 @@ final class Cluster implements AutoCloseable {
    */
   static Cluster start(Path root, int requesters, int workers, List<String> further)
       throws IOException {
+    PeerCommand.prepare();
     Cluster cluster = new Cluster(root, requesters, workers, further);
     try {
       for (ClusterPeer member : cluster.members()) {

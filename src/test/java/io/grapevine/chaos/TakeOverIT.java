@@ -16,16 +16,18 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.TestInstance;
 import tools.jackson.databind.JsonNode;
 
 /**
  * Two requesters that share one PostgreSQL, and two workers, as processes of their own. One
  * requester is killed, or stopped for longer than its lease, in the middle of its jobs.
  */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class TakeOverIT {
   private static final Duration LEASE = Duration.ofSeconds(3);
 
@@ -43,12 +45,12 @@ class TakeOverIT {
   private Clients clients;
   private ClusterPeer first;
   private ClusterPeer second;
+  private long earlierTakeOvers;
 
-  @BeforeEach
-  void start(TestInfo test) throws IOException {
+  @BeforeAll
+  void start() throws IOException {
     Path root = Files.createDirectories(Path.of("target", "take-over"));
-    String name = test.getTestMethod().orElseThrow().getName();
-    directory = Files.createTempDirectory(root, name + "-").toAbsolutePath();
+    directory = Files.createTempDirectory(root, "run-").toAbsolutePath();
     cluster =
         Cluster.start(
             directory,
@@ -61,14 +63,22 @@ class TakeOverIT {
     first = cluster.requesters().getFirst();
     second = cluster.requesters().getLast();
     clients = new Clients(first);
+  }
+
+  @BeforeEach
+  void forgetEarlierJobs() throws IOException {
+    expected.clear();
+    earlierTakeOvers = takeOvers();
     awaitConnections(first);
     awaitConnections(second);
   }
 
-  @AfterEach
+  @AfterAll
   void stop() throws IOException {
-    clients.close();
-    cluster.close();
+    if (cluster != null) {
+      clients.close();
+      cluster.close();
+    }
   }
 
   @Test
@@ -154,15 +164,17 @@ class TakeOverIT {
         .orElse(0);
   }
 
-  private static boolean isTakeOver(String line) {
-    return line.contains("is taken over from a dead requester");
+  private long takeOvers() throws IOException {
+    return log(second).stream()
+        .filter(line -> line.contains("is taken over from a dead requester"))
+        .count();
   }
 
   private void awaitTakenOver() {
     await("jobs taken over")
         .atMost(PATIENCE)
         .pollInterval(Duration.ofMillis(100))
-        .until(() -> log(second).stream().filter(TakeOverIT::isTakeOver).count() >= LONG);
+        .until(() -> takeOvers() - earlierTakeOvers >= LONG);
   }
 
   private Map<String, JsonNode> awaitOutcomes(ClusterPeer at) {
