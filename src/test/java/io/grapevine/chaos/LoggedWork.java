@@ -10,6 +10,8 @@ import io.grapevine.work.WorkResult;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 
 /**
@@ -24,6 +26,14 @@ final class LoggedWork implements WorkHandler {
 
   /** Name of the file in it. */
   static final String FILE = "audit";
+
+  /** As the time of a job: it runs while the file {@link #HOLD} exists. */
+  static final int HELD = -1;
+
+  /** Name of a file beside the directories of the peers. */
+  static final String HOLD = "hold";
+
+  private static final Duration STEP = Duration.ofMillis(200);
 
   /** Not a channel: those are closed for good when a run that writes is interrupted. */
   private final FileOutputStream audit;
@@ -68,7 +78,11 @@ final class LoggedWork implements WorkHandler {
   public WorkResult run(JobContext job) throws WorkException, InterruptedException {
     Order order = job.payloadAs(Order.class);
     write("start " + job.attempt());
-    Thread.sleep(Duration.ofMillis(order.millis()));
+    Path hold = Path.of(System.getProperty(DIRECTORY)).resolveSibling(HOLD);
+    boolean held = order.millis() == HELD;
+    do {
+      Thread.sleep(held ? STEP : Duration.ofMillis(order.millis()));
+    } while (held && Files.exists(hold));
     write("end " + job.attempt());
     return WorkResult.json(order);
   }

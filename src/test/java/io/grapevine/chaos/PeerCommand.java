@@ -101,6 +101,7 @@ final class PeerCommand {
     command.addAll(List.of("-Xms96m", "-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
     // Without these two, new classes and new code cause full collections.
     command.addAll(List.of("-XX:MetaspaceSize=192m", "-XX:SweeperThreshold=100"));
+    command.add("-Xlog:cds*=off");
     command.addAll(options);
     command.addAll(List.of("--enable-native-access=ALL-UNNAMED", "-cp", classPath()));
     command.addAll(List.of(ChaosPeer.class.getName(), directory.toString()));

@@ -35,7 +35,6 @@ class TakeOverIT {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 
   private static final int LONG = 12;
-  private static final int LONG_MILLIS = 6_000;
   private static final int QUEUED = 20;
   private static final int ITEMS = 30;
 
@@ -88,6 +87,7 @@ class TakeOverIT {
     long killed = System.nanoTime();
     awaitTakenOver();
     Duration takenOver = Duration.ofNanos(System.nanoTime() - killed);
+    releaseLongJobs();
     Map<String, JsonNode> ends = awaitOutcomes(second);
     Duration over = Duration.ofNanos(System.nanoTime() - killed);
     judge(second, ends);
@@ -120,6 +120,7 @@ class TakeOverIT {
     await("a new lease")
         .atMost(PATIENCE)
         .until(() -> log(first).stream().anyMatch(line -> line.contains("has a new lease")));
+    releaseLongJobs();
     Map<String, JsonNode> ends = awaitOutcomes(second);
     Duration over = Duration.ofNanos(System.nanoTime() - frozen);
     String later = submit(first, 10);
@@ -131,10 +132,11 @@ class TakeOverIT {
     assertThat(log(first)).as("log of who was stopped").noneMatch(line -> line.contains(" ERROR "));
   }
 
-  /** Some that run, a batch, and some that wait for their turn. */
+  /** Some that run until they are released, a batch, and some that wait for their turn. */
   private void submitAll() throws Exception {
+    Files.writeString(directory.resolve(LoggedWork.HOLD), "");
     for (int i = 0; i < LONG; i++) {
-      expected.put(submit(first, LONG_MILLIS), "SUCCEEDED");
+      expected.put(submit(first, LoggedWork.HELD), "SUCCEEDED");
     }
     String items =
         IntStream.range(0, ITEMS)
@@ -146,6 +148,10 @@ class TakeOverIT {
       expected.put(submit(first, 20), "SUCCEEDED");
     }
     await("jobs that run").atMost(PATIENCE).until(() -> running() >= LONG);
+  }
+
+  private void releaseLongJobs() throws IOException {
+    Files.delete(directory.resolve(LoggedWork.HOLD));
   }
 
   private String submit(ClusterPeer requester, int millis) throws Exception {
