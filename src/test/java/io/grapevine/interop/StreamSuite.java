@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
@@ -177,16 +178,19 @@ abstract class StreamSuite extends InteropSuite {
                 result.completeExceptionally(e);
               }
             });
-    long most = 0;
-    Duration slowestPing = Duration.ZERO;
-    while (!result.isDone()) {
-      most = Math.max(most, HostProbe.bufferedBytes(own.host()));
-      Duration ping = HostProbe.ping(own.host(), foreign().id(), LIMIT);
-      slowestPing = ping.compareTo(slowestPing) > 0 ? ping : slowestPing;
-    }
+    LongAccumulator most = new LongAccumulator(Math::max, 0);
+    await()
+        .atMost(BODY_LIMIT.plus(LIMIT))
+        .pollInterval(Duration.ofMillis(5))
+        .until(
+            () -> {
+              most.accumulate(HostProbe.bufferedBytes(own.host()));
+              assertThat(HostProbe.ping(own.host(), foreign().id(), LIMIT))
+                  .isLessThan(Duration.ofSeconds(2));
+              return result.isDone();
+            });
     assertThat(result.get(1, TimeUnit.SECONDS)).isEqualTo(BODY_DIGEST);
-    assertThat(most).isLessThan(BUFFERED_MAX);
-    assertThat(slowestPing).isLessThan(Duration.ofSeconds(2));
+    assertThat(most.get()).isLessThan(BUFFERED_MAX);
   }
 
   private static String theirUpload(PeerProcess foreign, OwnPeer own, String protocol) {

@@ -53,7 +53,7 @@ class BatchRestartTest {
     for (AutoCloseable one : open.reversed()) {
       one.close();
     }
-    workers.forEach(TestPeer::kill);
+    workers.forEach(TestPeer::close);
   }
 
   @Test

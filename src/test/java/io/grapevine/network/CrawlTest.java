@@ -153,7 +153,7 @@ class CrawlTest {
     for (AutoCloseable one : open.reversed()) {
       one.close();
     }
-    workers.forEach(TestPeer::kill);
+    workers.forEach(TestPeer::close);
   }
 
   @Test

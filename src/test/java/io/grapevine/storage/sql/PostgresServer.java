@@ -51,6 +51,7 @@ public final class PostgresServer implements AutoCloseable {
         initdb -D . -U postgres -A trust -E UTF-8 --no-locale --no-sync
         echo 'host all stranger all scram-sha-256' >pg_hba.conf
         echo 'host all all all trust' >>pg_hba.conf
+        echo 'fsync = off # Tests crash the server, never the machine.' >>postgresql.conf
         """);
     server.startAgain();
     return server;
