@@ -118,7 +118,20 @@ class PackageArrowsArchTest {
           "ledger",
           "libp2p.peer",
           "org.slf4j",
-          "com.sun.management");
+          "com.sun.management",
+          "tools.jackson",
+          "com.fasterxml.jackson.annotation");
+
+  @ArchTest
+  static final ArchRule coordinationHasJsonOnlyForHistories =
+      noClasses()
+          .that()
+          .resideInAPackage(named("coordination"))
+          .and()
+          .resideOutsideOfPackage(named("coordination.journal"))
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("..jackson..");
 
   @ArchTest
   static final ArchRule onlyTheConfigurationStartsPeers =
@@ -223,8 +236,6 @@ class PackageArrowsArchTest {
           "com.zaxxer.hikari",
           "org.sqlite",
           "org.postgresql",
-          "tools.jackson",
-          "com.fasterxml.jackson.annotation",
           "org.slf4j");
 
   @ArchTest

@@ -6,12 +6,12 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Watch;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.PeerHttp;
+import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.Access;
-import io.grapevine.rest.model.EventView;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -33,6 +33,7 @@ import org.springframework.context.event.EventListener;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.MediaType;
 import org.springframework.stereotype.Component;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -182,8 +183,8 @@ final class EventStreams {
       while (sent < history.size()) {
         JobEvent event = history.get(sent);
         sent++;
-        EventView view = EventView.of(sent, event, service.names());
-        write(out, Integer.toString(sent), view.kind().name(), view);
+        JsonNode view = EventCodec.publicMembers(sent, event, service.names());
+        write(out, Integer.toString(sent), view.get("kind").asString(), view);
       }
       return history.isEmpty() || history.getLast() instanceof JobEvent.Concluded;
     }

@@ -2,10 +2,10 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.Parameters;
-import io.grapevine.rest.model.EventView;
 import io.grapevine.rest.model.PageView;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -20,6 +20,7 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.databind.JsonNode;
 
 /** The history of one job, and the changes of all jobs. */
 @RestController
@@ -39,7 +40,7 @@ final class JobEventsController {
   @GetMapping(
       path = JobController.PATH + "/{id}/events",
       produces = {MediaType.APPLICATION_JSON_VALUE, MediaType.TEXT_EVENT_STREAM_VALUE})
-  @Nullable ResponseEntity<PageView<EventView>> events(
+  @Nullable ResponseEntity<PageView<JsonNode>> events(
       @PathVariable String id,
       @RequestHeader("Last-Event-ID") @Nullable String lastEventId,
       HttpServletRequest request,
@@ -50,9 +51,9 @@ final class JobEventsController {
       throw Parameters.jobNotFound(id);
     }
     if (!wantsStream(request)) {
-      List<EventView> views = new ArrayList<>(history.size());
+      List<JsonNode> views = new ArrayList<>(history.size());
       for (JobEvent event : history) {
-        views.add(EventView.of(views.size() + 1, event, service.names()));
+        views.add(EventCodec.publicMembers(views.size() + 1, event, service.names()));
       }
       return ResponseEntity.ok()
           .contentType(MediaType.APPLICATION_JSON)

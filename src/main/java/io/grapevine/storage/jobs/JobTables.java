@@ -4,6 +4,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQuery.Scope;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.ContentRange;
@@ -14,6 +15,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.WhereClause;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;
@@ -175,8 +177,30 @@ final class JobTables {
     return reads
         .sql("SELECT version, event FROM job_events WHERE job = ? ORDER BY seq")
         .param(Columns.id(id))
-        .query((row, number) -> EventCodec.decode(row.getInt(1), row.getString(2)))
+        .query((row, number) -> decode(row.getInt(1), row.getString(2)))
         .list();
+  }
+
+  /**
+   * @throws StoreException if a newer version wrote the event
+   * @throws DamagedJobException if it is damaged
+   */
+  static JobEvent decode(int version, String stored) {
+    if (version < 1) {
+      throw new DamagedJobException("The store holds an event of version " + version);
+    }
+    if (version > EventCodec.VERSION) {
+      throw new StoreException(
+          ("The store holds events of version %d, and this version of Grapevine reads version %d."
+                  + " Start the version that wrote them, or a newer one.")
+              .formatted(version, EventCodec.VERSION));
+    }
+    try {
+      return EventCodec.decode(stored);
+    } catch (IllegalArgumentException damaged) {
+      throw new DamagedJobException(
+          "The store holds an event that cannot be read: " + damaged.getMessage(), damaged);
+    }
   }
 
   /** The history with the bytes of the payload. */
@@ -211,7 +235,7 @@ final class JobTables {
             (ResultSet row) -> {
               JobId job = Columns.job(row.getBytes(1));
               try {
-                JobEvent event = EventCodec.decode(row.getInt(2), row.getString(3));
+                JobEvent event = decode(row.getInt(2), row.getString(3));
                 histories.computeIfAbsent(job, _ -> new ArrayList<>()).add(event);
               } catch (DamagedJobException unreadable) {
                 damaged.add(job);

@@ -5,6 +5,7 @@ import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Content;
 import io.grapevine.job.ContentRange;
 import io.grapevine.job.Job;

@@ -82,7 +82,7 @@ class JobEventsTest extends RestTest {
     Job job = service.given("echo", "1", Map.of());
     BufferedReader lines = open(job, "text/event-stream");
 
-    assertThat(next(lines)).containsExactly("id: 1", "event: SUBMITTED", dataOf("SUBMITTED", 1));
+    assertThat(next(lines)).containsExactly("id: 1", "event: SUBMITTED", submission(job));
     JobStories.fail(service, job);
     List<String> last = next(lines);
 
@@ -91,9 +91,9 @@ class JobEventsTest extends RestTest {
     assertThat(next(lines)).as("the stream is over").isEmpty();
   }
 
-  private static String dataOf(String kind, int sequence) {
-    return "data: {\"sequence\":%d,\"kind\":\"%s\",\"at\":\"2023-11-14T22:13:21Z\"}"
-        .formatted(sequence, kind);
+  private static String submission(Job job) {
+    return "data: {\"sequence\":1,\"kind\":\"SUBMITTED\",\"at\":\"2023-11-14T22:13:21Z\","
+        + "\"requester\":\"%s\",\"requesterName\":\"me\"}".formatted(job.requester());
   }
 
   @Test

@@ -7,6 +7,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Bytes;
@@ -40,6 +42,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class EventCodecTest {
   private static final AttemptId ATTEMPT = new AttemptId(job(7), 3);
@@ -49,21 +53,36 @@ class EventCodecTest {
     List<Class<?>> kinds = new ArrayList<>();
     for (JobEvent event : samples()) {
       kinds.add(event.getClass());
-      assertThat(EventCodec.decode(EventCodec.VERSION, EventCodec.encode(event))).isEqualTo(event);
+      assertThat(JobTables.decode(EventCodec.VERSION, EventCodec.encode(event))).isEqualTo(event);
     }
     assertThat(kinds).contains(JobEvent.class.getPermittedSubclasses());
   }
 
-  /** The file holds events as version 2 stores them; a change that cannot read them is a bug. */
-  @Test
-  void storedEventsAreDecoded() throws IOException {
+  /** The file holds events as a version stores them; a change that cannot read them is a bug. */
+  @ParameterizedTest
+  @ValueSource(ints = {2, EventCodec.VERSION})
+  void storedEventsAreDecoded(int version) throws IOException {
     List<String> stored;
-    try (InputStream file = EventCodecTest.class.getResourceAsStream("events-v2.jsonl")) {
+    try (InputStream file =
+        EventCodecTest.class.getResourceAsStream("events-v" + version + ".jsonl")) {
       assertThat(file).isNotNull();
       stored = new String(file.readAllBytes(), UTF_8).lines().toList();
     }
-    List<JobEvent> read = stored.stream().map(line -> EventCodec.decode(2, line)).toList();
+    List<JobEvent> read = stored.stream().map(line -> JobTables.decode(version, line)).toList();
     assertThat(read).isEqualTo(samples());
+  }
+
+  @Test
+  void publicMembersHaveNoOptionsReservationsOrReceipts() {
+    PeerNames names = new PeerNames(peer(3), "attic", PeerNames.Archive.NONE);
+
+    assertThat(
+            samples().stream()
+                .map(event -> EventCodec.publicMembers(1, event, names))
+                .toList()
+                .toString())
+        .contains("\"workerName\":\"attic\"", "\"attempt\":3")
+        .doesNotContain("spec", "reservation", "receipt");
   }
 
   @Test
@@ -74,13 +93,19 @@ class EventCodecTest {
 
   @Test
   void unknownVersionsAndDamagedTextsAreRefused() {
-    assertThatThrownBy(() -> EventCodec.decode(3, "{}"))
+    assertThatThrownBy(() -> JobTables.decode(99, "{}"))
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining("version 3")
+        .hasMessageContaining("version 99")
         .hasMessageContaining("newer");
     for (String damaged :
-        List.of("", "{}", "[]", "{\"event\":\"other\"}", "{\"event\":\"resumed\",\"job\":\"x\"}")) {
-      assertThatThrownBy(() -> EventCodec.decode(1, damaged))
+        List.of(
+            "",
+            "{}",
+            "[]",
+            "null",
+            "{\"event\":\"other\"}",
+            "{\"event\":\"resumed\",\"job\":\"x\"}")) {
+      assertThatThrownBy(() -> JobTables.decode(1, damaged))
           .as(damaged)
           .isInstanceOf(DamagedJobException.class);
     }

@@ -2,6 +2,7 @@ package io.grapevine.storage.jobs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.JobEvent;
 import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.Cost;
@@ -30,13 +31,13 @@ public final class EventFuzz implements FuzzTarget {
   private static void check(String stored) {
     JobEvent event;
     try {
-      event = EventCodec.decode(EventCodec.VERSION, stored);
+      event = JobTables.decode(EventCodec.VERSION, stored);
     } catch (DamagedJobException damaged) {
       Claims.that(damaged.getMessage() != null, "an error without a reason");
       return;
     }
     try {
-      Claims.equal(event, EventCodec.decode(EventCodec.VERSION, EventCodec.encode(event)), "event");
+      Claims.equal(event, JobTables.decode(EventCodec.VERSION, EventCodec.encode(event)), "event");
       UnfinishedJob.foldIfSound(List.of(event));
     } catch (DamagedJobException again) {
       throw new AssertionError("what was read cannot be read again", again);

@@ -13,6 +13,7 @@ import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQuery.Scope;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.coordination.journal.JobJournalContract;
 import io.grapevine.job.Content;
 import io.grapevine.job.ContentRange;

@@ -1,8 +1,9 @@
-package io.grapevine.storage.jobs;
+package io.grapevine.coordination.journal;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
@@ -12,14 +13,14 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.storage.sql.Columns;
-import io.grapevine.storage.sql.StoreException;
+import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -36,16 +37,35 @@ import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.NamedType;
 import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The stored form of events: JSON, so that an operator can read them with the tools of the
- * database. Records are objects, identifiers are texts, and the field {@code event} has the kind.
- * Payloads and results are stored in a table of their own. After a change of the format, add a
- * version and keep the earlier ones readable, by a migration if need be.
+ * The JSON of an entry in a job's history: the schema {@code JobEvent} of the contract, and further
+ * members that a requester needs to resume the job. The store has all members, and clients see the
+ * public ones. Payloads are only described. After a change of the form, add a version and keep the
+ * earlier ones readable.
  */
-final class EventCodec {
+public final class EventCodec {
   /** The version that is written. */
-  static final int VERSION = 2;
+  public static final int VERSION = 3;
+
+  private static final List<String> PUBLIC_MEMBERS =
+      List.of(
+          "kind",
+          "at",
+          "recipients",
+          "worker",
+          "reason",
+          "attempt",
+          "progress",
+          "end",
+          "detail",
+          "requester",
+          "status",
+          "failure");
+
+  /** Components whose members are members of the entry itself. */
+  private static final List<String> INLINED = List.of("refusal", "outcome");
 
   private static final JsonMapper JSON = mapper();
 
@@ -62,40 +82,85 @@ final class EventCodec {
 
   private EventCodec() {}
 
-  static String encode(JobEvent event) {
-    return JSON.writerFor(JobEvent.class).writeValueAsString(event);
+  /** The entry with all its members. */
+  public static String encode(JobEvent event) {
+    return JSON.writeValueAsString(flatten(JSON.valueToTree(event)));
   }
 
   /**
-   * Decodes a stored event.
+   * The public members of an entry, with the names of its peers.
    *
-   * @throws StoreException if a newer version wrote it
-   * @throws DamagedJobException if it is damaged
+   * @param sequence its place in the history, from 1
    */
-  static JobEvent decode(int version, String stored) {
-    if (version < 1) {
-      throw new DamagedJobException("The store holds an event of version " + version);
+  public static ObjectNode publicMembers(int sequence, JobEvent event, PeerNames names) {
+    ObjectNode entry = JSON.createObjectNode().put("sequence", sequence);
+    entry.setAll(flatten(JSON.valueToTree(event)).retain(PUBLIC_MEMBERS));
+    for (String role : List.of("worker", "requester")) {
+      entry
+          .optional(role)
+          .flatMap(id -> names.find(peer(id.asString())))
+          .ifPresent(name -> entry.put(role + "Name", name));
     }
-    if (version > VERSION) {
-      throw new StoreException(
-          ("The store holds events of version %d, and this version of Grapevine reads version %d."
-                  + " Start the version that wrote them, or a newer one.")
-              .formatted(version, VERSION));
+    if (entry.get("failure") instanceof ObjectNode failure) {
+      failure.remove("retryAfter");
     }
-    JobEvent event;
+    return entry;
+  }
+
+  /** Changes the shape of the records into that of the contract. */
+  private static ObjectNode flatten(ObjectNode entry) {
+    for (String component : INLINED) {
+      if (entry.remove(component) instanceof ObjectNode members) {
+        entry.setAll(members);
+      }
+    }
+    if (entry.remove("verdict") instanceof ObjectNode failure) {
+      entry.set("failure", failure);
+    }
+    if (entry.get("progress") instanceof ObjectNode progress) {
+      progress.set("at", entry.get("at"));
+    }
+    entry
+        .optional("attempt")
+        .ifPresent(id -> entry.put("attempt", attempt(id.asString()).number()));
+    return entry;
+  }
+
+  /**
+   * Decodes an entry of this version or an earlier one.
+   *
+   * @throws IllegalArgumentException if it is damaged
+   */
+  public static JobEvent decode(String stored) {
     try {
-      event = JSON.readValue(stored, JobEvent.class);
-    } catch (JacksonException | IllegalArgumentException | NullPointerException damaged) {
-      throw new DamagedJobException(
-          "The store holds an event that cannot be read: " + damaged.getMessage(), damaged);
+      ObjectNode entry = JSON.readValue(stored, ObjectNode.class);
+      if (entry.has("event")) {
+        // Versions 1 and 2 have the shape of the records, and the kind in camel case.
+        entry.put(
+            "kind",
+            entry.get("event").asString().replaceAll("[A-Z]", "_$0").toUpperCase(Locale.ROOT));
+        flatten(entry);
+      }
+      restoreComponents(entry);
+      JobEvent event = JSON.treeToValue(entry, JobEvent.class);
+      checkComplete(event);
+      return event;
+    } catch (JacksonException | IndexOutOfBoundsException | NullPointerException damaged) {
+      throw new IllegalArgumentException(damaged.getMessage(), damaged);
     }
-    checkComplete(event);
-    return event;
+  }
+
+  /** Reverses {@link #flatten}. Each record ignores the members that it does not have. */
+  private static void restoreComponents(ObjectNode entry) {
+    ObjectNode members = JSON.createObjectNode().setAll(entry);
+    INLINED.forEach(component -> entry.set(component, members));
+    entry.set("verdict", entry.get("failure"));
+    entry.put("attempt", entry.path("job").asString("") + '#' + entry.path("attempt"));
   }
 
   private static JsonMapper mapper() {
     SimpleModule texts = new SimpleModule("grapevine");
-    text(texts, PeerId.class, PeerId::toString, Columns::peer);
+    text(texts, PeerId.class, PeerId::toString, EventCodec::peer);
     text(texts, JobId.class, JobId::toString, EventCodec::job);
     text(texts, WorkType.class, WorkType::name, WorkType::new);
     text(texts, Digest.class, Digest::hex, Digest::new);
@@ -116,15 +181,15 @@ final class EventCodec {
         .addModule(texts)
         .addMixIn(JobEvent.class, Tagged.class)
         .registerSubtypes(
-            new NamedType(JobEvent.Submitted.class, "submitted"),
-            new NamedType(JobEvent.Resumed.class, "resumed"),
-            new NamedType(JobEvent.OfferAnnounced.class, "offerAnnounced"),
-            new NamedType(JobEvent.BidRefused.class, "bidRefused"),
-            new NamedType(JobEvent.Awarded.class, "awarded"),
-            new NamedType(JobEvent.AttemptStarted.class, "attemptStarted"),
-            new NamedType(JobEvent.ProgressReported.class, "progressReported"),
-            new NamedType(JobEvent.AttemptEnded.class, "attemptEnded"),
-            new NamedType(JobEvent.Concluded.class, "concluded"))
+            new NamedType(JobEvent.Submitted.class, "SUBMITTED"),
+            new NamedType(JobEvent.Resumed.class, "RESUMED"),
+            new NamedType(JobEvent.OfferAnnounced.class, "OFFER_ANNOUNCED"),
+            new NamedType(JobEvent.BidRefused.class, "BID_REFUSED"),
+            new NamedType(JobEvent.Awarded.class, "AWARDED"),
+            new NamedType(JobEvent.AttemptStarted.class, "ATTEMPT_STARTED"),
+            new NamedType(JobEvent.ProgressReported.class, "PROGRESS_REPORTED"),
+            new NamedType(JobEvent.AttemptEnded.class, "ATTEMPT_ENDED"),
+            new NamedType(JobEvent.Concluded.class, "CONCLUDED"))
         .changeDefaultVisibility(
             seen ->
                 seen.withFieldVisibility(Visibility.ANY)
@@ -141,8 +206,16 @@ final class EventCodec {
         .build();
   }
 
-  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "event")
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
   private interface Tagged {}
+
+  private static PeerId peer(String text) {
+    try {
+      return PeerId.parse(text);
+    } catch (IOException malformed) {
+      throw new IllegalArgumentException("not a peer: " + text, malformed);
+    }
+  }
 
   private static JobId job(String text) {
     return JobId.parse(text).orElseThrow(() -> new IllegalArgumentException("not a job: " + text));
@@ -211,7 +284,7 @@ final class EventCodec {
   /**
    * Checks a value and everything in it. Jackson reads an absent component of a record as null.
    *
-   * @throws DamagedJobException if a component is null that must not be
+   * @throws IllegalArgumentException if a component is null that must not be
    */
   private static void checkComplete(@Nullable Object checked) {
     switch (checked) {
@@ -219,8 +292,8 @@ final class EventCodec {
         for (Part part : PARTS.get(whole.getClass())) {
           Object value = part.of(whole);
           if (value == null && !part.mayBeAbsent()) {
-            throw new DamagedJobException(
-                "The store holds an event without %s of %s"
+            throw new IllegalArgumentException(
+                "%s of %s is missing"
                     .formatted(part.accessor().getName(), whole.getClass().getSimpleName()));
           }
           checkComplete(value);
@@ -234,7 +307,7 @@ final class EventCodec {
 
   private static void checkElement(@Nullable Object element) {
     if (element == null) {
-      throw new DamagedJobException("The store holds an event with an empty element");
+      throw new IllegalArgumentException("an element is null");
     }
     checkComplete(element);
   }
