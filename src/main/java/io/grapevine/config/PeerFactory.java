@@ -197,13 +197,11 @@ final class PeerFactory {
 
       return host;
     } catch (MalformedException wrong) {
-
       throw new StartupException(
           "grapevine.network.listen has an address at which a peer cannot listen: "
               + wrong.getMessage(),
           wrong);
     } catch (IOException occupied) {
-
       throw new StartupException(
           "This peer cannot listen at %s: %s. Free the port, or set grapevine.network.listen."
               .formatted(location.listen(), occupied.getMessage()),

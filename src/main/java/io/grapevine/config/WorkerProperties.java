@@ -11,7 +11,6 @@ import jakarta.validation.constraints.Min;
 import jakarta.validation.constraints.Pattern;
 import jakarta.validation.constraints.Positive;
 import jakarta.validation.constraints.PositiveOrZero;
-import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.ZoneId;
@@ -38,7 +37,6 @@ import org.springframework.util.unit.DataSize;
  *     fetches them
  * @param resultsDiskMax disk space for results that were not fetched; the oldest are removed first;
  *     0 means that they are kept in memory only
- * @param resultDirectory directory for files that clients upload for batches
  * @param allowedRequesters the only peer ids that may send work here; empty means all
  * @param hours time of the day in which this machine accepts jobs, such as 22:00-07:00; without it,
  *     the whole day
@@ -56,7 +54,6 @@ public record WorkerProperties(
     @DurationMin(millis = 1) @DefaultValue("10m") Duration resultRetention,
     @PositiveOrZero @DefaultValue("256KB") DataSize resultMemoryMax,
     @PositiveOrZero @DefaultValue("1GB") DataSize resultsDiskMax,
-    @DefaultValue("data/results") Path resultDirectory,
     @DefaultValue Set<PeerId> allowedRequesters,
     @Pattern(
             regexp = "|([01]\\d|2[0-3]):[0-5]\\d-(([01]\\d|2[0-3]):[0-5]\\d|24:00)",

@@ -33,22 +33,10 @@ public final class PeerNames {
    */
   private record Known(String name, boolean isHeard) {}
 
-  /** Stores names over restarts. Must not block for long. A name that it cannot store is lost. */
+  /**
+   * Port: stores names over restarts. Must not block for long. A name that it cannot store is lost.
+   */
   public interface Archive {
-    /** Stores nothing. */
-    Archive NONE =
-        new Archive() {
-          @Override
-          public Map<PeerId, String> load() {
-            return Map.of();
-          }
-
-          @Override
-          public void keep(PeerId peer, String name) {}
-
-          @Override
-          public void remove(PeerId peer) {}
-        };
 
     /** All stored names, the oldest first. */
     Map<PeerId, String> load();

@@ -12,11 +12,9 @@ import java.util.Optional;
  * the process ends in any way.
  */
 public final class ProcessLock implements AutoCloseable {
-
   private final FileChannel channel;
 
   private ProcessLock(FileChannel channel) {
-
     this.channel = channel;
   }
 
@@ -31,7 +29,6 @@ public final class ProcessLock implements AutoCloseable {
         FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     boolean isLocked = false;
     try {
-
       isLocked = channel.tryLock() != null;
     } catch (OverlappingFileLockException _) {
       // This process has the lock.

@@ -59,7 +59,6 @@ public final class RecentWork {
   /** Recent run time of a worker. Cheap, and safe for use by many threads. */
   public synchronized Duration of(PeerId worker) {
     Instant now = clock.instant();
-
     return Duration.ofNanos((long) (nanos(own, worker, now) + nanos(others, worker, now)));
   }
 

@@ -144,7 +144,7 @@ class TracesIT {
                 "--grapevine.network.mdns=false",
                 "--grapevine.storage.url=memory",
                 "--grapevine.identity.key-file=" + directory.resolve(role + ".key"),
-                "--grapevine.worker.result-directory=" + directory.resolve(role)));
+                "--grapevine.rest.upload-directory=" + directory.resolve(role)));
     arguments.addAll(List.of(more));
     ConfigurableApplicationContext peer =
         new SpringApplicationBuilder(GrapevineApplication.class)

@@ -61,7 +61,7 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
   private final List<KnownPeer> workers = new ArrayList<>();
   private NetworkSnapshot network =
       new NetworkSnapshot(Peers.SELF, List.of(), List.of(), List.of());
-  private PeerNames names = new PeerNames(Peers.SELF, "me", PeerNames.Archive.NONE);
+  private PeerNames names = new PeerNames(Peers.SELF, "me", new NoArchive());
   private final Queue<Function<Job, LiveJob.Step>> steps = new ArrayDeque<>();
   private final List<JobId> closed = new ArrayList<>();
 
@@ -87,7 +87,7 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
     cancelled.clear();
     ledger = new FakeLedger();
     workers.clear();
-    names = new PeerNames(Peers.SELF, "me", PeerNames.Archive.NONE);
+    names = new PeerNames(Peers.SELF, "me", new NoArchive());
     network = new NetworkSnapshot(Peers.SELF, List.of(), List.of(), List.of());
     nextAnswer = null;
     fault = null;

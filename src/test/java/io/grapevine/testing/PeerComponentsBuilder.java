@@ -101,7 +101,7 @@ public final class PeerComponentsBuilder {
         clock,
         random,
         "unknown",
-        new PeerNames(network.self(), network.self().toShortString(), PeerNames.Archive.NONE),
+        new PeerNames(network.self(), network.self().toShortString(), new NoArchive()),
         results);
   }
 }

@@ -12,12 +12,10 @@ import org.jspecify.annotations.Nullable;
 /** A job with its history and result, in memory. Safe for use by many threads. */
 final class JobInMemory {
   private final List<JobEvent> history = new ArrayList<>();
-
   private Job job;
   private @Nullable Content result;
 
   JobInMemory(JobEvent.Submitted first) {
-
     this.job = Job.submitted(first);
     history.add(first);
   }

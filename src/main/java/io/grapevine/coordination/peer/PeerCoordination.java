@@ -87,7 +87,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private final BatchRegistry batches;
   private final JobWatches watches = new JobWatches();
   private final RecentWork recentWork;
-
   private final PeerDirectory directory;
   private final Set<WorkType> ownTypes;
   private final Set<JobId> cancelling = ConcurrentHashMap.newKeySet();
@@ -104,7 +103,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     CoordinationConfig bounds = components.bounds();
     PeerId self = components.network().self();
     this.recentWork = new RecentWork(self, WORK_HALF_LIFE, WorkTotals.PEERS_MAX, clock);
-
     this.directory =
         new PeerDirectory(components.names(), self, DIRECTORY_SIZE, DIRECTORY_TIME_TO_LIVE);
     this.ownTypes = components.worker().concurrency().keySet();

@@ -3,6 +3,7 @@ package io.grapevine.rest.inference;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WellFormedText;
+import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.annotation.PreDestroy;
@@ -26,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.springframework.beans.factory.annotation.Value;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.stereotype.Component;
 
 /**
@@ -78,8 +79,13 @@ final class UploadedFiles {
     }
   }
 
-  UploadedFiles(@Value("${grapevine.worker.result-directory:data/results}") String directory) {
-    this.directory = Path.of(directory, "uploads");
+  @Autowired
+  UploadedFiles(RestProperties properties) {
+    this(properties.uploadDirectory());
+  }
+
+  UploadedFiles(Path directory) {
+    this.directory = directory;
     var _ = cleaner.scheduleWithFixedDelay(this::removeOld, 0, 10, TimeUnit.MINUTES);
   }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Announcement;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.testing.NoArchive;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
@@ -81,7 +82,7 @@ class PeerDirectoryTest {
 
   private static PeerDirectory directory(int sizeMax, Duration timeToLive) {
     return new PeerDirectory(
-        new PeerNames(peer(0), "me", PeerNames.Archive.NONE), peer(0), sizeMax, timeToLive);
+        new PeerNames(peer(0), "me", new NoArchive()), peer(0), sizeMax, timeToLive);
   }
 
   private static Announcement announcement(int number) {

@@ -50,7 +50,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 class LedgerSyncTest {
   private static final KeyPair REQUESTER = KeyPair.generate(new SecureRandom());
-
   private static final KeyPair WORKER = KeyPair.generate(new SecureRandom());
   private static final Duration DAY = Duration.ofDays(1);
   private static final InstantSource CLOCK = InstantSource.system();

@@ -11,6 +11,7 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.KeyHistory;
 import io.grapevine.network.membership.MembershipFile.Content;
+import io.grapevine.testing.NoArchive;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -187,8 +188,7 @@ class MembershipTest {
             .network(membership)
             .build();
     host.start();
-    PeerNames names =
-        new PeerNames(host.peerId(), "machine-" + running.size(), PeerNames.Archive.NONE);
+    PeerNames names = new PeerNames(host.peerId(), "machine-" + running.size(), new NoArchive());
     for (Machine other : running) {
       names.heard(other.host.peerId(), other.names.own());
       other.names.heard(host.peerId(), names.own());

@@ -97,7 +97,7 @@ class InferenceBatchesTest extends RestTest {
     assertThat(get(path + "/content", "Accept", "application/binary").body()).isEqualTo(TWO);
     assertThat(json(get("/v1/files")).path("data").valueStream()).contains(file);
 
-    UploadedFiles restarted = new UploadedFiles("target/results");
+    UploadedFiles restarted = new UploadedFiles(Path.of("target/uploads"));
     assertThat(restarted.get(file.path("id").asString()).path()).hasContent(TWO);
     restarted.close();
 
@@ -128,7 +128,7 @@ class InferenceBatchesTest extends RestTest {
     assertThat(upload("fine-tune", TWO).statusCode()).isEqualTo(400);
     assertThat(upload("batch", "x".repeat(BODY_MAX)).statusCode()).isEqualTo(413);
     assertThat(json(get("/v1/files")).path("data").size()).isEqualTo(before);
-    assertThat(Path.of("target/results/uploads").toFile().list())
+    assertThat(Path.of("target/uploads").toFile().list())
         .noneMatch(name -> name.startsWith("unfinished"));
   }
 

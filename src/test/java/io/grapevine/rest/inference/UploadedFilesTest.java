@@ -28,7 +28,7 @@ class UploadedFilesTest {
 
   @BeforeEach
   void open() {
-    files = new UploadedFiles(directory.toString());
+    files = new UploadedFiles(directory.resolve("uploads"));
   }
 
   @AfterEach

@@ -19,6 +19,7 @@ import io.grapevine.job.WaitReason.AwaitedWorker;
 import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.NoArchive;
 import java.time.Duration;
 import java.time.ZonedDateTime;
 import java.util.List;
@@ -31,7 +32,7 @@ class WaitTextTest {
       ZonedDateTime.parse("2026-03-02T14:00+01:00[Europe/Paris]");
   private static final AwaitedWorker GPU_BOX = new AwaitedWorker(peer(1), Duration.ofSeconds(280));
 
-  private final PeerNames names = new PeerNames(peer(1), "gpu-box", PeerNames.Archive.NONE);
+  private final PeerNames names = new PeerNames(peer(1), "gpu-box", new NoArchive());
 
   @Test
   void unknownTypeIsNamedWithTheKnownOnes() {

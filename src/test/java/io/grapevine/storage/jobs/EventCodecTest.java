@@ -33,6 +33,7 @@ import io.grapevine.job.ScoredBid;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.job.WorkType;
 import io.grapevine.storage.sql.StoreException;
+import io.grapevine.testing.NoArchive;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -74,7 +75,7 @@ class EventCodecTest {
 
   @Test
   void publicMembersHaveNoOptionsReservationsOrReceipts() {
-    PeerNames names = new PeerNames(peer(3), "attic", PeerNames.Archive.NONE);
+    PeerNames names = new PeerNames(peer(3), "attic", new NoArchive());
 
     assertThat(
             samples().stream()

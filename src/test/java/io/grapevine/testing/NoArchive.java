@@ -1,0 +1,19 @@
+package io.grapevine.testing;
+
+import io.grapevine.coordination.PeerNames;
+import io.grapevine.libp2p.peer.PeerId;
+import java.util.Map;
+
+/** Stores no names. */
+public final class NoArchive implements PeerNames.Archive {
+  @Override
+  public Map<PeerId, String> load() {
+    return Map.of();
+  }
+
+  @Override
+  public void keep(PeerId peer, String name) {}
+
+  @Override
+  public void remove(PeerId peer) {}
+}
