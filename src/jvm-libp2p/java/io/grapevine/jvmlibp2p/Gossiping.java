@@ -28,9 +28,9 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -53,8 +53,11 @@ final class Gossiping implements GossipService {
   private static final int SUBSCRIPTIONS_PER_REQUEST_MAX = 256;
 
   private final ScheduledExecutorService routerThread =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("jvm-libp2p-gossip").factory());
+      new ScheduledThreadPoolExecutor(
+          1,
+          Thread.ofPlatform().daemon().name("jvm-libp2p-gossip").factory(),
+          // The host closes later, and still reports the ends of its streams.
+          new ThreadPoolExecutor.DiscardPolicy());
 
   /** Validators would otherwise run on the router's only thread. */
   private final ExecutorService readers =

@@ -183,10 +183,11 @@ final class DialTable {
    * @return whether this may lead to a dial
    */
   boolean offer(DialCandidate candidate, Instant now) {
-    if (candidate.addresses().isEmpty()) {
+    boolean isSelf = candidate.target().equals(new Target.ToPeer(self));
+    if (candidate.addresses().isEmpty() || (isSelf && candidate.source() == Source.ANNOUNCED)) {
       return false;
     }
-    if (candidate.target().equals(new Target.ToPeer(self))) {
+    if (isSelf) {
       // Perhaps another process with a copy of this host's key, which the handshake detects.
       for (Multiaddr address : candidate.addresses()) {
         offer(candidate.at(new Target.ToAddress(address), List.of(address)), now);

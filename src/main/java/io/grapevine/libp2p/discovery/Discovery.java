@@ -149,7 +149,7 @@ public final class Discovery implements AutoCloseable {
    */
   public void announced(PeerRecord signed, Set<String> subscribed) {
     List<Multiaddr> addresses = AddressScope.of(host.addresses()).admitted(signed.addresses());
-    if (addresses.isEmpty() || signed.peerId().equals(host.peerId())) {
+    if (addresses.isEmpty()) {
       return;
     }
     PeerRecord admitted = new PeerRecord(signed.peerId(), signed.sequence(), addresses);

@@ -24,8 +24,8 @@ public sealed interface Effect {
   record PeerHas(PeerId peer, MessageId message) implements Effect {}
 
   /**
-   * Check the signature, ask the topic's validator, deliver the message if both accept it, and
-   * always answer with {@link Event.MessageValidated}.
+   * Check the signature, ask the topic's reader, deliver the message if both accept it, and always
+   * answer with {@link Event.MessageValidated}.
    *
    * @param from the peer that sent it, not necessarily its author
    */

@@ -8,9 +8,9 @@ public enum GossipCounter {
   ACCEPTED,
   /** A copy of a known message. */
   DUPLICATE,
-  /** The topic's validator ignored a message. */
+  /** The topic's reader failed, or this peer has left the topic. */
   IGNORED,
-  /** The topic's validator found a message invalid. */
+  /** The topic's reader found a message invalid. */
   REJECTED,
   /** The signature of a message was not its author's. */
   FORGED,
@@ -44,6 +44,6 @@ public enum GossipCounter {
   MAILBOX_FULL,
   /** A frame was no RPC or exceeded a limit; its stream was ended. */
   MALFORMED_RPC,
-  /** A validator or consumer threw an exception. */
+  /** A reader or its delivery threw an exception. */
   CALLBACK_FAILED
 }

@@ -1,7 +1,6 @@
 /**
  * GossipSub on the streams of a host. {@link io.grapevine.libp2p.pubsub.PubSub} is the API:
- * subscribe with a validator and a consumer, publish, and learn to how many peers a message was
- * queued.
+ * subscribe with a reader, publish, and learn to how many peers a message was queued.
  *
  * <p>A message passes through these threads:
  *

@@ -124,7 +124,8 @@ class AnnouncedPeersTest {
   }
 
   @Test
-  void connectedAndAddresslessPeersAreNotDialled() {
+  void ownConnectedAndAddresslessPeersAreNotDialled() {
+    hear(at(0, ECHO));
     hear(Strangers.announced(peer(1), ECHO_ONLY, 1, List.of()));
     hear(at(2, ECHO));
     connected.put(peer(2), false);
