@@ -68,7 +68,7 @@ public interface WorkHandler {
    *     deleted
    */
   default BatchPlan plan(Content items) {
-    return BatchPlan.FIXED;
+    return new HostPlan();
   }
 
   /** The variants that this handler offers at the moment; called once a second. */

@@ -43,6 +43,7 @@ final class EndpointHealth {
   private long nextProbe;
 
   /** Opens a connection and closes it. */
+  @FunctionalInterface
   interface Probe {
     void connect() throws IOException;
   }

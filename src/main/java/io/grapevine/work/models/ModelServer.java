@@ -25,9 +25,8 @@ final class ModelServer {
    */
   ModelServer(ServerClient client, int defaultSlots, Executor background) {
     this.client = client;
-    this.watch =
-        new ServerWatch(
-            client.toString(), new ServerProbe(client, defaultSlots), background, System::nanoTime);
+    ServerProbe probe = new ServerProbe(client, defaultSlots);
+    this.watch = new ServerWatch(client.toString(), probe::look, background, System::nanoTime);
   }
 
   ServerClient client() {

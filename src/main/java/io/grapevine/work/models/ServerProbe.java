@@ -18,7 +18,7 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.MissingNode;
 
 /** Asks a server whether it is a model server, and what it offers. */
-final class ServerProbe implements ServerWatch.Probe {
+final class ServerProbe {
   /**
    * A header of Grapevine's own answers. Its peers list the models of all machines: one that took
    * another for a model server would send requests in a circle.
@@ -42,8 +42,8 @@ final class ServerProbe implements ServerWatch.Probe {
     this.defaultSlots = defaultSlots;
   }
 
-  @Override
-  public @Nullable ServerState look(@Nullable ServerState before)
+  /** Asks the server, as a {@link ServerWatch.Probe}. */
+  @Nullable ServerState look(@Nullable ServerState before)
       throws IOException, InterruptedException {
     boolean isOllama =
         before == null ? get("/api/version").path("version").isString() : before.isOllama();

@@ -39,6 +39,7 @@ final class ServerWatch {
   private long nextLook;
 
   /** Looks at a server. */
+  @FunctionalInterface
   interface Probe {
     /**
      * Asks the server.

@@ -1,5 +1,6 @@
 package io.grapevine.work.runner;
 
+import io.grapevine.work.HostPlan;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.PayloadError;
@@ -76,7 +77,7 @@ public final class HandlerCatalog implements WorkCatalog {
   @Override
   public BatchPlan plan(WorkType type, Content items) {
     Entry entry = entries.get(type);
-    return entry == null ? BatchPlan.FIXED : new GuardedPlan(entry.handler, items);
+    return entry == null ? new HostPlan() : new GuardedPlan(entry.handler, items);
   }
 
   /** The concurrency that each handler asks for. */

@@ -1,5 +1,6 @@
 package io.grapevine.work.web;
 
+import io.grapevine.work.HostPlan;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.BatchPlan;
@@ -19,7 +20,7 @@ import tools.jackson.databind.json.JsonMapper;
  * A crawl: a batch of pages that grows by their links. Its payload has the start pages, one per
  * line, and its media type has the limits. The key of a page is its URL in normal form.
  */
-public final class CrawlPlan extends PagesPlan {
+public final class CrawlPlan extends HostPlan {
   /** Most pages of any crawl. Also more links than any page can be away from a start page. */
   public static final int PAGES_MAX = Growth.ITEMS_MAX;
 
@@ -67,7 +68,7 @@ public final class CrawlPlan extends PagesPlan {
     Matcher form = FORM.matcher(pages.mediaType());
     return form.matches()
         ? new CrawlPlan(form, pages.bytes().text().lines().toList())
-        : new PagesPlan();
+        : new HostPlan();
   }
 
   /** Whether the payload is that of a crawl. */
