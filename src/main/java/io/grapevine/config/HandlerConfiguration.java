@@ -72,7 +72,8 @@ class HandlerConfiguration {
         properties.urls(),
         properties.keyForServers(),
         properties.slotsOr(environment.getProperty("OLLAMA_NUM_PARALLEL", "")),
-        Math.toIntExact(worker.resultSizeMax().toBytes()));
+        Math.toIntExact(worker.resultSizeMax().toBytes()),
+        look -> Thread.ofVirtual().name("grapevine-models").start(look));
   }
 
   /**

@@ -147,16 +147,14 @@ final class InferenceBatchReader {
   private static SortedMap<String, String> labels(Creation creation) {
     SortedMap<String, String> labels = new TreeMap<>();
     if (creation.metadata() != null) {
-      creation
-          .metadata()
-          .forEach(
-              (name, value) -> {
-                if (value == null || !Labels.isValid(name, value)) {
-                  throw invalid("An entry of metadata " + Labels.RULE + ".");
-                }
-                labels.put(name, value);
-              });
+      labels.putAll(creation.metadata());
     }
+    labels.forEach(
+        (name, value) -> {
+          if (value == null || !Labels.isValid(name, value)) {
+            throw invalid("An entry of metadata " + Labels.RULE + ".");
+          }
+        });
     labels.put(INPUT_FILE, String.valueOf(creation.inputFileId()));
     labels.put(ENDPOINT, String.valueOf(creation.endpoint()));
     if (labels.size() > Labels.COUNT_MAX) {

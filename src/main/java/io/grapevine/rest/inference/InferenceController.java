@@ -85,7 +85,7 @@ final class InferenceController {
                 && models.find(call.model()).isEmpty()
                 && !hasWorker(job)) {
               service.cancel(job, "No machine has the model " + call.model() + ".");
-              throw notFound(call.model());
+              throw models.notFound(call.model());
             }
           },
           request,
@@ -94,7 +94,7 @@ final class InferenceController {
       boolean isWithoutWorker =
           failed.type() == ProblemType.JOB_REFUSED || failed.type() == ProblemType.JOB_FAILED;
       throw isWithoutWorker && models.find(call.model()).isEmpty()
-          ? notFound(call.model())
+          ? models.notFound(call.model())
           : failed;
     }
   }
@@ -116,9 +116,5 @@ final class InferenceController {
             .build(),
         client,
         null);
-  }
-
-  private ProblemException notFound(String model) {
-    return ProblemException.of(ProblemType.MODEL_NOT_FOUND, models.absence(model));
   }
 }

@@ -80,6 +80,7 @@ final class InferenceFileController {
   ObjectNode upload(HttpServletRequest request) throws IOException {
     Upload file = null;
     String purpose = "";
+    String problem = "Send a file with the purpose batch. Other files are not kept here.";
     try {
       FileItemIterator parts = new FileUpload().getItemIterator(new ServletRequestContext(request));
       while (parts.hasNext()) {
@@ -92,29 +93,22 @@ final class InferenceFileController {
           }
         }
       }
+      if (file != null && purpose.equals(PURPOSE)) {
+        return view(file);
+      }
     } catch (FileUploadException | MalformedStreamException malformed) {
-      if (file != null) {
-        Files.deleteIfExists(file.path());
-      }
-      throw invalid("The form cannot be read: " + malformed.getMessage() + ".");
+      problem = "The form cannot be read: " + malformed.getMessage() + ".";
     }
-    if (file == null || !purpose.equals(PURPOSE)) {
-      if (file != null) {
-        Files.deleteIfExists(file.path());
-      }
-      throw invalid("Send a file with the purpose batch. Other files are not kept here.");
+    if (file != null) {
+      Files.deleteIfExists(file.path());
     }
-    return view(file);
+    throw ProblemException.of(ProblemType.INVALID_REQUEST, problem);
   }
 
   private JobId newId() {
     ThreadLocalRandom random = ThreadLocalRandom.current();
     return JobId.of(
         service.names().self(), System.currentTimeMillis(), random.nextLong(), random.nextLong());
-  }
-
-  private static ProblemException invalid(String detail) {
-    return ProblemException.of(ProblemType.INVALID_REQUEST, detail);
   }
 
   /** All uploaded files; there are few enough for one page. */

@@ -2,9 +2,8 @@ package io.grapevine.rest.inference;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.grapevine.job.Digest;
+import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
@@ -12,11 +11,13 @@ import io.grapevine.work.models.Model;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Lists the language models of all machines. */
 @RestController
@@ -32,24 +33,20 @@ final class ModelController {
 
   @GetMapping("/v1/models")
   Map<String, Object> openAiModels() {
-    return Map.of("object", "list", "data", models.all().stream().map(OpenAiModel::of).toList());
+    return Map.of(
+        "object", "list", "data", models.all().stream().map(ModelController::forOpenAi).toList());
   }
 
   /** The name may have slashes, and comes with one before it. */
   @GetMapping("/v1/models/{*name}")
-  OpenAiModel openAiModel(@PathVariable String name) {
-    return models
-        .find(name.substring(1))
-        .map(OpenAiModel::of)
-        .orElseThrow(
-            () ->
-                ProblemException.of(
-                    ProblemType.MODEL_NOT_FOUND, models.absence(name.substring(1))));
+  ObjectNode openAiModel(@PathVariable String name) {
+    String model = name.substring(1);
+    return forOpenAi(models.find(model).orElseThrow(() -> models.notFound(model)));
   }
 
   @GetMapping("/api/tags")
   Map<String, Object> ollamaModels() {
-    return Map.of("models", models.all().stream().map(OllamaModel::of).toList());
+    return Map.of("models", models.all().stream().map(ModelController::forOllama).toList());
   }
 
   @GetMapping("/api/ps")
@@ -58,8 +55,8 @@ final class ModelController {
         "models",
         models.all().stream()
             .filter(entry -> entry.model().isLoaded())
-            .map(OllamaModel::of)
-            .map(LoadedOllamaModel::new)
+            // The time is not known, but Ollama's own client takes a missing one for the past.
+            .map(entry -> forOllama(entry).put("expires_at", "9999-12-31T23:59:59Z"))
             .toList());
   }
 
@@ -80,45 +77,28 @@ final class ModelController {
                 + " ollama pull MODEL."));
   }
 
-  record OpenAiModel(
-      String id, String object, long created, @JsonProperty("owned_by") String ownedBy) {
-    static OpenAiModel of(ModelDirectory.Entry entry) {
-      return new OpenAiModel(
-          entry.model().name(), "model", entry.announcedAt().getEpochSecond(), entry.machines());
-    }
+  private static ObjectNode forOpenAi(ModelDirectory.Entry entry) {
+    return JsonBody.VALUES
+        .createObjectNode()
+        .put("id", entry.model().name())
+        .put("object", "model")
+        .put("created", entry.announcedAt().getEpochSecond())
+        .put("owned_by", entry.machines());
   }
 
-  /**
-   * A model in memory.
-   *
-   * @param expiresAt is not known; Ollama's own client takes a missing time for the past
-   */
-  record LoadedOllamaModel(
-      @JsonUnwrapped OllamaModel model, @JsonProperty("expires_at") String expiresAt) {
-    LoadedOllamaModel(OllamaModel model) {
-      this(model, "9999-12-31T23:59:59Z");
-    }
-  }
-
-  record OllamaModel(
-      String name,
-      String model,
-      @JsonProperty("modified_at") String modifiedAt,
-      long size,
-      String digest,
-      Map<String, Object> details) {
-    static OllamaModel of(ModelDirectory.Entry entry) {
-      Model model = entry.model();
-      // Ollama's own client fails without a digest.
-      String digest =
-          model.digest().isEmpty() ? Digest.of(model.name().getBytes(UTF_8)).hex() : model.digest();
-      return new OllamaModel(
-          model.name(),
-          model.name(),
-          entry.announcedAt().toString(),
-          model.size(),
-          digest,
-          Map.of("format", "", "family", "", "parameter_size", "", "quantization_level", ""));
-    }
+  private static ObjectNode forOllama(ModelDirectory.Entry entry) {
+    Model model = entry.model();
+    // Ollama's own client fails without a digest.
+    String digest =
+        model.digest().isEmpty() ? Digest.of(model.name().getBytes(UTF_8)).hex() : model.digest();
+    ObjectNode view = JsonBody.VALUES.createObjectNode();
+    view.put("name", model.name())
+        .put("model", model.name())
+        .put("modified_at", entry.announcedAt().toString())
+        .put("size", model.size())
+        .put("digest", digest);
+    List.of("format", "family", "parameter_size", "quantization_level")
+        .forEach(unknown -> view.withObject("details").put(unknown, ""));
+    return view;
   }
 }

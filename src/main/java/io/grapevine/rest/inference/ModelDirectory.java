@@ -6,6 +6,8 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.rest.JsonBody;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.work.models.InferenceHandler;
 import io.grapevine.work.models.Model;
 import java.time.Instant;
@@ -87,6 +89,10 @@ public final class ModelDirectory {
     body.put("model", suggested);
     return new WorkTypeDescription(
         type.type(), type.description(), type.payloadSchema(), example.toString());
+  }
+
+  ProblemException notFound(String model) {
+    return ProblemException.of(ProblemType.MODEL_NOT_FOUND, absence(model));
   }
 
   /** A sentence for clients that want a model that is not there; it names those that there are. */

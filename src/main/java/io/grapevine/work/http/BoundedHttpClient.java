@@ -14,10 +14,10 @@ import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import org.apache.hc.client5.http.ConnectTimeoutException;
-import org.apache.hc.client5.http.DnsResolver;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.config.TlsConfig;
+import org.apache.hc.client5.http.impl.InMemoryDnsResolver;
 import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
 import org.apache.hc.client5.http.impl.classic.HttpClientBuilder;
 import org.apache.hc.client5.http.impl.io.ManagedHttpClientConnectionFactory;
@@ -29,6 +29,7 @@ import org.apache.hc.core5.http.HttpException;
 import org.apache.hc.core5.http.HttpHost;
 import org.apache.hc.core5.http.config.Http1Config;
 import org.apache.hc.core5.http.impl.io.DefaultHttpResponseParserFactory;
+import org.apache.hc.core5.http.io.HttpClientResponseHandler;
 import org.apache.hc.core5.http.io.SocketConfig;
 import org.apache.hc.core5.io.Closer;
 import org.apache.hc.core5.util.Timeout;
@@ -66,7 +67,8 @@ public final class BoundedHttpClient implements AutoCloseable {
   private static HttpClientConnectionManager connections(
       SSLContext tls, Timeout connectTimeout, int connectionsMax) {
     return PoolingHttpClientConnectionManagerBuilder.create()
-        .setDnsResolver(new NoResolver())
+        // It knows no names, so it fails if the library ever tries to resolve one.
+        .setDnsResolver(new InMemoryDnsResolver())
         .setTlsSocketStrategy(new DefaultClientTlsStrategy(tls))
         .setMaxConnTotal(connectionsMax)
         .setMaxConnPerRoute(connectionsMax)
@@ -109,7 +111,7 @@ public final class BoundedHttpClient implements AutoCloseable {
       List<InetAddress> addresses,
       HttpUriRequestBase request,
       Duration limit,
-      ResponseReader<T> reader)
+      HttpClientResponseHandler<T> reader)
       throws IOException, InterruptedException {
     // Or the server would wait for another request, and log the reset (RFC 9112, section 9.6).
     request.setHeader("Connection", "close");
@@ -121,26 +123,22 @@ public final class BoundedHttpClient implements AutoCloseable {
     } catch (TimeoutException late) {
       throw new ExchangeTimeoutException(limit);
     } catch (ExecutionException failed) {
-      throw thrown(failed);
+      switch (failed.getCause()) {
+        case IOException broken -> throw broken;
+        case RuntimeException broken -> throw broken;
+        case null, default -> throw new IllegalStateException(failed);
+      }
     } finally {
       request.cancel();
       exchange.cancel(true);
     }
   }
 
-  private static RuntimeException thrown(ExecutionException failed) throws IOException {
-    return switch (failed.getCause()) {
-      case IOException broken -> throw broken;
-      case RuntimeException broken -> broken;
-      case null, default -> new IllegalStateException(failed);
-    };
-  }
-
   private <T> T send(
       HttpUrl url,
       List<InetAddress> addresses,
       HttpUriRequestBase request,
-      ResponseReader<T> reader)
+      HttpClientResponseHandler<T> reader)
       throws IOException {
     for (InetAddress address : addresses.subList(0, addresses.size() - 1)) {
       try {
@@ -152,11 +150,12 @@ public final class BoundedHttpClient implements AutoCloseable {
     return send(url.at(addresses.getLast()), request, reader);
   }
 
-  private <T> T send(HttpHost target, HttpUriRequestBase request, ResponseReader<T> reader)
+  private <T> T send(
+      HttpHost target, HttpUriRequestBase request, HttpClientResponseHandler<T> reader)
       throws IOException {
     ClassicHttpResponse response = client.executeOpen(target, request, null);
     try {
-      return reader.read(response);
+      return reader.handleResponse(response);
     } catch (HttpException malformed) {
       throw new IOException(malformed.getMessage(), malformed);
     } finally {
@@ -185,25 +184,5 @@ public final class BoundedHttpClient implements AutoCloseable {
   @Override
   public void close() {
     Closer.closeQuietly(client);
-  }
-
-  /** Reads the needed part of a response. */
-  @FunctionalInterface
-  public interface ResponseReader<T> {
-    /** Reads a response; the rest of it is dropped. */
-    T read(ClassicHttpResponse response) throws HttpException, IOException;
-  }
-
-  /** Fails if the library ever tries to resolve a name. */
-  private static final class NoResolver implements DnsResolver {
-    @Override
-    public InetAddress[] resolve(String host) throws UnknownHostException {
-      throw new UnknownHostException(host);
-    }
-
-    @Override
-    public String resolveCanonicalHostname(String host) throws UnknownHostException {
-      throw new UnknownHostException(host);
-    }
   }
 }

@@ -85,23 +85,9 @@ public final class InferenceHandler implements WorkHandler {
    * @param key that they need, without spaces; absent if they need none
    * @param defaultSlots requests at once for a server that does not report their number
    * @param answerSizeMax most bytes of an answer that is not streamed
+   * @param background runs the looks at the servers, which block
    */
   public InferenceHandler(
-      BoundedHttpClient client,
-      List<HttpUrl> servers,
-      @Nullable String key,
-      int defaultSlots,
-      int answerSizeMax) {
-    this(
-        client,
-        servers,
-        key,
-        defaultSlots,
-        answerSizeMax,
-        look -> Thread.ofVirtual().name("grapevine-models").start(look));
-  }
-
-  InferenceHandler(
       BoundedHttpClient client,
       List<HttpUrl> servers,
       @Nullable String key,

@@ -3,6 +3,7 @@ package io.grapevine.work.models;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
+import java.util.Set;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
@@ -16,22 +17,14 @@ import tools.jackson.databind.node.ObjectNode;
 final class OllamaRequest {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
-  /** OpenAI's names of options; llama.cpp and vLLM know top_k and min_p, too. */
-  private static final Map<String, String> OPTIONS =
-      Map.of(
-          "num_predict", "max_tokens",
-          "temperature", "temperature",
-          "top_p", "top_p",
-          "top_k", "top_k",
-          "min_p", "min_p",
-          "seed", "seed",
-          "stop", "stop",
-          "frequency_penalty", "frequency_penalty",
-          "presence_penalty", "presence_penalty");
+  /** Options that both APIs have; llama.cpp and vLLM know top_k and min_p, too. */
+  private static final Set<String> OPTIONS =
+      Set.of(
+          "temperature top_p top_k min_p seed stop frequency_penalty presence_penalty".split(" "));
 
   /** The beginnings of images in Base64, for their media types. */
   private static final Map<String, String> IMAGES =
-      Map.of("iVBOR", "image/png", "R0lG", "image/gif", "UklG", "image/webp");
+      Map.of("iVBO", "image/png", "R0lG", "image/gif", "UklG", "image/webp");
 
   private final JsonNode body;
   private final ObjectNode translated = NODES.objectNode();
@@ -96,15 +89,14 @@ final class OllamaRequest {
   }
 
   private void options() {
-    body.path("options")
-        .forEachEntry(
-            (name, value) -> {
-              // A negative number of tokens means no limit.
-              if (OPTIONS.containsKey(name)
-                  && !(name.equals("num_predict") && value.asInt(0) < 1)) {
-                translated.set(OPTIONS.get(name), value);
-              }
-            });
+    JsonNode options = body.path("options");
+    options.propertyNames().stream()
+        .filter(OPTIONS::contains)
+        .forEach(name -> translated.set(name, options.path(name)));
+    // A negative number of tokens means no limit.
+    if (options.path("num_predict").asInt(0) > 0) {
+      translated.set("max_tokens", options.path("num_predict"));
+    }
     JsonNode format = body.path("format");
     if (format.isObject() || format.stringValue("").equals("json")) {
       ObjectNode schema =
@@ -163,11 +155,7 @@ final class OllamaRequest {
     for (JsonNode image : images) {
       String data = image.stringValue("");
       String type =
-          IMAGES.entrySet().stream()
-              .filter(known -> data.startsWith(known.getKey()))
-              .findFirst()
-              .map(Map.Entry::getValue)
-              .orElse("image/jpeg");
+          IMAGES.getOrDefault(data.substring(0, Math.min(data.length(), 4)), "image/jpeg");
       parts
           .addObject()
           .put("type", "image_url")

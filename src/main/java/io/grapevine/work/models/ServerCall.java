@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -72,7 +73,7 @@ final class ServerCall {
     byte[] body = sent.bodyFor(server.model());
     Optional<EndpointResponse> whole;
     try {
-      whole = server.server().client().post(sent.url(), body, job.timeLeft(), this::read);
+      whole = server.server().client().send(sent.url(), body, job.timeLeft(), this::read);
     } catch (BodyTooLargeException tooLarge) {
       throw WorkException.permanent("the model server: " + tooLarge.getMessage());
     } catch (AnswerErrorException failed) {
@@ -106,7 +107,7 @@ final class ServerCall {
   private void copy(InputStream answer, String mediaType) throws IOException {
     byte[] piece = new byte[PIECE_SIZE];
     for (int count = answer.read(piece); count >= 0; count = answer.read(piece)) {
-      write(mediaType, piece, count);
+      write(mediaType, Arrays.copyOf(piece, count));
     }
   }
 
@@ -114,12 +115,10 @@ final class ServerCall {
     InputStream buffered = new BufferedInputStream(answer, PIECE_SIZE);
     for (String line = line(buffered); line != null; line = line(buffered)) {
       if (line.startsWith("data:")) {
-        byte[] translated = translation.next(line.substring("data:".length()).strip());
-        write(OllamaAnswer.STREAM, translated, translated.length);
+        write(OllamaAnswer.STREAM, translation.next(line.substring("data:".length()).strip()));
       }
     }
-    byte[] end = translation.end();
-    write(OllamaAnswer.STREAM, end, end.length);
+    write(OllamaAnswer.STREAM, translation.end());
   }
 
   private static @Nullable String line(InputStream in) throws IOException {
@@ -137,18 +136,18 @@ final class ServerCall {
     return line.toString(UTF_8);
   }
 
-  private void write(String mediaType, byte[] piece, int length) throws IOException {
-    if (length == 0) {
+  private void write(String mediaType, byte[] piece) throws IOException {
+    if (piece.length == 0) {
       return;
     }
     if (output == null) {
-      String beginning = new String(piece, 0, length, UTF_8);
+      String beginning = new String(piece, UTF_8);
       if (ERROR.matcher(beginning).lookingAt()) {
         throw new AnswerErrorException(message(beginning));
       }
       output = job.output(mediaType);
     }
-    output.write(piece, 0, length);
+    output.write(piece);
   }
 
   private WorkResult result(EndpointResponse response) throws WorkException {

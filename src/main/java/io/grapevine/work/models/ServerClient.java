@@ -2,7 +2,6 @@ package io.grapevine.work.models;
 
 import io.grapevine.job.Content;
 import io.grapevine.work.http.BoundedHttpClient;
-import io.grapevine.work.http.BoundedHttpClient.ResponseReader;
 import io.grapevine.work.http.HttpUrl;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -11,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.core5.http.HttpHeaders;
+import org.apache.hc.core5.http.io.HttpClientResponseHandler;
 import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
 import org.jspecify.annotations.Nullable;
 
@@ -31,28 +31,16 @@ final class ServerClient {
     this.base = url.toString().replaceFirst("(/v1)?/*$", "");
   }
 
-  <T> T get(String path, Duration limit, ResponseReader<T> reader)
+  /** Posts JSON to a path, or gets the path if there is none. */
+  <T> T send(
+      String path, byte @Nullable [] json, Duration limit, HttpClientResponseHandler<T> reader)
       throws IOException, InterruptedException {
-    HttpUrl url = url(path);
-    return send(url, url.request("GET"), limit, reader);
-  }
-
-  <T> T post(String path, byte[] json, Duration limit, ResponseReader<T> reader)
-      throws IOException, InterruptedException {
-    HttpUrl url = url(path);
-    HttpUriRequestBase request = url.request("POST");
-    request.setHeader(HttpHeaders.CONTENT_TYPE, Content.JSON);
-    request.setEntity(new ByteArrayEntity(json, null));
-    return send(url, request, limit, reader);
-  }
-
-  private HttpUrl url(String path) {
-    return new HttpUrl(URI.create(base + path));
-  }
-
-  private <T> T send(
-      HttpUrl url, HttpUriRequestBase request, Duration limit, ResponseReader<T> reader)
-      throws IOException, InterruptedException {
+    HttpUrl url = new HttpUrl(URI.create(base + path));
+    HttpUriRequestBase request = url.request(json == null ? "GET" : "POST");
+    if (json != null) {
+      request.setHeader(HttpHeaders.CONTENT_TYPE, Content.JSON);
+      request.setEntity(new ByteArrayEntity(json, null));
+    }
     if (key != null) {
       request.setHeader(HttpHeaders.AUTHORIZATION, "Bearer " + key);
     }

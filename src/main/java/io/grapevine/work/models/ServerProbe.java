@@ -112,7 +112,7 @@ final class ServerProbe {
 
   /** The JSON at a path; missing if the server has none there, or is a peer. */
   private JsonNode get(String path) throws IOException, InterruptedException {
-    return client.get(path, LIMIT, this::read);
+    return client.send(path, null, LIMIT, this::read);
   }
 
   private JsonNode read(ClassicHttpResponse response) throws IOException {

@@ -1,6 +1,5 @@
 package io.grapevine.work.runner;
 
-import io.grapevine.work.HostPlan;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.PayloadError;
@@ -10,6 +9,7 @@ import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
+import io.grapevine.work.HostPlan;
 import io.grapevine.work.WorkHandler;
 import java.util.Collection;
 import java.util.Collections;

@@ -1,20 +1,24 @@
 package io.grapevine.work.runner;
 
 import io.grapevine.coordination.JobRunner.RunListener;
-import io.grapevine.job.AttemptId;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Progress;
 import io.grapevine.job.TraceParent;
 import io.grapevine.worker.Assignment;
+import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,18 +27,18 @@ import org.slf4j.LoggerFactory;
  * One run of a handler. Its lock ensures that progress is reported before the end, that the end is
  * reported once, and that an interrupt reaches only the handler.
  */
-final class HandlerRun extends RunContext {
+final class HandlerRun {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerRun.class);
 
   private final Assignment assignment;
   private final Content payload;
   private final RunListener listener;
   private final ScheduledExecutorService timer;
-  private final int resultSizeMax;
   private final long progressIntervalNanos;
   private final long limitNanos;
   private final long startedNanos = System.nanoTime();
   private final CountDownLatch reported = new CountDownLatch(1);
+  private final AtomicLong sent = new AtomicLong();
   private volatile Optional<TraceParent> trace = Optional.empty();
 
   private final List<Future<?>> scheduled = new ArrayList<>();
@@ -58,33 +62,42 @@ final class HandlerRun extends RunContext {
     this.listener = listener;
     this.timer = timer;
     this.progressIntervalNanos = TimeUnit.NANOSECONDS.convert(config.progressInterval());
-    this.resultSizeMax = config.resultSizeMax();
   }
 
   Assignment assignment() {
     return assignment;
   }
 
-  @Override
-  public AttemptId attempt() {
-    return assignment.attempt();
-  }
-
-  @Override
-  public Content payload() {
+  Content payload() {
     return payload;
   }
 
-  @Override
-  public Duration timeLeft() {
+  Duration timeLeft() {
     return Duration.ofNanos(Math.max(0, limitNanos - elapsed().toNanos()));
   }
 
-  @Override
-  RunOutput open(String mediaType) {
-    return listener.isLive(assignment)
-        ? new RunOutput.Live(mediaType, assignment, listener)
-        : new RunOutput.Collected(mediaType, resultSizeMax);
+  boolean isLive() {
+    return listener.isLive(assignment);
+  }
+
+  /** Sends live output. Waits while the client reads slowly. */
+  void send(String mediaType, byte[] source, int start, int end) throws IOException {
+    sent.addAndGet(end - start);
+    try {
+      for (int from = start; from < end; from += RunListener.PIECE_MAX) {
+        byte[] piece =
+            Arrays.copyOfRange(source, from, Math.min(end, from + RunListener.PIECE_MAX));
+        listener.written(assignment, mediaType, Bytes.wrap(piece));
+      }
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the run was stopped");
+    }
+  }
+
+  /** Bytes of live output that have left. */
+  long sent() {
+    return sent.get();
   }
 
   Duration elapsed() {
@@ -96,13 +109,11 @@ final class HandlerRun extends RunContext {
     trace = parent;
   }
 
-  @Override
-  public Optional<TraceParent> trace() {
+  Optional<TraceParent> trace() {
     return trace;
   }
 
-  @Override
-  public synchronized boolean isCancelled() {
+  synchronized boolean isCancelled() {
     return over || stopReason != null;
   }
 
@@ -177,8 +188,7 @@ final class HandlerRun extends RunContext {
     return reported.await(nanos, TimeUnit.NANOSECONDS);
   }
 
-  @Override
-  public synchronized void progress(int percent, String message) {
+  synchronized void progress(int percent, String message) {
     if (isCancelled()) {
       return;
     }

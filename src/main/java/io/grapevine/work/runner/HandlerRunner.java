@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -47,9 +48,6 @@ public final class HandlerRunner implements JobRunner {
       Failure.transientFailure(FailureCode.CANCELLED, "the run was cancelled");
   private static final Failure SHUTTING_DOWN =
       Failure.transientFailure(FailureCode.WORK_FAILED, "the worker is shutting down");
-  private static final Failure UNREADABLE_CRASH =
-      Failure.transientFailure(
-          FailureCode.WORK_FAILED, "the handler crashed and what it threw cannot be read");
 
   private final HandlerCatalog catalog;
   private final Set<WorkType> enabled;
@@ -151,11 +149,11 @@ public final class HandlerRunner implements JobRunner {
 
   private void carryOut(HandlerRun run, WorkType type) {
     Thread.currentThread().setName("grapevine-" + type + "-" + run.assignment().attempt());
-    RunResult ending = new RunResult.Failed(UNREADABLE_CRASH);
+    RunResult ending = failed("the handler crashed and what it threw cannot be read");
     try {
-      Optional<Failure> refusal = refusal(type);
+      Optional<String> refusal = refusal(type);
       if (refusal.isPresent()) {
-        ending = new RunResult.Failed(refusal.get());
+        ending = failed(refusal.get());
       } else if (run.enter()) {
         ending = traced(run, type);
       }
@@ -182,26 +180,23 @@ public final class HandlerRunner implements JobRunner {
     }
   }
 
-  private Optional<Failure> refusal(WorkType type) {
+  private Optional<String> refusal(WorkType type) {
     if (closed) {
-      return Optional.of(SHUTTING_DOWN);
+      return Optional.of(SHUTTING_DOWN.detail());
     }
     if (!enabled.contains(type)) {
-      return Optional.of(
-          Failure.transientFailure(FailureCode.WORK_FAILED, type + " is not done by this worker"));
+      return Optional.of(type + " is not done by this worker");
     }
     int stuck = abandoned.get();
     return stuck < config.abandonedMax()
         ? Optional.empty()
-        : Optional.of(
-            Failure.transientFailure(
-                FailureCode.WORK_FAILED,
-                "this worker has %d handlers that ignore their interrupts".formatted(stuck)));
+        : Optional.of("this worker has %d handlers that ignore their interrupts".formatted(stuck));
   }
 
   private RunResult work(HandlerRun run, WorkType type, WorkHandler handler) {
     if (!ShareFormat.isShare(run.payload())) {
-      return guarded(run, type, () -> result(run, type, handler));
+      RunContext job = new RunContext(run, null, config.resultSizeMax());
+      return guarded(run, type, () -> result(job, type, handler));
     }
     ShareRunner share =
         new ShareRunner(
@@ -221,12 +216,12 @@ public final class HandlerRunner implements JobRunner {
     }
     try {
       Content returned = handler.run(job).content();
-      Content result = job.written().map(RunOutput::rest).orElse(returned);
+      Content result = job.written().orElse(returned);
       if (result.size() <= config.resultSizeMax()) {
         return result;
       }
     } catch (WorkException | RuntimeException failure) {
-      if (job.written().filter(RunOutput::isTooLarge).isEmpty()) {
+      if (!job.isTooLarge()) {
         throw failure;
       }
     }
@@ -235,10 +230,10 @@ public final class HandlerRunner implements JobRunner {
   }
 
   /** Turns every way in which the work can end into a result. */
-  private RunResult guarded(HandlerRun run, WorkType type, Work work) {
+  private RunResult guarded(HandlerRun run, WorkType type, Callable<Content> work) {
     try {
-      Content result = work.result();
-      long size = result.size() + run.written().map(RunOutput::sent).orElse(0L);
+      Content result = work.call();
+      long size = result.size() + run.sent();
       return new RunResult.Completed(result, new Usage(run.elapsed(), run.payload().size(), size));
     } catch (WorkException failure) {
       if (failure.getCause() != null) {
@@ -246,17 +241,15 @@ public final class HandlerRunner implements JobRunner {
       }
       return new RunResult.Failed(failure.failure());
     } catch (InterruptedException interrupt) {
-      return new RunResult.Failed(
-          Failure.transientFailure(FailureCode.WORK_FAILED, "the handler interrupted itself"));
+      return failed("the handler interrupted itself");
     } catch (Throwable crash) {
-      return crash(run, type, crash);
+      crashes.write(type, run.assignment(), crash);
+      // The stack is for the worker's log only, also if the message quotes it.
+      return failed("the handler crashed: " + crash.toString().replaceAll("\\R\tat .*", ""));
     }
   }
 
-  private RunResult crash(HandlerRun run, WorkType type, Throwable crash) {
-    crashes.write(type, run.assignment(), crash);
-    // The stack is for the worker's log only, also if the message quotes it.
-    String detail = "the handler crashed: " + crash.toString().replaceAll("\\R\tat .*", "");
+  private static RunResult failed(String detail) {
     return new RunResult.Failed(Failure.transientFailure(FailureCode.WORK_FAILED, detail));
   }
 
@@ -281,7 +274,6 @@ public final class HandlerRunner implements JobRunner {
 
   private void abandon(HandlerRun run) {
     // Counted before the end is reported.
-
     int alive = abandoned.incrementAndGet();
     if (finish(run, new RunResult.Failed(CANCELLED))) {
       LOG.warn(
@@ -291,7 +283,6 @@ public final class HandlerRunner implements JobRunner {
           config.stopGrace(),
           alive);
     } else {
-
       abandoned.decrementAndGet();
     }
   }
@@ -313,10 +304,5 @@ public final class HandlerRunner implements JobRunner {
       Thread.currentThread().interrupt();
     }
     timer.shutdownNow();
-  }
-
-  /** Returns a result or throws. */
-  private interface Work {
-    Content result() throws WorkException, InterruptedException;
   }
 }

@@ -1,11 +1,12 @@
 package io.grapevine.work.runner;
 
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
-import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -19,7 +20,6 @@ import org.slf4j.LoggerFactory;
  */
 final class HandlerThreads {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerThreads.class);
-  private static final int IDLE_SECONDS = 10;
 
   /** A thread with this nice value gets a tenth of the time of a normal one. */
   private static final int NICE = 10;
@@ -29,27 +29,15 @@ final class HandlerThreads {
   private HandlerThreads() {}
 
   /** One thread per task. The caller limits the number of tasks. */
-  static ThreadPoolExecutor unbounded(String name) {
-    return new ThreadPoolExecutor(
-        0,
-        Integer.MAX_VALUE,
-        IDLE_SECONDS,
-        TimeUnit.SECONDS,
-        new SynchronousQueue<>(),
-        factory(name));
+  static Executor unbounded(String name) {
+    return Executors.newCachedThreadPool(factory(name));
   }
 
   /** One thread per processor; further tasks wait. */
   static ThreadPoolExecutor perProcessor(String name) {
     int processors = Runtime.getRuntime().availableProcessors();
-    ThreadPoolExecutor pool =
-        new ThreadPoolExecutor(
-            processors,
-            processors,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            factory(name));
+    var pool = (ThreadPoolExecutor) Executors.newFixedThreadPool(processors, factory(name));
+    pool.setKeepAliveTime(1, TimeUnit.MINUTES);
     pool.allowCoreThreadTimeOut(true);
     return pool;
   }
@@ -62,34 +50,26 @@ final class HandlerThreads {
             .inheritInheritableThreadLocals(false)
             .unstarted(
                 () -> {
-                  Niceness.lower();
+                  lowerPriority();
                   task.run();
                 });
   }
 
   /** The JVM ignores thread priorities on Linux, where each thread has a nice value of its own. */
-  private static final class Niceness {
-    private static final boolean IS_PER_THREAD = "Linux".equals(System.getProperty("os.name"));
-
-    @SuppressWarnings("restricted") // the manifest allows native access
-    static void lower() {
-      if (!IS_PER_THREAD) {
-        return;
-      }
-      try {
-        Linker linker = Linker.nativeLinker();
-        MethodHandle setPriority =
-            linker.downcallHandle(
-                linker.defaultLookup().findOrThrow("setpriority"),
-                FunctionDescriptor.of(
-                    ValueLayout.JAVA_INT,
-                    ValueLayout.JAVA_INT,
-                    ValueLayout.JAVA_INT,
-                    ValueLayout.JAVA_INT));
-        int ignored = (int) setPriority.invokeExact(PRIO_PROCESS, 0, NICE);
-      } catch (Throwable unsupported) {
-        LOG.debug("Threads that compute keep their usual priority", unsupported);
-      }
+  @SuppressWarnings("restricted") // the manifest allows native access
+  private static void lowerPriority() {
+    if (!"Linux".equals(System.getProperty("os.name"))) {
+      return;
+    }
+    try {
+      Linker linker = Linker.nativeLinker();
+      MethodHandle setPriority =
+          linker.downcallHandle(
+              linker.defaultLookup().findOrThrow("setpriority"),
+              FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
+      int ignored = (int) setPriority.invokeExact(PRIO_PROCESS, 0, NICE);
+    } catch (Throwable unsupported) {
+      LOG.debug("Threads that compute keep their usual priority", unsupported);
     }
   }
 }

@@ -68,7 +68,7 @@ final class ShareRunner {
   }
 
   private ItemResult outcomeOf(BatchItem item) {
-    ItemContext context = new ItemContext(run, item, roomMax);
+    RunContext context = new RunContext(run, item, roomMax);
     RunResult ending = step.apply(context);
     Duration pause = context.pause();
     return switch (ending) {

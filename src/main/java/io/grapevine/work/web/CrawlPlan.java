@@ -1,10 +1,10 @@
 package io.grapevine.work.web;
 
-import io.grapevine.work.HostPlan;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
+import io.grapevine.work.HostPlan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpHeaders;
@@ -112,14 +113,10 @@ record FetchedPage(
     try {
       return UTF_8.newDecoder().decode(ByteBuffer.wrap(header.getBytes(ISO_8859_1))).toString();
     } catch (CharacterCodingException otherBytes) {
-      StringBuilder escaped = new StringBuilder();
-      header
+      return header
           .chars()
-          .forEach(
-              unit ->
-                  escaped.append(
-                      unit < 0x80 ? String.valueOf((char) unit) : "%%%02X".formatted(unit)));
-      return escaped.toString();
+          .mapToObj(unit -> (unit < 0x80 ? "%c" : "%%%02X").formatted(unit))
+          .collect(Collectors.joining());
     }
   }
 }

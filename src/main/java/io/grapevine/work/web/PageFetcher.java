@@ -1,5 +1,7 @@
 package io.grapevine.work.web;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.grapevine.job.SharedPace;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
@@ -16,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -181,7 +184,9 @@ final class PageFetcher implements AutoCloseable {
     // end.
     Duration patience = time.multipliedBy(9).dividedBy(10);
     long cutAt = System.nanoTime() + patience.toNanos();
-    Thread cut = Thread.ofVirtual().name("grapevine-cut").start(() -> cut(request, patience));
+    CompletableFuture<Void> cut = new CompletableFuture<>();
+    var _ =
+        cut.completeOnTimeout(null, patience.toNanos(), NANOSECONDS).thenRunAsync(request::cancel);
     try {
       return client.exchange(
           target,
@@ -195,16 +200,7 @@ final class PageFetcher implements AutoCloseable {
     } catch (IOException broken) {
       throw System.nanoTime() - cutAt >= 0 ? late(target) : failed(target, broken);
     } finally {
-      cut.interrupt();
-    }
-  }
-
-  private static void cut(HttpUriRequestBase request, Duration patience) {
-    try {
-      Thread.sleep(patience);
-      request.cancel();
-    } catch (InterruptedException complete) {
-      // The answer came in time.
+      cut.cancel(false);
     }
   }
 

@@ -48,7 +48,8 @@ class RequestAdmissionTest {
     admission =
         new RequestAdmission(
             CONFIG,
-            new HandlerCatalog(List.of(new InferenceHandler(client, List.of(), null, 1, 1))));
+            new HandlerCatalog(
+                List.of(new InferenceHandler(client, List.of(), null, 1, 1, Runnable::run))));
   }
 
   private Submission submit(String mediaType, String payload, Requirement... own) {

@@ -2,6 +2,7 @@ package io.grapevine.work.web.page;
 
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jsoup.nodes.Element;
 
@@ -52,6 +53,7 @@ enum Boilerplate {
               .split(" "));
 
   private static final int NAMES_LENGTH_MAX = 500;
+  private static final Pattern WORD_BREAK = Pattern.compile("\\P{L}++|(?<=\\p{Ll})(?=\\p{Lu})");
 
   static Boilerplate of(Element element) {
     if (element.normalName().equals("footer")) {
@@ -85,23 +87,8 @@ enum Boilerplate {
 
   /** The words of names such as "site-nav", "site_nav" and "siteNav". */
   private static Stream<String> words(String names) {
-    Stream.Builder<String> words = Stream.builder();
-    int start = 0;
-    int length = Math.min(names.length(), NAMES_LENGTH_MAX);
-    for (int index = 0; index <= length; index++) {
-      boolean isEnd = index == length || !Character.isLetter(names.charAt(index));
-      boolean isHump =
-          !isEnd
-              && index > start
-              && Character.isUpperCase(names.charAt(index))
-              && Character.isLowerCase(names.charAt(index - 1));
-      if ((isEnd || isHump) && index > start) {
-        words.add(names.substring(start, index).toLowerCase(Locale.ROOT));
-      }
-      if (isEnd || isHump) {
-        start = isEnd ? index + 1 : index;
-      }
-    }
-    return words.build();
+    return WORD_BREAK
+        .splitAsStream(PlainText.shorten(names, NAMES_LENGTH_MAX))
+        .map(word -> word.toLowerCase(Locale.ROOT));
   }
 }

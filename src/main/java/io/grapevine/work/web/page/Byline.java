@@ -32,16 +32,8 @@ record Byline(List<String> authors, String published) {
             .flatMap(data -> Stream.of(data, data.path("mainEntity")))
             .toList();
     return new Byline(
-        first(
-            Stream.concat(
-                objects.stream().map(data -> names(data.path("author"))), named(metadata, AUTHOR))),
-        first(
-                Stream.concat(
-                    objects.stream().map(data -> names(data.path("datePublished"))),
-                    named(metadata, PUBLISHED)))
-            .stream()
-            .findFirst()
-            .orElse(""));
+        first(objects, "author", named(metadata, AUTHOR)),
+        PlainText.first(first(objects, "datePublished", named(metadata, PUBLISHED)).stream()));
   }
 
   private static Stream<List<String>> named(
@@ -55,8 +47,9 @@ record Byline(List<String> authors, String published) {
     return values.map(one -> (one.isObject() ? one.path("name") : one).asString("")).toList();
   }
 
-  private static List<String> first(Stream<List<String>> candidates) {
-    return candidates
+  private static List<String> first(
+      List<JsonNode> objects, String property, Stream<List<String>> metadata) {
+    return Stream.concat(objects.stream().map(data -> names(data.path(property))), metadata)
         .map(
             texts ->
                 texts.stream()

@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.Callable;
 import org.brotli.dec.BrotliInputStream;
 
 /**
@@ -49,8 +50,8 @@ public final class ContentCodings {
     Body decoded =
         switch (coding) {
           case "gzip", "x-gzip", "deflate" -> Inflation.inflate(body, sizeMax);
-          case "br" -> read(BrotliInputStream::new, body, sizeMax);
-          case "zstd" -> read(ZstdInputStream::new, body, sizeMax);
+          case "br" -> read(() -> new BrotliInputStream(new ByteArrayInputStream(body)), sizeMax);
+          case "zstd" -> read(() -> new ZstdInputStream(new ByteArrayInputStream(body)), sizeMax);
           default -> new Body(body, false);
         };
     if (!decoded.truncated()) {
@@ -65,16 +66,10 @@ public final class ContentCodings {
     return decoded;
   }
 
-  /** Wraps a stream into one that decompresses it. */
-  @FunctionalInterface
-  private interface Decompressor {
-    InputStream of(InputStream compressed) throws IOException;
-  }
-
-  private static Body read(Decompressor decompressor, byte[] body, int sizeMax) {
-    try (InputStream in = decompressor.of(new ByteArrayInputStream(body))) {
+  private static Body read(Callable<InputStream> decompressor, int sizeMax) {
+    try (InputStream in = decompressor.call()) {
       return Body.read(in, sizeMax);
-    } catch (IOException | RuntimeException broken) {
+    } catch (Exception broken) {
       return new Body(new byte[0], true);
     }
   }

@@ -3,6 +3,7 @@ package io.grapevine.work.web.page;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -204,7 +205,7 @@ final class ContentWriter implements NodeFilter {
         markdown.endParagraph();
         tables.push(TableShape.of(element));
       }
-      case "td", "th" -> beginCell(element);
+      case "td", "th" -> inGrid(table -> beginCell(table, element));
       case "pre" -> beginCode(element);
       default -> endBlock(name);
     }
@@ -229,8 +230,8 @@ final class ContentWriter implements NodeFilter {
         tables.poll();
         markdown.endParagraph();
       }
-      case "td", "th" -> endCell();
-      case "tr" -> endRow();
+      case "td", "th" -> inGrid(this::endCell);
+      case "tr" -> inGrid(this::endRow);
       case "hr", "thead", "tbody", "tfoot" -> {}
       default -> markdown.endParagraph();
     }
@@ -265,17 +266,22 @@ final class ContentWriter implements NodeFilter {
         && tables.getFirst().isGrid();
   }
 
-  private void beginCell(Element cell) {
+  /** Writes a part of a grid. The parts of other tables are paragraphs. */
+  private void inGrid(Consumer<TableShape> write) {
     TableShape table = tables.peek();
     if (table != null && table.isGrid()) {
-      for (; table.isFilled() && !markdown.isFull(); endCell()) {
-        beginCell(table);
-      }
-      table.place(cell);
-      beginCell(table);
+      write.accept(table);
     } else {
       markdown.endParagraph();
     }
+  }
+
+  private void beginCell(TableShape table, Element cell) {
+    for (; table.isFilled() && !markdown.isFull(); endCell(table)) {
+      beginCell(table);
+    }
+    table.place(cell);
+    beginCell(table);
   }
 
   private void beginCell(TableShape table) {
@@ -283,29 +289,19 @@ final class ContentWriter implements NodeFilter {
     markdown.beginCell(table.cells == 0);
   }
 
-  private void endCell() {
-    TableShape table = tables.peek();
-    if (table != null && table.isGrid()) {
-      text.endCell();
-      markdown.endCell();
-      table.cells++;
-    } else {
-      markdown.endParagraph();
-    }
+  private void endCell(TableShape table) {
+    text.endCell();
+    markdown.endCell();
+    table.cells++;
   }
 
-  private void endRow() {
-    TableShape table = tables.peek();
-    if (table != null && table.isGrid()) {
-      if (table.cells > 0 && !table.hasHead) {
-        markdown.endTableHead(table.cells, table.columns());
-        table.hasHead = true;
-      }
-      table.endRow();
-      markdown.endLine();
-    } else {
-      markdown.endParagraph();
+  private void endRow(TableShape table) {
+    if (table.cells > 0 && !table.hasHead) {
+      markdown.endTableHead(table.cells, table.columns());
+      table.hasHead = true;
     }
+    table.endRow();
+    markdown.endLine();
   }
 
   private void beginCode(Element pre) {

@@ -1,7 +1,6 @@
 package io.grapevine.work.web.page;
 
 import java.util.List;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jsoup.Jsoup;
@@ -241,28 +240,23 @@ public final class DocumentReader {
     if (text.length() > limits.textLength()) {
       return document(DocumentKind.JSON, shell(), text, true);
     }
-    Optional<JsonNode> json = parse(text);
-    if (json.isEmpty()) {
+    JsonNode json = parse(text);
+    if (json.isMissingNode()) {
       return type.essence().equals("text/html")
           ? html(text, truncated)
           : document(DocumentKind.TEXT, shell(), text.strip(), truncated);
     }
-    return Feed.isFeed(json.get())
-        ? feed(Feed.of(json.get()), truncated)
+    return Feed.isFeed(json)
+        ? feed(Feed.of(json), truncated)
         : new WebDocument(
-            DocumentKind.JSON,
-            HtmlContent.of(shell(), limits),
-            "",
-            truncated,
-            List.of(),
-            json.get());
+            DocumentKind.JSON, HtmlContent.of(shell(), limits), "", truncated, List.of(), json);
   }
 
-  private static Optional<JsonNode> parse(String text) {
+  private static JsonNode parse(String text) {
     try {
-      return Optional.of(JSON.readTree(text)).filter(json -> !json.isMissingNode());
+      return JSON.readTree(text);
     } catch (JacksonException malformed) {
-      return Optional.empty();
+      return JSON.missingNode();
     }
   }
 }

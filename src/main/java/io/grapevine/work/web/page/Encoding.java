@@ -1,9 +1,7 @@
 package io.grapevine.work.web.page;
 
 import java.nio.charset.Charset;
-import java.nio.charset.IllegalCharsetNameException;
 import java.nio.charset.StandardCharsets;
-import java.nio.charset.UnsupportedCharsetException;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Locale;
@@ -43,14 +41,10 @@ final class Encoding {
 
   private static Map<String, Charset> byLabel(String table) {
     Map<String, Charset> byLabel = new HashMap<>();
-    table
-        .lines()
-        .map(line -> line.split(" "))
-        .forEach(
-            names ->
-                Arrays.stream(names)
-                    .skip(1)
-                    .forEach(label -> byLabel.put(label, Charset.forName(names[0]))));
+    for (String line : table.lines().toList()) {
+      String[] names = line.split(" ", -1);
+      Arrays.stream(names).skip(1).forEach(label -> byLabel.put(label, Charset.forName(names[0])));
+    }
     return Map.copyOf(byLabel);
   }
 
@@ -62,15 +56,10 @@ final class Encoding {
             .toLowerCase(Locale.ROOT)
             .replaceFirst("^iso_?8859-?(?=[0-9])", "iso-8859-")
             .replaceFirst("^x-cp(?=125)", "windows-");
-    if (name.isEmpty() || BY_LABEL.containsKey(name)) {
-      return Optional.ofNullable(BY_LABEL.get(name));
-    }
-    try {
-      Charset known = Charset.forName(name);
-      return Optional.of(BY_LABEL.getOrDefault(known.name().toLowerCase(Locale.ROOT), known));
-    } catch (IllegalCharsetNameException | UnsupportedCharsetException unknown) {
-      return Optional.empty();
-    }
+    Charset known = Charset.forName(name, null);
+    Charset larger =
+        known == null ? null : BY_LABEL.getOrDefault(known.name().toLowerCase(Locale.ROOT), known);
+    return Optional.ofNullable(BY_LABEL.getOrDefault(name, larger));
   }
 
   /** The set that a byte order mark names, or ASCII of two bytes each; otherwise empty. */

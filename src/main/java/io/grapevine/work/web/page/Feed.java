@@ -3,7 +3,6 @@ package io.grapevine.work.web.page;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeFormatter;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -59,10 +58,7 @@ record Feed(String title, String description, String language, List<FeedEntry> e
     return new Feed(
         text(source, "title"),
         text(source, "description", "subtitle"),
-        Stream.of(text(source, "language"), source.attr("xml:lang"))
-            .filter(language -> !language.isEmpty())
-            .findFirst()
-            .orElse(""),
+        PlainText.first(Stream.of(text(source, "language"), source.attr("xml:lang"))),
         xml.select("*|item, *|entry, outline[xmlUrl]").stream()
             .limit(ENTRIES_MAX)
             .map(Feed::entry)
@@ -83,12 +79,8 @@ record Feed(String title, String description, String language, List<FeedEntry> e
 
   /** The content of the first child that has one of these names without its prefix. */
   private static String raw(Element parent, String... names) {
-    return Arrays.stream(names)
-        .flatMap(name -> children(parent, name))
-        .map(Feed::content)
-        .filter(text -> !text.isEmpty())
-        .findFirst()
-        .orElse("");
+    return PlainText.first(
+        Stream.of(names).flatMap(name -> children(parent, name)).map(Feed::content));
   }
 
   /** Text or escaped HTML; of the elements that Atom allows there, only the text. */
@@ -172,6 +164,7 @@ record Feed(String title, String description, String language, List<FeedEntry> e
   }
 
   private static FeedEntry entry(JsonNode item) {
+    Stream<String> summaries = Stream.of("summary", "content_text", "content_html");
     return new FeedEntry(
         text(item, "title"),
         Stream.of("url", "external_url", "id")
@@ -180,12 +173,7 @@ record Feed(String title, String description, String language, List<FeedEntry> e
             .findFirst()
             .orElse(""),
         date(item.path("date_published").asString("")),
-        Stream.of("summary", "content_text", "content_html")
-            .map(name -> item.path(name).asString(""))
-            .filter(text -> !text.isEmpty())
-            .findFirst()
-            .map(Feed::summary)
-            .orElse(""));
+        summary(PlainText.first(summaries.map(name -> item.path(name).asString("")))));
   }
 
   /** The entries for a reader: titles and summaries, one per line. */

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jsoup.nodes.Document;
 import org.jsoup.nodes.Element;
+import org.jsoup.select.Elements;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -148,26 +149,16 @@ public record HtmlContent(
   }
 
   private static String language(Document document) {
-    Element html = document.selectFirst("html");
-    Element meta = document.selectFirst("meta[http-equiv=content-language]");
-    return Stream.of(
-            html == null ? "" : html.attr("lang"),
-            html == null ? "" : html.attr("xml:lang"),
-            meta == null ? "" : meta.attr("content"))
-        .map(String::strip)
-        .filter(language -> !language.isEmpty())
-        .findFirst()
-        .map(language -> PlainText.shorten(language, LANGUAGE_LENGTH_MAX))
-        .orElse("");
+    Elements html = document.select("html");
+    String meta = document.select("meta[http-equiv=content-language]").attr("content");
+    Stream<String> named = Stream.of(html.attr("lang"), html.attr("xml:lang"), meta);
+    return PlainText.shorten(PlainText.first(named.map(String::strip)), LANGUAGE_LENGTH_MAX);
   }
 
   /** The first value of the first of these names that has one. */
   private static String first(Map<String, List<String>> metadata, String... names) {
-    return Stream.of(names)
-        .flatMap(name -> metadata.getOrDefault(name, List.of()).stream())
-        .filter(value -> !value.isEmpty())
-        .findFirst()
-        .orElse("");
+    return PlainText.first(
+        Stream.of(names).flatMap(name -> metadata.getOrDefault(name, List.of()).stream()));
   }
 
   private static Map<String, List<String>> metadata(Document document) {

@@ -45,33 +45,23 @@ final class Inflation {
 
   /** Inflates whichever of the three formats it is, since servers mix their names up. */
   static Body inflate(byte[] in, int sizeMax) {
-    return isGzip(in) ? members(in, sizeMax) : stream(in, sizeMax);
-  }
-
-  /** Inflates all members of gzip; other bytes behind them are ignored, as browsers do. */
-  private static Body members(byte[] in, int sizeMax) {
     Inflation inflation = new Inflation(in, sizeMax);
-    boolean complete = true;
-    try (Inflater inflater = new Inflater(true)) {
+    try (Inflater inflater = new Inflater(!isZlib(in))) {
+      boolean complete = isGzip(in) || inflation.run(inflater, 0);
+      // Other bytes behind the members are ignored, as browsers do.
       for (int start = 0; complete && isMember(in, start); ) {
         inflater.reset();
         complete = inflation.run(inflater, inflation.contentStart(start));
         start = in.length - inflater.getRemaining() + GZIP_TRAILER_SIZE;
       }
-    }
-    return new Body(inflation.out.toByteArray(), !complete);
-  }
-
-  private static Body stream(byte[] in, int sizeMax) {
-    boolean isZlib =
-        in.length > 1
-            && (in[0] & 0x0F) == METHOD_DEFLATE
-            && (((in[0] & 0xFF) << 8) | (in[1] & 0xFF)) % 31 == 0;
-    Inflation inflation = new Inflation(in, sizeMax);
-    try (Inflater inflater = new Inflater(!isZlib)) {
-      boolean complete = inflation.run(inflater, 0);
       return new Body(inflation.out.toByteArray(), !complete);
     }
+  }
+
+  private static boolean isZlib(byte[] in) {
+    return in.length > 1
+        && (in[0] & 0x0F) == METHOD_DEFLATE
+        && (((in[0] & 0xFF) << 8) | (in[1] & 0xFF)) % 31 == 0;
   }
 
   /** Where the compressed content of a member begins. */

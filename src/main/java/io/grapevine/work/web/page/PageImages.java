@@ -1,7 +1,9 @@
 package io.grapevine.work.web.page;
 
 import java.util.List;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jsoup.nodes.Document;
 import org.jsoup.nodes.Element;
 
@@ -10,6 +12,9 @@ final class PageImages {
   private static final List<String> SETS = List.of("data-srcset", "data-lazy-srcset", "srcset");
   private static final List<String> SOURCES =
       List.of("data-src", "data-original", "data-lazy-src", "data-lazy", "src");
+
+  /** Groups: URL, descriptor. A URL that ends with a comma has no descriptor. */
+  private static final Pattern CANDIDATE = Pattern.compile("([^\\s,]\\S*+)(?:(?<=,)|([^,]*+))");
 
   private static final Pattern DESCRIPTOR = Pattern.compile("\\d{1,9}(\\.\\d{1,9})?[wx]");
 
@@ -28,19 +33,10 @@ final class PageImages {
   }
 
   private static String ownAddress(Element image) {
-    for (String name : SETS) {
-      String largest = address(image, largest(image.attr(name)));
-      if (!largest.isEmpty()) {
-        return largest;
-      }
-    }
-    for (String name : SOURCES) {
-      String source = PageLinks.address(image, name);
-      if (!source.isEmpty()) {
-        return source;
-      }
-    }
-    return "";
+    return PlainText.first(
+        Stream.concat(
+            SETS.stream().map(name -> address(image, largest(image.attr(name)))),
+            SOURCES.stream().map(name -> PageLinks.address(image, name))));
   }
 
   private static String address(Element image, String reference) {
@@ -54,34 +50,18 @@ final class PageImages {
   private static String largest(String set) {
     String largest = "";
     double largestSize = 0;
-    int index = 0;
-    while (index < set.length()) {
-      int start = skip(set, index, true);
-      int end = skip(set, start, false);
-      boolean isAlone = end > start && set.charAt(end - 1) == ',';
-      int comma = isAlone ? end : set.indexOf(',', end);
-      int next = comma < 0 ? set.length() : comma;
-      String reference = set.substring(start, isAlone ? end - 1 : end);
-      double size = isAlone ? 1 : size(set.substring(end, next).strip());
+    Matcher candidate = CANDIDATE.matcher(set);
+    while (candidate.find()) {
+      String descriptor = candidate.group(2);
+      String reference =
+          set.substring(candidate.start(), candidate.end(1) - (descriptor == null ? 1 : 0));
+      double size = descriptor == null ? 1 : size(descriptor.strip());
       if (size > largestSize && !reference.startsWith("data:")) {
         largest = reference;
         largestSize = size;
       }
-      index = isAlone ? end : next + 1;
     }
     return largest;
-  }
-
-  /** The first index from which on the text is no separator, or is a space. */
-  private static int skip(String set, int start, boolean isSeparator) {
-    int index = start;
-    while (index < set.length()
-        && isSeparator
-            == (Character.isWhitespace(set.charAt(index))
-                || (isSeparator && set.charAt(index) == ','))) {
-      index++;
-    }
-    return index;
   }
 
   private static double size(String descriptor) {

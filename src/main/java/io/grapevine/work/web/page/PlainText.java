@@ -1,5 +1,7 @@
 package io.grapevine.work.web.page;
 
+import java.util.stream.Stream;
+
 /**
  * Plain text with one line per block, put together piece by piece. White space is collapsed as
  * browsers do; characters that cannot be seen are left out.
@@ -91,6 +93,11 @@ public final class PlainText {
       case '\u00AD', '\u200B', '\u2060', '\uFEFF' -> true;
       default -> Character.isISOControl(character);
     };
+  }
+
+  /** The first text that is not empty, or an empty one. */
+  static String first(Stream<String> texts) {
+    return texts.filter(text -> !text.isEmpty()).findFirst().orElse("");
   }
 
   /** Cuts a text, but never inside a surrogate pair. */

@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.jsoup.Jsoup;
 import org.jsoup.nodes.Element;
 import org.mozilla.universalchardet.UniversalDetector;
@@ -92,12 +93,7 @@ final class TextDecoder {
 
   /** An escape begins a character of ISO-2022. */
   private static boolean isAscii(byte[] body) {
-    for (byte unit : body) {
-      if (unit < 0 || unit == 0x1B) {
-        return false;
-      }
-    }
-    return true;
+    return IntStream.range(0, body.length).allMatch(at -> body[at] >= 0 && body[at] != 0x1B);
   }
 
   /** How many more characters beyond ASCII are valid UTF-8 than not. */

@@ -21,6 +21,8 @@ final class Visibility {
                   + "section summary table tbody td template tfoot th thead tr ul")
               .split(" "));
 
+  private static final Set<String> HEADINGS = Set.of("h1", "h2", "h3", "h4", "h5", "h6");
+
   private static final Pattern HIDING_STYLE =
       Pattern.compile(
           "(?i)(?:^|;)\\s*(?:display\\s*:\\s*none|visibility\\s*:\\s*(?:hidden|collapse))");
@@ -49,10 +51,7 @@ final class Visibility {
   /** From 1 to 6, or 0 if the element is no heading. */
   static int headingLevel(Element element) {
     String name = element.normalName();
-    if (name.length() == 2
-        && name.charAt(0) == 'h'
-        && name.charAt(1) > '0'
-        && name.charAt(1) < '7') {
+    if (HEADINGS.contains(name)) {
       return name.charAt(1) - '0';
     }
     String level = element.attr("aria-level");
