@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /** One peer of the cluster: its directory, its relay, and its process while it has one. */
 final class ClusterPeer {
-  private static final Duration START_MAX = Duration.ofSeconds(90);
+  /** The fourteen peers of three clusters may start at once, on two processors. */
+  private static final Duration START_MAX = Duration.ofMinutes(3);
 
   /** A peer that dies so often before it serves will not serve. */
   private static final int DEATHS_MAX = 5;

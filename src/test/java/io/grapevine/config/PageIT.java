@@ -9,7 +9,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.identity.KeyPair;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
 import java.time.ZoneId;
@@ -246,19 +245,24 @@ class PageIT extends PageFixture {
     browser.see("number=" + (MANY - 1));
     browser.script("document.querySelector('.rows a').focus()");
 
-    await()
-        .atMost(PATIENCE)
-        .pollInterval(Duration.ofMillis(10))
-        .until(
-            () -> {
-              browser.press(Keys.END);
-              return browser.text().contains("number=0 ");
-            });
+    // The list grows page by page, and each page has the whole patience.
+    int position = 1;
+    while (position < MANY) {
+      int before = position;
+      position = await().atMost(PATIENCE).until(PageIT::pressEnd, reached -> reached > before);
+    }
+    browser.see("number=0 ");
 
     String rows = browser.script("return document.querySelectorAll('.rows > *').length");
     assertThat(Integer.parseInt(rows)).isLessThan(80);
-    assertThat(browser.script("return document.activeElement.parentElement.ariaPosInSet"))
-        .isEqualTo("" + MANY);
+    assertThat(position).isEqualTo(MANY);
+  }
+
+  /** Gives the position of the row that has the focus afterwards; 0 if no row has it. */
+  private static int pressEnd() {
+    browser.press(Keys.END);
+    return Integer.parseInt(
+        browser.script("return document.activeElement.parentElement.ariaPosInSet ?? 0"));
   }
 
   @Test

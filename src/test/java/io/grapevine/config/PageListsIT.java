@@ -12,6 +12,8 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -190,16 +192,22 @@ class PageListsIT extends PageFixture {
 
   @Test
   void timeFilterLeavesOutOtherJobs() {
-    end("dated", Map.of("age", "old"), RESULT, Instant.parse("2020-06-15T12:00:00Z"));
+    LocalDate today = LocalDate.now(ZoneOffset.UTC);
+    end("dated", Map.of("age", "old"), RESULT, Instant.now().minus(Duration.ofDays(10)));
     end("dated", Map.of("age", "new"), RESULT, Instant.now());
 
     browser.open(page("laptop") + "#/jobs?type=dated&period=60");
     browser.see("age=new");
     assertThat(browser.text()).doesNotContain("age=old");
 
-    browser.open(page("laptop") + "#/jobs?type=dated&period=range&from=2020-06-01T00:00");
+    browser.open(
+        page("laptop")
+            + "#/jobs?type=dated&period=range&from="
+            + today.minusDays(15).atStartOfDay());
     browser.see("age=old");
-    browser.script("document.querySelector('[name=to]').value = '2020-07-01T00:00'");
+    browser.script(
+        "document.querySelector('[name=to]').value = '%s'"
+            .formatted(today.minusDays(5).atStartOfDay()));
     browser.click("Apply");
     browser.seeNo("age=new");
     browser.see("age=old");
