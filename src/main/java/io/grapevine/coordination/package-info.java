@@ -5,7 +5,7 @@
  * io.grapevine.coordination.JobNetwork}, {@link io.grapevine.coordination.JobRunner} and {@link
  * io.grapevine.coordination.JobJournal}. A {@link io.grapevine.coordination.CoordinationListener}
  * gets the events of the peer. The loop thread never waits for the journal. Messages that depend on
- * an entry wait for it: see {@code ActiveJob} in the package {@code scheduler}.
+ * an entry wait for it: see {@code Outbox} in the package {@code scheduler}.
  */
 @NullMarked
 package io.grapevine.coordination;

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The requester's ends of all attempts, and the work streams that wait for another award. */
-final class OutgoingAttempts implements SlotStream.Owner {
+final class OutgoingAttempts {
   private final NetworkContext context;
   private final ChannelOpener opener;
   private final Map<AttemptId, Placed> attempts = new ConcurrentHashMap<>();
@@ -64,8 +64,8 @@ final class OutgoingAttempts implements SlotStream.Owner {
     return streams == null ? null : streams.pollLast();
   }
 
-  @Override
-  public void streamFreed(SlotStream stream, OutgoingAttempt last) {
+  /** An attempt is over, and the worker holds the slot for another award on this stream. */
+  void streamFreed(SlotStream stream, OutgoingAttempt last) {
     if (!last.isDelivered()) {
       // Nothing is left to say about it.
       attempts.remove(last.award().attempt());
@@ -79,8 +79,8 @@ final class OutgoingAttempts implements SlotStream.Owner {
         });
   }
 
-  @Override
-  public void streamMissed(OutgoingAttempt attempt) {
+  /** The stream ended before the worker answered an award that was not the first one on it. */
+  void streamMissed(OutgoingAttempt attempt) {
     SlotStream opened = new SlotStream(attempt, this);
     Placed placed =
         attempts.computeIfPresent(

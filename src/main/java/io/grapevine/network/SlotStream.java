@@ -19,7 +19,7 @@ final class SlotStream {
   private static final int SILENCE_LEASES = 4;
 
   private final OutgoingAttempt first;
-  private final Owner owner;
+  private final OutgoingAttempts owner;
   private @Nullable WorkChannel channel;
   private OutgoingAttempt current;
 
@@ -31,17 +31,8 @@ final class SlotStream {
 
   private boolean isClosed;
 
-  /** Gets streams that are free, and attempts that need another stream. */
-  interface Owner {
-    /** An attempt is over, and the worker holds the slot for another award on this stream. */
-    void streamFreed(SlotStream stream, OutgoingAttempt last);
-
-    /** The stream ended before the worker answered an award that was not the first one on it. */
-    void streamMissed(OutgoingAttempt attempt);
-  }
-
   /** A stream that is not open yet. */
-  SlotStream(OutgoingAttempt first, Owner owner) {
+  SlotStream(OutgoingAttempt first, OutgoingAttempts owner) {
     this.first = first;
     this.current = first;
     this.owner = owner;

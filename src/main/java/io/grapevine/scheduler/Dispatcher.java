@@ -16,7 +16,6 @@ import io.grapevine.job.ScoredBid;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WaitReason.AwaitedWorker;
 import io.grapevine.job.WaitReason.Cause;
-import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,8 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.ToDoubleFunction;
-import java.util.function.ToIntFunction;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -37,9 +35,12 @@ import java.util.stream.Stream;
  */
 final class Dispatcher {
   private final JobQueue queue;
+  private final FairQueue lines;
   private final Offers offers;
   private final Matching matching;
-  private final Jobs jobs;
+  private final Effects effects;
+  private final Function<JobId, WaitingJob> jobs;
+  private final Awarder awarder;
   private final KindMap<WorkerPool> pools;
 
   /** Kinds for which an offer was made, and whose jobs have not all got a slot since. */
@@ -53,10 +54,9 @@ final class Dispatcher {
 
   private boolean isDue;
 
-  /** The jobs and batches in the queue. */
-  interface Jobs {
-    /** A job or a batch. */
-    WaitingJob find(JobId id);
+  /** Starts a job at the worker that was chosen. */
+  @FunctionalInterface
+  interface Awarder {
 
     /**
      * Awards a job, or a share of a batch.
@@ -65,22 +65,23 @@ final class Dispatcher {
      * @param waiting other jobs for which this worker could hold more slots
      */
     void award(JobId id, KnownWorker worker, List<ScoredBid> bids, int waiting);
-
-    /** Publishes an offer. */
-    void publish(Offer offer);
   }
 
   Dispatcher(
-      SchedulerConfig config,
       JobQueue queue,
-      Jobs jobs,
-      ToDoubleFunction<PeerId> workDone,
-      ToIntFunction<WorkType> capable) {
+      Offers offers,
+      Matching matching,
+      Effects effects,
+      Function<JobId, WaitingJob> jobs,
+      Awarder awarder) {
     this.queue = queue;
+    this.lines = queue.lines();
+    this.offers = offers;
+    this.matching = matching;
+    this.effects = effects;
     this.jobs = jobs;
-    this.pools = new KindMap<>(kind -> queue.waiting(kind) > 0);
-    this.offers = new Offers(config.self(), capable, kind -> queue.waiting(kind) > 0);
-    this.matching = new Matching(config.policy(), workDone);
+    this.awarder = awarder;
+    this.pools = new KindMap<>(kind -> lines.size(kind) > 0);
   }
 
   /** The workers for a kind of job. */
@@ -148,31 +149,31 @@ final class Dispatcher {
     dueAt = Instant.MAX;
     matching.begin();
     Map<Kind, JobId> unserved = new LinkedHashMap<>();
-    queue.release();
-    Optional<JobId> next = queue.next();
+    lines.release();
+    Optional<JobId> next = lines.next();
     while (next.isPresent()) {
       JobId job = next.get();
-      Line line = queue.lineOf(job).orElseThrow();
+      Line line = lines.lineOf(job).orElseThrow();
       boolean mayStart = queue.mayStart(job);
-      if (!mayStart || !award(job, line.kind(), queue.waiting(line.kind()), now)) {
-        queue.hold(line);
+      if (!mayStart || !award(job, line.kind(), lines.size(line.kind()), now)) {
+        lines.hold(line);
         if (mayStart) {
           unserved.putIfAbsent(line.kind(), job);
         }
       }
-      next = queue.next();
+      next = lines.next();
     }
     for (JobId job : List.copyOf(hedged)) {
-      Kind kind = Kind.of(jobs.find(job).spec());
-      if (queue.waiting(kind) == 0 && !award(job, kind, 1, now)) {
+      Kind kind = Kind.of(jobs.apply(job).spec());
+      if (lines.size(kind) == 0 && !award(job, kind, 1, now)) {
         unserved.putIfAbsent(kind, job);
       }
     }
     asked.stream()
-        .filter(kind -> queue.waiting(kind) == 0 && !unserved.containsKey(kind))
+        .filter(kind -> lines.size(kind) == 0 && !unserved.containsKey(kind))
         .toList()
         .forEach(this::satisfied);
-    unserved.forEach((kind, job) -> ask(kind, Math.max(1, queue.waiting(kind)), job, now));
+    unserved.forEach((kind, job) -> ask(kind, Math.max(1, lines.size(kind)), job, now));
     dueAt = min(dueAt, matching.lookAgainAt());
   }
 
@@ -187,8 +188,8 @@ final class Dispatcher {
       publish(kind, waiting, id, now);
     }
     Optional<KnownWorker> chosen =
-        matching.choose(jobs.find(id), pool, waiting, offers.openSince(kind), now);
-    chosen.ifPresent(worker -> jobs.award(id, worker, bids(pool, worker, now), waiting - 1));
+        matching.choose(jobs.apply(id), pool, waiting, offers.openSince(kind), now);
+    chosen.ifPresent(worker -> awarder.award(id, worker, bids(pool, worker, now), waiting - 1));
     return chosen.isPresent();
   }
 
@@ -217,13 +218,14 @@ final class Dispatcher {
 
   private void publish(Kind kind, int count, JobId first, Instant now) {
     asked.add(kind);
-    jobs.publish(offers.ask(kind, count, first, workers(kind, first), now));
+    Offer offer = offers.ask(kind, count, first, workers(kind, first), now);
+    effects.add(new SchedulerEffect.PublishOffer(offer));
   }
 
   /** The only workers that may have any waiting job of this kind; empty for any. */
   private Set<PeerId> workers(Kind kind, JobId first) {
-    Set<PeerId> named = new LinkedHashSet<>(jobs.find(first).spec().options().workers());
-    for (Line line : queue.linesOf(kind)) {
+    Set<PeerId> named = new LinkedHashSet<>(jobs.apply(first).spec().options().workers());
+    for (Line line : lines.linesOf(kind)) {
       if (line.workers().isEmpty()) {
         return Set.of();
       }
@@ -264,7 +266,7 @@ final class Dispatcher {
   WaitReason waitReason(JobSpec job, Instant now) {
     Kind kind = Kind.of(job);
     double usual = pool(kind).usualSeconds();
-    WaitingJob waiting = jobs.find(job.id());
+    WaitingJob waiting = jobs.apply(job.id());
     List<KnownWorker> able = present(job, now).filter(one -> one.accepts(job)).toList();
     List<KnownWorker> allowed = able.stream().filter(one -> waiting.mayStartAt(one, now)).toList();
     List<KnownWorker> free =
@@ -275,7 +277,7 @@ final class Dispatcher {
             .filter(one -> free.stream().allMatch(other -> isBetter(job, one, other, usual, now)))
             .toList();
     Cause cause;
-    if (!queue.isWaiting(job.id()) || (allowed.isEmpty() && !able.isEmpty())) {
+    if (!lines.has(job.id()) || (allowed.isEmpty() && !able.isEmpty())) {
       cause = Cause.RETRY;
     } else if (!queue.mayStart(job.id())) {
       cause = Cause.REQUESTER_FULL;
@@ -294,7 +296,7 @@ final class Dispatcher {
                     Comparator.comparing(
                         AwaitedWorker::freeIn, Comparator.nullsLast(Comparator.naturalOrder())))
                 .toList();
-    return new WaitReason(cause, awaited, refusals(job, now), queue.waiting(kind));
+    return new WaitReason(cause, awaited, refusals(job, now), lines.size(kind));
   }
 
   private static boolean isBusy(KnownWorker worker, Instant now) {

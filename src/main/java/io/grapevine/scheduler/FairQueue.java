@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -158,11 +159,7 @@ final class FairQueue {
   }
 
   private Band band(Priority priority) {
-    Band band = bands.get(priority);
-    if (band == null) {
-      throw new IllegalStateException("every priority has its band");
-    }
-    return band;
+    return Objects.requireNonNull(bands.get(priority));
   }
 
   /** The jobs of one priority. */

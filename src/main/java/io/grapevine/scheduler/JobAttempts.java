@@ -12,6 +12,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.Kind;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * <p>This class is longer than others because it is one idea: every way in which an attempt can
  * end, and what follows from it.
  */
-final class JobAttempts {
+final class JobAttempts implements WaitingJob {
   /** Longest search after a restart; workers keep results for as long by default. */
   private static final Duration SEARCH_MAX = Duration.ofMinutes(10);
 
@@ -60,7 +61,10 @@ final class JobAttempts {
   private final JobSpec spec;
   private final SchedulerConfig config;
   private final WorkerPool pool;
-  private final Actions actions;
+  private final Dispatcher dispatcher;
+  private final Effects effects;
+  private final Outbox outbox;
+  private final Runnable finished;
   private final AttemptBudget attempts;
   private final OutcomeFactory outcomes;
   private final RetryBackoff backoff = new RetryBackoff();
@@ -72,6 +76,11 @@ final class JobAttempts {
   private Instant deadline;
   private Instant lastChance = Instant.MAX;
   private boolean over;
+  private boolean isFinishing;
+  private boolean isDeadlineWaiting;
+
+  /** Whether the offers for this job reached a peer; absent before the first. */
+  private @Nullable Boolean isOffered;
 
   /** Whether the job has taken so long that a second worker is wanted. */
   private boolean isSlow;
@@ -79,35 +88,8 @@ final class JobAttempts {
   /** Whether output has left for the client of a live job. */
   private boolean hasOutput;
 
-  /** What the attempts ask of their job. The order of the calls matters. */
-  interface Actions {
-    /** Adds an entry to the history. */
-    void record(JobEvent event);
-
-    /** Presents an award. */
-    void dial(SchedulerEffect.Dial award);
-
-    /** Sends the payload, when the award is durable. */
-    void sendPayload(AttemptId attempt);
-
-    /** Cancels an attempt at its worker. */
-    void abandon(AttemptId attempt, AttemptEnd reason);
-
-    /** Ends the job; comes once. Nothing but {@link #acknowledge} follows. */
-    void conclude(Outcome outcome, @Nullable Content result);
-
-    /** Acknowledges the result, when the outcome is durable. */
-    void acknowledge(AttemptId attempt);
-
-    /** The latest refusals of such jobs. */
-    Collection<Refusal> refusals();
-
-    /** How many peers got the latest offer of such jobs. */
-    int recipients();
-  }
-
   /** Who is to blame for an attempt that failed. */
-  enum Blame {
+  private enum Blame {
     WORKER,
     OTHERS
   }
@@ -116,19 +98,38 @@ final class JobAttempts {
    * A job without attempts.
    *
    * @param submittedAt when its time began
+   * @param finished runs when the outcome is durable, and every message has left
    */
   JobAttempts(
-      JobSpec spec, Instant submittedAt, SchedulerConfig config, WorkerPool pool, Actions actions) {
+      JobSpec spec,
+      Instant submittedAt,
+      SchedulerConfig config,
+      Dispatcher dispatcher,
+      Effects effects,
+      Runnable finished) {
     this.spec = spec;
     this.config = config;
-    this.pool = pool;
-    this.actions = actions;
+    this.pool = dispatcher.pool(Kind.of(spec));
+    this.dispatcher = dispatcher;
+    this.effects = effects;
+    this.outbox = new Outbox(spec, effects);
+    this.finished = finished;
     this.attempts = new AttemptBudget(spec.id(), spec.maxAttempts());
     this.outcomes = new OutcomeFactory(spec, config.self(), attempts);
     this.deadline = submittedAt.plus(spec.timeout());
   }
 
   // State
+
+  @Override
+  public JobSpec spec() {
+    return spec;
+  }
+
+  /** Whether a worker may have the job. */
+  boolean hasWorker() {
+    return outbox.hasWorker();
+  }
 
   boolean isOver() {
     return over;
@@ -147,13 +148,16 @@ final class JobAttempts {
     return !live.isEmpty();
   }
 
-  boolean mayStartAt(PeerId worker, Instant at) {
-    return at.isBefore(deadline)
-        && !backoff.isPausing(worker, at)
-        && live.stream().noneMatch(each -> each.attempt().worker().equals(worker));
+  @Override
+  public boolean mayStartAt(KnownWorker worker, Instant at) {
+    return worker.accepts(spec)
+        && at.isBefore(deadline)
+        && !backoff.isPausing(worker.id(), at)
+        && live.stream().noneMatch(each -> each.attempt().worker().equals(worker.id()));
   }
 
-  boolean hasTried(PeerId worker) {
+  @Override
+  public boolean hasTried(PeerId worker) {
     return attempts.hasTried(worker);
   }
 
@@ -167,9 +171,9 @@ final class JobAttempts {
     live.forEach(each -> pool.ended(spec, each.attempt(), false, Duration.ZERO, at));
   }
 
-  /** When to call {@link #deadlineReached}; empty if the job is over. */
+  /** When to call {@link #deadlineReached}; empty if the job is over or waits for the journal. */
   Optional<Instant> nextDeadline() {
-    if (over) {
+    if (over || isDeadlineWaiting) {
       return Optional.empty();
     }
     Stream<Instant> timers =
@@ -182,8 +186,25 @@ final class JobAttempts {
   // Events
 
   /** Handles news of an attempt. A result that is here is accepted even if it is late. */
-  void handle(AttemptEvent event, Instant at) {
-    now = at;
+  void handle(AttemptEvent event) {
+    Runnable change = () -> step(() -> apply(event));
+    if (event instanceof AttemptEvent.AwardConfirmed) {
+      outbox.afterAward(event.attempt(), change);
+    } else {
+      change.run();
+    }
+  }
+
+  private void step(Runnable change) {
+    now = effects.now();
+    change.run();
+    if (over && !isFinishing) {
+      isFinishing = true;
+      outbox.inOrder(finished);
+    }
+  }
+
+  private void apply(AttemptEvent event) {
     if (over) {
       return;
     }
@@ -208,16 +229,41 @@ final class JobAttempts {
     }
   }
 
-  void cancel(String reason, Instant at) {
-    now = at;
+  void cancel(String reason) {
     if (!over) {
-      end(outcomes.cancelled(endAll(AttemptEnd.CANCELLED, reason), reason), null);
+      step(() -> end(outcomes.cancelled(endAll(AttemptEnd.CANCELLED, reason), reason), null));
+    }
+  }
+
+  /** The job is not accepted: frees its slots, and writes nothing. */
+  void withdraw() {
+    isFinishing = true;
+    outbox.withdraw();
+    cancel("");
+  }
+
+  /** The journal has stored this write and all before it. */
+  void stored(long write) {
+    outbox.stored(write);
+  }
+
+  /** An offer for this job and those behind it reached so many peers. */
+  void offered(int recipients) {
+    Boolean isReached = recipients > 0;
+    if (wantsSlot(effects.now()) && !isHedging() && !isReached.equals(isOffered)) {
+      isOffered = isReached;
+      outbox.record(new JobEvent.OfferAnnounced(spec.id(), effects.now(), recipients));
     }
   }
 
   /** The time named by {@link #nextDeadline} has come, or a little more. */
-  void deadlineReached(Instant at) {
-    now = at;
+  void deadlineReached() {
+    isDeadlineWaiting = true;
+    outbox.afterAwards(() -> step(this::checkTimers));
+  }
+
+  private void checkTimers() {
+    isDeadlineWaiting = false;
     if (over) {
       return;
     }
@@ -236,8 +282,7 @@ final class JobAttempts {
   private boolean mayAnyoneStart() {
     return !backoff.isPausing(now)
         && pool.workers().stream()
-            .filter(worker -> worker.isPresent(now) && worker.accepts(spec))
-            .anyMatch(worker -> mayStartAt(worker.id(), now));
+            .anyMatch(worker -> worker.isPresent(now) && mayStartAt(worker, now));
   }
 
   private void endTooLate(Instant retryAt) {
@@ -255,15 +300,15 @@ final class JobAttempts {
         .anyMatch(worker -> worker.isPresent(now) && worker.accepts(spec))) {
       end(outcomes.expiredWaiting(), null);
     } else {
-      Collection<Refusal> refusals = actions.refusals();
-      refusals.forEach(refusal -> actions.record(new JobEvent.BidRefused(spec.id(), now, refusal)));
-      end(outcomes.refused(refusals, actions.recipients()), null);
+      Collection<Refusal> refusals = dispatcher.refusals(spec, now);
+      refusals.forEach(refusal -> outbox.record(new JobEvent.BidRefused(spec.id(), now, refusal)));
+      end(outcomes.refused(refusals, dispatcher.recipients(Kind.of(spec))), null);
     }
   }
 
   private void end(Outcome outcome, @Nullable Content result) {
     over = true;
-    actions.conclude(outcome, result);
+    outbox.conclude(outcome, result);
   }
 
   // Time
@@ -309,15 +354,16 @@ final class JobAttempts {
    * @param bids the workers that were considered, this one first
    * @param waiting other jobs for which this worker could hold more slots
    */
-  void award(KnownWorker worker, List<ScoredBid> bids, int waiting, Instant at) {
-    now = at;
+  void award(KnownWorker worker, List<ScoredBid> bids, int waiting) {
+    now = effects.now();
+    isOffered = null;
     isSlow = false;
     lastChance = Instant.MAX;
     AttemptId id = attempts.nextId();
     Attempt attempt = new Attempt(id, worker.id(), worker.useSlot());
     pool.started(attempt, now);
     attempts.add(attempt);
-    actions.record(
+    outbox.record(
         new JobEvent.Awarded(spec.id(), now, id, attempt.worker(), attempt.reservation(), bids));
     // A small payload is sent before the worker confirms, unless the job must run at most once: if
     // the worker began unheard, another one can run the job again.
@@ -328,7 +374,7 @@ final class JobAttempts {
     Instant giveUpAt = early ? atMostIn(config.dialTimeout().plus(REPORT_MARGIN)) : answerBy;
     put(new Dialing(attempt, giveUpAt, early));
     if (early) {
-      actions.sendPayload(id);
+      outbox.sendPayload(id);
     }
   }
 
@@ -339,7 +385,7 @@ final class JobAttempts {
     // The worker stops by itself after this time, even if no message reaches it.
     Duration workTime =
         limit == null ? timeLeft() : min(limit.plus(config.dialTimeout()), timeLeft());
-    actions.dial(
+    outbox.dial(
         new SchedulerEffect.Dial(
             spec,
             attempt.id(),
@@ -357,7 +403,7 @@ final class JobAttempts {
       case Dialing(Attempt attempt, Instant _, boolean early) -> {
         recordStart(attempt);
         if (!early) {
-          actions.sendPayload(id);
+          outbox.sendPayload(id);
         }
         run(attempt, timesOutAt(now), 0);
       }
@@ -365,7 +411,7 @@ final class JobAttempts {
         Instant timesOutAt = attempts.isStarted(id) ? back.timesOutAt() : timesOutAt(now);
         recordStart(back.attempt());
         // A worker that has the payload ignores another copy; one that has lost it needs it.
-        actions.sendPayload(id);
+        outbox.sendPayload(id);
         // A finished result comes next, and is accepted even if it is late.
         Instant soonest = now.plus(config.reconnect().grace());
         run(back.attempt(), max(timesOutAt, soonest), back.reconnects() + 1);
@@ -452,7 +498,7 @@ final class JobAttempts {
     ProgressThrottle throttle = running.progress().heard(reported);
     Progress progress = throttle.recordable(now);
     if (progress != null) {
-      actions.record(new JobEvent.ProgressReported(spec.id(), now, id, progress));
+      outbox.record(new JobEvent.ProgressReported(spec.id(), now, id, progress));
       throttle = throttle.recorded(now);
     }
     put(running.renewed(now.plus(config.lease()), throttle));
@@ -512,7 +558,7 @@ final class JobAttempts {
     end(source, AttemptEnd.SUCCEEDED, "", null, Blame.OTHERS, event.slotFor());
     // The client of a live job has its output already.
     end(outcomes.succeeded(source, receipt), hasOutput ? null : event.result());
-    actions.acknowledge(id);
+    outbox.acknowledge(id);
   }
 
   private void invalidResult(AttemptId id, String detail) {
@@ -662,7 +708,7 @@ final class JobAttempts {
   /** Records that the worker has begun, or may have; once per attempt. */
   private void recordStart(Attempt attempt) {
     if (attempts.started(attempt.id())) {
-      actions.record(new JobEvent.AttemptStarted(spec.id(), now, attempt.id()));
+      outbox.record(new JobEvent.AttemptStarted(spec.id(), now, attempt.id()));
     }
   }
 
@@ -712,7 +758,7 @@ final class JobAttempts {
     }
     attempts.ended(attempt, end, detail);
     live = live.stream().filter(each -> !each.attempt().id().equals(attempt.id())).toList();
-    actions.record(new JobEvent.AttemptEnded(spec.id(), now, attempt.id(), end, detail, failure));
+    outbox.record(new JobEvent.AttemptEnded(spec.id(), now, attempt.id(), end, detail, failure));
     switch (end) {
       // The worker has ended the attempt itself, or is about to get the acknowledgement.
       case SUCCEEDED, DECLINED, WORK_FAILED, HANDED_BACK, NOT_BEGUN -> {}
@@ -723,7 +769,7 @@ final class JobAttempts {
           TIMED_OUT,
           CANCELLED,
           EXPIRED ->
-          actions.abandon(attempt.id(), end);
+          outbox.abandon(attempt.id(), end);
     }
   }
 
@@ -733,12 +779,16 @@ final class JobAttempts {
    * Continues a job from its history. Workers that may have the job are dialled; if there are none,
    * the job waits for a slot or is over.
    */
-  void resume(AttemptHistory history, Instant at) {
-    now = at;
+  void resume(AttemptHistory history) {
+    history.unended().forEach(outbox::resume);
+    step(() -> restore(history));
+  }
+
+  private void restore(AttemptHistory history) {
     // A clock that was set back gives the job no more time.
     deadline = min(history.submittedAt(), now).plus(spec.timeout());
     history.restore(attempts, backoff, now, deadline);
-    actions.record(new JobEvent.Resumed(spec.id(), now, config.self()));
+    outbox.record(new JobEvent.Resumed(spec.id(), now, config.self()));
     Optional<AttemptHistory.Decision> decisive = history.decisiveFailure();
     if (decisive.isPresent()) {
       Attempt failed = decisive.get().attempt();

@@ -1,16 +1,20 @@
 package io.grapevine.scheduler;
 
+import static io.grapevine.limits.Comparables.max;
+import static io.grapevine.limits.Comparables.min;
+
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Priority;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * The unfinished jobs of a requester, within limits for their number and size. A job enters before
@@ -24,10 +28,15 @@ final class JobQueue {
   /** The client of resumed jobs, whose real client is unknown. No client has this name. */
   private static final String RESUMED = "\n";
 
+  private static final int ENDS_MAX = 128;
+
   private final JobQueueLimits limits;
   private final Map<JobId, Entry> entries = new LinkedHashMap<>();
   private final FairQueue queue = new FairQueue();
-  private final CompletionRate rate = new CompletionRate();
+
+  /** When the latest active jobs ended. */
+  private final Deque<Instant> ends = new ArrayDeque<>();
+
   private final Room unfinished = new Room();
   private final Room entering = new Room();
   private final Room active = new Room();
@@ -43,9 +52,6 @@ final class JobQueue {
 
   JobQueue(JobQueueLimits limits) {
     this.limits = limits;
-    for (Priority priority : Priority.values()) {
-      waiting.put(priority, new Room());
-    }
   }
 
   /**
@@ -118,42 +124,9 @@ final class JobQueue {
     }
   }
 
-  /** The job does not need a slot any more. */
-  void leave(JobId job) {
-    queue.remove(job);
-  }
-
-  boolean isWaiting(JobId job) {
-    return queue.has(job);
-  }
-
-  /** The next job of the lines that are not held; empty if none waits there. */
-  Optional<JobId> next() {
-    return queue.next();
-  }
-
-  /** Leaves out a line whose first job cannot start, until {@link #release}. */
-  void hold(Line line) {
-    queue.hold(line);
-  }
-
-  /** Opens all lines. */
-  void release() {
-    queue.release();
-  }
-
-  Optional<Line> lineOf(JobId job) {
-    return queue.lineOf(job);
-  }
-
-  /** The lines of a kind. */
-  Set<Line> linesOf(Kind kind) {
-    return queue.linesOf(kind);
-  }
-
-  /** The number of waiting jobs of a kind, the items of batches included. */
-  int waiting(Kind kind) {
-    return queue.size(kind);
+  /** The jobs that wait for a slot. They join it with {@link #await}. */
+  FairQueue lines() {
+    return queue;
   }
 
   /** Whether the limits allow one more active job. Any job has room alone. */
@@ -200,7 +173,10 @@ final class JobQueue {
       unfinished.leave(entry.size());
     }
     if (entry.room() == active) {
-      rate.note(now);
+      ends.addLast(now);
+      if (ends.size() > ENDS_MAX) {
+        ends.removeFirst();
+      }
     }
     return Optional.of(entry.client()).filter(client -> !client.equals(RESUMED));
   }
@@ -211,8 +187,9 @@ final class JobQueue {
    */
   Duration retryAfter(Instant now) {
     int others = (entries.size() - active.jobs - batches.jobs) / 10 + 1;
-    return rate.timeFor(
-        others, now, JobQueueLimits.RETRY_AFTER_MIN, JobQueueLimits.RETRY_AFTER_MAX);
+    Duration seen = ends.isEmpty() ? Duration.ZERO : Duration.between(ends.getFirst(), now);
+    Duration estimate = seen.multipliedBy(others).dividedBy(Math.max(1, ends.size()));
+    return max(JobQueueLimits.RETRY_AFTER_MIN, min(estimate, JobQueueLimits.RETRY_AFTER_MAX));
   }
 
   /** Whether this is an unfinished job. */
@@ -240,11 +217,7 @@ final class JobQueue {
   }
 
   private Room waiting(JobSpec job) {
-    Room room = waiting.get(job.options().priority());
-    if (room == null) {
-      throw new IllegalStateException("every priority has its room");
-    }
-    return room;
+    return waiting.computeIfAbsent(job.options().priority(), _ -> new Room());
   }
 
   /** A count of jobs and bytes. */

@@ -2,16 +2,12 @@ package io.grapevine.scheduler;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.BatchPlan;
-import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Content;
-import io.grapevine.job.Failure;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.JobStatus;
 import io.grapevine.job.Kind;
-import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.ScoredBid;
 import io.grapevine.job.WaitReason;
@@ -19,14 +15,13 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.Rejection;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
-import io.grapevine.scheduler.batch.BatchContext;
-import io.grapevine.scheduler.batch.BatchScheduler;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
@@ -45,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * slots together.
  *
  * <p>This is a pure state machine: events and the time go in, effects come out. So the same class
- * runs in peers and in simulations. {@link ActiveJob} decides which messages wait for the journal.
+ * runs in peers and in simulations. {@link Outbox} decides which messages wait for the journal.
  */
 public final class Scheduler {
   private final SchedulerConfig config;
@@ -53,16 +48,18 @@ public final class Scheduler {
   private final Function<JobSpec, BatchPlan> plans;
   private final Effects effects;
   private final JobQueue queue;
+  private final FairQueue lines;
   private final Dispatcher dispatcher;
   private final ClientQuotas quotas;
-  private final BatchScheduler batches;
   private final JobRecovery recovery = new JobRecovery();
   private final Deadlines<JobId> deadlines = new Deadlines<>();
 
   /** Submissions that are being written. */
   private final Map<JobId, Admission> admissions = new LinkedHashMap<>();
 
-  private final Map<JobId, ActiveJob> jobs = new LinkedHashMap<>();
+  private final Map<JobId, JobAttempts> jobs = new LinkedHashMap<>();
+  private final Map<JobId, ActiveBatch> batches = new LinkedHashMap<>();
+  private final Map<JobId, ActiveBatch> byShare = new LinkedHashMap<>();
 
   /**
    * Outcomes that are being written of jobs without attempts: batches, and jobs that ended by a
@@ -99,9 +96,11 @@ public final class Scheduler {
     this.plans = plans;
     this.effects = new Effects(config.writesMax());
     this.queue = new JobQueue(config.queue());
-    this.dispatcher = new Dispatcher(config, queue, new Jobs(), workDone, capable);
+    this.lines = queue.lines();
+    Offers offers = new Offers(config.self(), capable, kind -> lines.size(kind) > 0);
+    Matching matching = new Matching(config.policy(), workDone);
+    this.dispatcher = new Dispatcher(queue, offers, matching, effects, this::waiting, this::award);
     this.quotas = new ClientQuotas(config.clients());
-    this.batches = new BatchScheduler(new Batches());
   }
 
   /**
@@ -119,7 +118,7 @@ public final class Scheduler {
       case SchedulerEvent.Duplicate(var job) -> {
         effects.answered();
         withdraw(job);
-        batches.shareRejected(job);
+        change(byShare.remove(job), batch -> batch.shareRejected(job));
       }
       case AttemptEvent news ->
           step(news.attempt().job(), news.getClass().getSimpleName(), job -> job.handle(news));
@@ -139,11 +138,14 @@ public final class Scheduler {
       }
       case SchedulerEvent.HistoriesRead(var read, var histories) -> recover(read, histories);
       case SchedulerEvent.HistoriesUnreadable() -> recovery.retry(now);
-      case SchedulerEvent.ShareRead(var result, var found) -> batches.shareRead(result, found);
-      case SchedulerEvent.ShareUnfinished(var share) -> batches.shareUnfinished(share);
-      case SchedulerEvent.SharesRead(var batch, var ended, var open, var found) ->
-          batches.sharesRead(batch, ended, open, found);
-      case SchedulerEvent.SharesUnreadable(var batch) -> batches.sharesUnreadable(batch);
+      case SchedulerEvent.ShareRead(var result, var found) ->
+          change(byShare.remove(result.share()), batch -> batch.shareRead(result, found));
+      case SchedulerEvent.ShareUnfinished(var share) ->
+          change(byShare.get(share), batch -> batch.shareUnfinished(share));
+      case SchedulerEvent.SharesRead(var id, var ended, var open, var found) ->
+          change(batches.get(id), batch -> batch.restored(ended, open, found));
+      case SchedulerEvent.SharesUnreadable(var batch) ->
+          change(batches.get(batch), ActiveBatch::notRestored);
       case SchedulerEvent.EffectFailed(var job, var effect, var fault) -> fault(job, effect, fault);
       case SchedulerEvent.OwnershipLost() -> loseOwnership();
       case SchedulerEvent.OwnershipRegained() -> owned = true;
@@ -173,12 +175,12 @@ public final class Scheduler {
    * job here.
    */
   public Optional<WaitReason> waitReason(JobId id, Instant now) {
-    if (batches.has(id)) {
-      return queue.isWaiting(id)
-          ? Optional.of(dispatcher.waitReason(batches.spec(id), now))
+    if (batches.containsKey(id)) {
+      return lines.has(id)
+          ? Optional.of(dispatcher.waitReason(batch(id).spec(), now))
           : Optional.empty();
     }
-    ActiveJob job = jobs.get(id);
+    JobAttempts job = jobs.get(id);
     return job == null || job.hasWorker() || job.isOver()
         ? Optional.empty()
         : Optional.of(dispatcher.waitReason(job.spec(), now));
@@ -239,7 +241,7 @@ public final class Scheduler {
     JobSpec spec = entry.spec();
     if (spec.isBatch()) {
       // First, since a client may ask for the results as soon as the entry is written.
-      batches.add(entry);
+      awaitBatch(addBatch(entry));
     }
     admissions.put(spec.id(), new Admission(entry, effects.write(entry, null)));
     if (!spec.isBatch() && config.durable() && recovery.nextDeadline().isEmpty()) {
@@ -247,23 +249,24 @@ public final class Scheduler {
     }
   }
 
-  private ActiveJob add(JobSpec spec, Instant submittedAt) {
-    ActiveJob job = new ActiveJob(spec, submittedAt, config, dispatcher, effects, this::finish);
+  private JobAttempts add(JobSpec spec, Instant submittedAt) {
+    JobAttempts job =
+        new JobAttempts(spec, submittedAt, config, dispatcher, effects, () -> finish(spec));
     jobs.put(spec.id(), job);
     return job;
   }
 
   /** Puts a job into the queue if it needs a slot, and sets its timer. */
-  private void await(ActiveJob job) {
-    JobId id = job.id();
-    boolean isWanted = job.wantsSlot();
+  private void await(JobAttempts job) {
+    JobId id = job.spec().id();
+    boolean isWanted = job.wantsSlot(effects.now());
     boolean isHedging = job.isHedging();
     dispatcher.hedge(id, isWanted && isHedging);
     if (!isWanted || isHedging) {
-      queue.leave(id);
+      lines.remove(id);
     } else {
-      Line line = Line.of(job.spec(), job.pausing());
-      if (!queue.lineOf(id).filter(line::equals).isPresent()) {
+      Line line = Line.of(job.spec(), job.pausing(effects.now()));
+      if (!lines.lineOf(id).filter(line::equals).isPresent()) {
         queue.await(id, line, 1);
       }
     }
@@ -297,11 +300,11 @@ public final class Scheduler {
       recovery.add(spec.id(), JobRecovery.Reason.SUSPENDED, effects.now());
     } else {
       if (spec.isBatch()) {
-        batches.start(spec.id());
+        change(batches.get(spec.id()), ActiveBatch::start);
       } else if (!jobs.containsKey(spec.id())) {
         await(add(spec, entry.at()));
       }
-      batches.shareAdmitted(spec.id());
+      change(byShare.get(spec.id()), batch -> batch.shareAdmitted(spec.id()));
       leaveIfDraining(spec.id());
     }
   }
@@ -326,7 +329,7 @@ public final class Scheduler {
     if (admission == null) {
       return;
     }
-    ActiveJob job = jobs.get(id);
+    JobAttempts job = jobs.get(id);
     if (job != null) {
       job.withdraw();
     }
@@ -335,8 +338,8 @@ public final class Scheduler {
   }
 
   private void cancel(JobId id, String reason) {
-    if (batches.has(id)) {
-      batches.cancel(id, reason);
+    if (batches.containsKey(id)) {
+      change(batch(id), batch -> batch.cancel(reason));
     } else if (jobs.containsKey(id)) {
       step(id, "its cancellation", job -> job.cancel(reason));
     } else {
@@ -345,16 +348,16 @@ public final class Scheduler {
   }
 
   private void cancelAll(String reason) {
-    batches.all().forEach(batch -> batches.cancel(batch.id(), reason));
+    List.copyOf(batches.keySet()).forEach(id -> cancel(id, reason));
     List.copyOf(jobs.keySet()).forEach(id -> cancel(id, reason));
   }
 
   private void deadlineReached() {
     for (JobId id : deadlines.due(effects.now())) {
-      if (batches.has(id)) {
-        batches.deadlineReached(id);
+      if (batches.containsKey(id)) {
+        change(batch(id), ActiveBatch::deadlineReached);
       } else {
-        step(id, "its deadline", ActiveJob::deadlineReached);
+        step(id, "its deadline", JobAttempts::deadlineReached);
       }
     }
     Set<JobId> unread = recovery.due(effects.now());
@@ -366,8 +369,8 @@ public final class Scheduler {
   }
 
   /** Changes one job. An exception ends this job only. */
-  private void step(JobId id, String on, Consumer<ActiveJob> change) {
-    ActiveJob job = jobs.get(id);
+  private void step(JobId id, String on, Consumer<JobAttempts> change) {
+    JobAttempts job = jobs.get(id);
     if (job == null) {
       return;
     }
@@ -383,7 +386,7 @@ public final class Scheduler {
   }
 
   private void fault(JobId id, String on, RuntimeException defect) {
-    ActiveJob job = jobs.get(id);
+    JobAttempts job = jobs.get(id);
     if (job == null) {
       return;
     }
@@ -397,7 +400,7 @@ public final class Scheduler {
   private void drain() {
     draining = true;
     if (config.durable()) {
-      batches.all().forEach(this::leave);
+      List.copyOf(batches.values()).forEach(batch -> leave(batch.spec()));
       List.copyOf(jobs.keySet()).forEach(this::leaveIfDraining);
     }
   }
@@ -407,7 +410,7 @@ public final class Scheduler {
    * client of a live job can ask another peer at once.
    */
   private void leaveIfDraining(JobId id) {
-    ActiveJob job = jobs.get(id);
+    JobAttempts job = jobs.get(id);
     if (draining
         && config.durable()
         && job != null
@@ -430,8 +433,8 @@ public final class Scheduler {
   private void loseOwnership() {
     owned = false;
     Map<JobId, JobSpec> all = new LinkedHashMap<>();
-    jobs.values().forEach(job -> all.put(job.id(), job.spec()));
-    batches.all().forEach(batch -> all.put(batch.id(), batch));
+    jobs.forEach((id, job) -> all.put(id, job.spec()));
+    batches.forEach((id, batch) -> all.put(id, batch.spec()));
     conclusions.values().forEach(conclusion -> all.put(conclusion.spec().id(), conclusion.spec()));
     all.values().stream().filter(Scheduler::needsStore).forEach(this::suspend);
   }
@@ -445,15 +448,15 @@ public final class Scheduler {
   }
 
   private void remove(JobId id) {
-    ActiveJob job = jobs.remove(id);
+    JobAttempts job = jobs.remove(id);
     if (job != null) {
-      job.detach();
+      job.detach(effects.now());
     }
-    queue.leave(id);
+    lines.remove(id);
     dispatcher.hedge(id, false);
     deadlines.set(id, Optional.empty());
-    if (batches.has(id)) {
-      batches.remove(id);
+    if (batches.remove(id) != null) {
+      byShare.values().removeIf(batch -> batch.id().equals(id));
       effects.add(new SchedulerEffect.BatchClosed(id));
     }
   }
@@ -462,7 +465,7 @@ public final class Scheduler {
   private void finish(JobSpec spec) {
     remove(spec.id());
     leaveQueue(spec.id());
-    batches.jobFinished(spec.id());
+    change(byShare.get(spec.id()), batch -> batch.readShare(spec.id()));
   }
 
   private void leaveQueue(JobId id) {
@@ -474,12 +477,12 @@ public final class Scheduler {
     for (JobId id : read) {
       JobRecovery.Wait wait = recovery.remove(id).orElse(null);
       List<JobEvent> history = histories.getOrDefault(id, List.of());
-      if (wait == null || jobs.containsKey(id) || batches.has(id)) {
+      if (wait == null || jobs.containsKey(id) || batches.containsKey(id)) {
         continue;
       }
       if (history.isEmpty()) {
         leaveQueue(id);
-        batches.shareRejected(id);
+        change(byShare.remove(id), batch -> batch.shareRejected(id));
       } else if (wait.reason() == JobRecovery.Reason.FAULTED && !isOver(history)) {
         concludeFaulted(history);
       } else {
@@ -515,7 +518,7 @@ public final class Scheduler {
       queue.resume(spec, attempts.hasWorker());
       effects.add(new SchedulerEffect.Resumed(history));
       if (spec.isBatch()) {
-        batches.resume(entry);
+        change(addBatch(entry), ActiveBatch::restore);
       } else {
         add(spec, entry.at());
         step(spec.id(), "its recovery", job -> job.resume(attempts));
@@ -558,9 +561,11 @@ public final class Scheduler {
   /** A batch in the queue. Its items have their own sizes and attempts. */
   private final class WaitingBatch implements WaitingJob {
     private final JobSpec spec;
+    private final ActiveBatch batch;
 
-    WaitingBatch(JobSpec spec) {
-      this.spec = spec;
+    WaitingBatch(ActiveBatch batch) {
+      this.batch = batch;
+      this.spec = batch.spec();
     }
 
     @Override
@@ -572,7 +577,7 @@ public final class Scheduler {
     @Override
     public boolean mayStartAt(KnownWorker worker, Instant now) {
       return !effects.isBehind()
-          && batches.ready(spec.id()) > 0
+          && batch.ready() > 0
           && spec.options().accepts(worker.id())
           && !(hasTried(worker.id()) && isAnotherPresent(worker, now))
           && !hasDeclined(worker.id());
@@ -581,11 +586,11 @@ public final class Scheduler {
     /** Whether a share waits that this worker declined a moment ago. More would only pile up. */
     private boolean hasDeclined(PeerId worker) {
       // The lines are few, the shares may be hundreds.
-      return queue.linesOf(Kind.of(spec)).stream().anyMatch(line -> line.pausing().contains(worker))
-          && batches.shares(spec.id()).stream()
+      return lines.linesOf(Kind.of(spec)).stream().anyMatch(line -> line.pausing().contains(worker))
+          && batch.shares().stream()
               .anyMatch(
                   share ->
-                      queue
+                      lines
                           .lineOf(share)
                           .filter(line -> line.pausing().contains(worker))
                           .isPresent());
@@ -599,116 +604,75 @@ public final class Scheduler {
 
     @Override
     public boolean hasTried(PeerId worker) {
-      return batches.hasFailedAt(spec.id(), worker);
+      return batch.hasFailedAt(worker);
     }
   }
 
-  /** Gives the dispatcher the jobs and batches of the queue. */
-  private final class Jobs implements Dispatcher.Jobs {
-    @Override
-    public WaitingJob find(JobId id) {
-      ActiveJob job = jobs.get(id);
-      return job == null ? new WaitingBatch(batches.spec(id)) : job;
-    }
+  private WaitingJob waiting(JobId id) {
+    JobAttempts job = jobs.get(id);
+    return job == null ? new WaitingBatch(batch(id)) : job;
+  }
 
-    @Override
-    public void award(JobId id, KnownWorker worker, List<ScoredBid> bids, int waiting) {
-      queue.start(id);
-      ActiveJob job = jobs.get(id);
-      if (job == null) {
-        job = startShare(id, worker);
-      }
-      JobId awarded = job.id();
-      step(awarded, "its award", one -> one.award(worker, bids, waiting));
-    }
-
-    @Override
-    public void publish(Offer offer) {
-      effects.add(new SchedulerEffect.PublishOffer(offer));
-    }
+  private void award(JobId id, KnownWorker worker, List<ScoredBid> bids, int waiting) {
+    queue.start(id);
+    JobId awarded = jobs.containsKey(id) ? id : startShare(batch(id), worker);
+    step(awarded, "its award", job -> job.award(worker, bids, waiting));
   }
 
   /** Cuts a share of a batch for a slot. It is written together with its award. */
-  private ActiveJob startShare(JobId batch, KnownWorker worker) {
-    int slots = dispatcher.pool(Kind.of(batches.spec(batch))).slots(effects.now());
-    JobSpec share = batches.cut(batch, worker.id(), slots);
+  private JobId startShare(ActiveBatch batch, KnownWorker worker) {
+    int slots = dispatcher.pool(Kind.of(batch.spec())).slots(effects.now());
+    JobSpec share = batch.cut(ids.get(), worker.id(), slots);
+    awaitBatch(batch);
     JobEvent.Submitted entry =
         new JobEvent.Submitted(share.id(), effects.now(), share, config.self());
     queue.addShare(share);
     admissions.put(share.id(), new Admission(entry, effects.write(entry, null)));
-    return add(share, entry.at());
+    add(share, entry.at());
+    return share.id();
   }
 
-  /** Carries out the requests of batches. */
-  private final class Batches implements BatchContext {
-    @Override
-    public Instant now() {
-      return effects.now();
-    }
+  private ActiveBatch batch(JobId id) {
+    return Objects.requireNonNull(batches.get(id));
+  }
 
-    @Override
-    public JobId nextId() {
-      return ids.get();
-    }
+  private ActiveBatch addBatch(JobEvent.Submitted entry) {
+    JobSpec spec = entry.spec();
+    ActiveBatch batch =
+        new ActiveBatch(
+            entry,
+            plans.apply(spec),
+            config.self(),
+            effects,
+            (share, reason) -> later.add(() -> cancel(share, reason)),
+            (outcome, result) -> conclude(spec, outcome, result, () -> {}));
+    batches.put(spec.id(), batch);
+    return batch;
+  }
 
-    @Override
-    public void cancelShare(JobId share, String reason) {
-      later.add(() -> cancel(share, reason));
+  /** Changes a batch, if there is one. */
+  private void change(@Nullable ActiveBatch batch, Consumer<ActiveBatch> change) {
+    if (batch != null) {
+      change.accept(batch);
+      awaitBatch(batch);
     }
+  }
 
-    @Override
-    public BatchPlan plan(JobSpec batch) {
-      return plans.apply(batch);
-    }
-
-    @Override
-    public void readShare(JobId share, BatchPlan plan) {
-      effects.add(new SchedulerEffect.ReadShare(share, plan));
-    }
-
-    @Override
-    public void readShares(JobId batch, BatchPlan plan) {
-      effects.add(new SchedulerEffect.ReadShares(batch, plan));
-    }
-
-    @Override
-    public void setDeadline(JobId batch, Optional<Instant> at) {
-      deadlines.set(batch, at);
-    }
-
-    @Override
-    public void shareFinished(JobId batch, JobId share, boolean again) {
-      effects.add(new SchedulerEffect.ShareFinished(batch, share, again));
-    }
-
-    @Override
-    public void itemsChanged(JobId batch, int ready) {
-      if (ready == 0 || draining) {
-        queue.leave(batch);
-      } else {
-        JobSpec spec = batches.spec(batch);
-        Set<PeerId> failed =
-            dispatcher.pool(Kind.of(spec)).workers().stream()
-                .map(KnownWorker::id)
-                .filter(worker -> batches.hasFailedAt(batch, worker))
-                .collect(Collectors.toUnmodifiableSet());
-        queue.await(batch, Line.of(spec, failed), ready);
-        dispatcher.changed();
-      }
-    }
-
-    @Override
-    public void progressed(JobId batch, BatchProgress progress) {
-      effects.add(new SchedulerEffect.BatchProgressed(batch, progress));
-    }
-
-    @Override
-    public void conclude(
-        JobSpec batch, JobStatus status, @Nullable Failure failure, BatchProgress progress) {
-      Content result = progress.toContent();
-      Outcome outcome =
-          OutcomeFactory.ofBatch(batch, config.self(), status, failure, progress.shares(), result);
-      Scheduler.this.conclude(batch, outcome, result, () -> {});
+  /** Reports a batch's progress, sets its timer, and puts it into the queue if items can run. */
+  private void awaitBatch(ActiveBatch batch) {
+    batch.shares().forEach(share -> byShare.put(share, batch));
+    batch.report();
+    deadlines.set(batch.id(), batch.nextDeadline());
+    if (batch.ready() == 0 || draining) {
+      lines.remove(batch.id());
+    } else {
+      Set<PeerId> failed =
+          dispatcher.pool(Kind.of(batch.spec())).workers().stream()
+              .map(KnownWorker::id)
+              .filter(batch::hasFailedAt)
+              .collect(Collectors.toUnmodifiableSet());
+      queue.await(batch.id(), Line.of(batch.spec(), failed), batch.ready());
+      dispatcher.changed();
     }
   }
 }

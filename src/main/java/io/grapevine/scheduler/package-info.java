@@ -3,10 +3,10 @@
  * io.grapevine.scheduler.SchedulerEvent}s with the time and returns {@link
  * io.grapevine.scheduler.SchedulerEffect}s. {@link io.grapevine.scheduler.JobQueue} decides whose
  * turn it is, {@link io.grapevine.scheduler.Matching} chooses the worker, and {@link
- * io.grapevine.scheduler.Offers} asks for slots. {@link io.grapevine.scheduler.ActiveJob} runs the
- * attempts of one job and delays its messages until the journal has what they depend on, and {@link
- * io.grapevine.scheduler.JobRecovery} has the jobs that wait for a journal that failed. Batches are
- * in {@link io.grapevine.scheduler.batch}.
+ * io.grapevine.scheduler.Offers} asks for slots. {@link io.grapevine.scheduler.JobAttempts} runs
+ * the attempts of one job, {@link io.grapevine.scheduler.Outbox} delays its messages until the
+ * journal has what they depend on, and {@link io.grapevine.scheduler.JobRecovery} has the jobs that
+ * wait for a journal that failed. The items of batches are in {@link io.grapevine.scheduler.batch}.
  */
 @NullMarked
 package io.grapevine.scheduler;

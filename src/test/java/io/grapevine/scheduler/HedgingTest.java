@@ -26,7 +26,9 @@ class HedgingTest {
     assertThat(fixture.attempts.wantsSlot(fixture.now)).isFalse();
     assertThat(fixture.whenDue().lines()).isEmpty();
     assertThat(fixture.attempts.wantsSlot(fixture.now)).isTrue();
-    assertThat(fixture.attempts.mayStartAt(peer(1), fixture.now)).as("it has the job").isFalse();
+    assertThat(fixture.attempts.mayStartAt(new KnownWorker(peer(1)), fixture.now))
+        .as("it has the job")
+        .isFalse();
     assertThat(fixture.award(2).lines())
         .containsExactly("record Awarded", "dial #2 worker 2", "payload #2");
   }

@@ -5,8 +5,8 @@ import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.peer;
 import static io.grapevine.testing.JobSamples.receipt;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
-import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
@@ -15,6 +15,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.Kind;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
@@ -26,16 +27,16 @@ import io.grapevine.testing.Settings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The attempts of one job in virtual time. Workers and attempts are numbers, and each action of the
  * job is one short line. The journal stores at once.
  */
-final class JobFixture implements JobAttempts.Actions {
+final class JobFixture {
   static final int REQUESTER = 100;
 
   final JobSpec spec;
@@ -47,26 +48,34 @@ final class JobFixture implements JobAttempts.Actions {
   private final List<JobEvent> history;
   private final List<String> story = new ArrayList<>();
   private final List<SchedulerEffect.Dial> dials = new ArrayList<>();
-  private final List<Refusal> refusals = new ArrayList<>();
+  private final Effects effects = new Effects(Integer.MAX_VALUE);
+  private final Offers offers;
   private int shown;
   private @Nullable Outcome outcome;
   private @Nullable Content result;
 
-  private JobFixture(JobSpec spec, int requester, WorkerPool pool, List<JobEvent> history) {
+  private JobFixture(JobSpec spec, int requester, List<JobEvent> history) {
     this.spec = spec;
     this.requester = requester;
-    this.pool = pool;
     this.history = new ArrayList<>(history);
     this.config = Settings.scheduler(peer(requester));
-    this.attempts = new JobAttempts(spec, START, config, pool, this);
+    this.offers = new Offers(config.self(), _ -> 0, _ -> true);
+    offers.ask(Kind.of(spec), 1, spec.id(), Set.of(), START);
+    Dispatcher dispatcher =
+        new Dispatcher(
+            new JobQueue(config.queue()),
+            offers,
+            new Matching(config.policy(), _ -> 0),
+            effects,
+            _ -> fail("tests make the awards"),
+            (_, _, _, _) -> {});
+    this.pool = dispatcher.pool(Kind.of(spec));
+    this.attempts = new JobAttempts(spec, START, config, dispatcher, effects, () -> {});
   }
 
   static JobFixture of(JobSpec spec) {
     return new JobFixture(
-        spec,
-        REQUESTER,
-        new WorkerPool(),
-        List.of(new JobEvent.Submitted(spec.id(), START, spec, peer(REQUESTER))));
+        spec, REQUESTER, List.of(new JobEvent.Submitted(spec.id(), START, spec, peer(REQUESTER))));
   }
 
   static JobFixture of(int maxAttempts, Delivery delivery) {
@@ -87,21 +96,27 @@ final class JobFixture implements JobAttempts.Actions {
 
   private JobFixture step(Runnable change) {
     shown = story.size();
+    effects.begin(now);
     change.run();
+    for (var next = effects.take(); !next.isEmpty(); next = effects.take()) {
+      next.forEach(this::carryOut);
+    }
     return this;
   }
 
   JobFixture send(AttemptEvent event) {
-    return step(() -> attempts.handle(event, now));
+    return step(() -> attempts.handle(event));
   }
 
   /** This worker has a free slot, and gets the job. */
   JobFixture award(int worker) {
     assertThat(attempts.wantsSlot(now)).as("the job wants a slot").isTrue();
-    assertThat(attempts.mayStartAt(peer(worker), now)).as("worker %d may try", worker).isTrue();
+    assertThat(attempts.mayStartAt(new KnownWorker(peer(worker)), now))
+        .as("worker %d may try", worker)
+        .isTrue();
     KnownWorker known = pool.worker(peer(worker));
     known.received(SchedulerFixture.bid(1, worker, 1), now);
-    return step(() -> attempts.award(known, List.of(), 0, now));
+    return step(() -> attempts.award(known, List.of(), 0));
   }
 
   JobFixture confirmed(int attempt) {
@@ -152,18 +167,18 @@ final class JobFixture implements JobAttempts.Actions {
   }
 
   JobFixture cancel() {
-    return step(() -> attempts.cancel("changed my mind", now));
+    return step(() -> attempts.cancel("changed my mind"));
   }
 
   JobFixture refused(int worker, RefusalReason reason) {
-    refusals.add(new Refusal(1, peer(worker), reason, "no gpu"));
+    offers.refused(Kind.of(spec), new Refusal(1, peer(worker), reason, "no gpu"));
     return this;
   }
 
   /** Time passes, and the timer goes off. */
   JobFixture after(Duration wait) {
     now = now.plus(wait);
-    return step(() -> attempts.deadlineReached(now));
+    return step(attempts::deadlineReached);
   }
 
   /** The timer goes off at the instant for which it was set. */
@@ -180,9 +195,9 @@ final class JobFixture implements JobAttempts.Actions {
 
   /** A requester continues the job from this history. */
   JobFixture resumed(List<JobEvent> journalled, int by, Duration away) {
-    JobFixture fixture = new JobFixture(spec, by, new WorkerPool(), journalled);
+    JobFixture fixture = new JobFixture(spec, by, journalled);
     fixture.now = now.plus(away);
-    return fixture.step(() -> fixture.attempts.resume(new AttemptHistory(journalled), fixture.now));
+    return fixture.step(() -> fixture.attempts.resume(new AttemptHistory(journalled)));
   }
 
   // What happened
@@ -227,8 +242,7 @@ final class JobFixture implements JobAttempts.Actions {
 
   // What the job asks for
 
-  @Override
-  public void record(JobEvent event) {
+  private void record(JobEvent event) {
     history.add(event);
     String name = event.getClass().getSimpleName();
     story.add(
@@ -237,44 +251,35 @@ final class JobFixture implements JobAttempts.Actions {
             : "record " + name);
   }
 
-  @Override
-  public void dial(SchedulerEffect.Dial award) {
+  private void dial(SchedulerEffect.Dial award) {
     dials.add(award);
     story.add(
         "dial #%d worker %d"
             .formatted(award.attempt().number(), SchedulerFixture.number(award.worker())));
   }
 
-  @Override
-  public void sendPayload(AttemptId attempt) {
-    story.add("payload #" + attempt.number());
-  }
-
-  @Override
-  public void abandon(AttemptId attempt, AttemptEnd reason) {
-    story.add("abandon #" + attempt.number());
-  }
-
-  @Override
-  public void conclude(Outcome end, @Nullable Content content) {
+  private void conclude(Outcome end, @Nullable Content content) {
     assertThat(outcome).as("a job has one outcome").isNull();
     outcome = end;
     result = content;
     story.add("conclude " + end.status());
   }
 
-  @Override
-  public void acknowledge(AttemptId attempt) {
-    story.add("acknowledge #" + attempt.number());
-  }
-
-  @Override
-  public Collection<Refusal> refusals() {
-    return refusals;
-  }
-
-  @Override
-  public int recipients() {
-    return 0;
+  private void carryOut(SchedulerEffect effect) {
+    switch (effect) {
+      case SchedulerEffect.Write write -> {
+        if (write.event() instanceof JobEvent.Concluded end) {
+          conclude(end.outcome(), write.result());
+        } else {
+          record(write.event());
+        }
+        attempts.stored(write.write());
+      }
+      case SchedulerEffect.Dial award -> dial(award);
+      case SchedulerEffect.SendPayload(var id, var _) -> story.add("payload #" + id.number());
+      case SchedulerEffect.AbandonAttempt(var id, var _) -> story.add("abandon #" + id.number());
+      case SchedulerEffect.AcknowledgeResult(var id) -> story.add("acknowledge #" + id.number());
+      default -> {}
+    }
   }
 }

@@ -45,7 +45,7 @@ class JobQueueTest {
       assertThat(queue.enter(spec(number, Priority.NORMAL, 1), "c")).isTrue();
     }
     assertThat(queue.enter(spec(4, Priority.NORMAL, 1), "c")).isFalse();
-    assertThat(queue.next()).as("none is written yet").isEmpty();
+    assertThat(queue.lines().next()).as("none is written yet").isEmpty();
     assertThat(queue.over(job(3), START)).as("it could not be written").contains("c");
     assertThat(queue.enter(spec(5, Priority.NORMAL, 1), "c")).isTrue();
   }
@@ -108,7 +108,7 @@ class JobQueueTest {
     }
     List<JobId> turns = new ArrayList<>();
     for (int turn = 0; turn < 6; turn++) {
-      JobId next = large.next().orElseThrow();
+      JobId next = large.lines().next().orElseThrow();
       turns.add(next);
       large.start(next);
       if (next.equals(batch.id())) {
@@ -165,11 +165,11 @@ class JobQueueTest {
   /** Starts all jobs that may start. */
   private List<JobId> startAll() {
     List<JobId> started = new ArrayList<>();
-    Optional<JobId> next = queue.next();
+    Optional<JobId> next = queue.lines().next();
     while (next.isPresent() && queue.mayStart(next.get())) {
       queue.start(next.get());
       started.add(next.get());
-      next = queue.next();
+      next = queue.lines().next();
     }
     return started;
   }

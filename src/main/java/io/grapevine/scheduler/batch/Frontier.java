@@ -57,7 +57,7 @@ public final class Frontier {
   }
 
   /** The group of the item with this number. */
-  String group(int item) {
+  public String group(int item) {
     return groups.get(item - 1);
   }
 

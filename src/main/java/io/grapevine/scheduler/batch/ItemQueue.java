@@ -33,7 +33,7 @@ import java.util.function.IntPredicate;
  * for one slow group. If a worker says that it is too early for an item, the others of its group
  * wait here, and follow one by one when items of the group are over.
  */
-final class ItemQueue {
+public final class ItemQueue {
   /** Most items of a share. */
   static final int ITEMS_MAX = 256;
 
@@ -81,7 +81,7 @@ final class ItemQueue {
    * @param payloads of all items; after this list has grown, call {@link #addNew}
    * @param groups the group of each item by its number
    */
-  ItemQueue(List<Bytes> payloads, IntFunction<String> groups, ItemTally tally) {
+  public ItemQueue(List<Bytes> payloads, IntFunction<String> groups, ItemTally tally) {
     this.groups = groups;
     this.payloads = payloads;
     this.tally = tally;
@@ -89,7 +89,7 @@ final class ItemQueue {
   }
 
   /** Adds the items that are new in the list of payloads. */
-  void addNew() {
+  public void addNew() {
     while (added < payloads.size()) {
       added++;
       NavigableSet<Integer> others = waiting.get(group(added));
@@ -124,12 +124,12 @@ final class ItemQueue {
   }
 
   /** The number of items that can run now. */
-  int size() {
+  public int size() {
     return size;
   }
 
   /** Whether this is true for each item that can run now. */
-  boolean allMatch(IntPredicate condition) {
+  public boolean allMatch(IntPredicate condition) {
     return ready.values().stream()
         .flatMap(Collection::stream)
         .allMatch(item -> condition.test(item));
@@ -148,7 +148,7 @@ final class ItemQueue {
    * @param isUnwanted whether an item with this number is better left to another worker; such items
    *     are taken only if there are no others
    */
-  List<BatchItem> cut(int slots, IntPredicate isUnwanted) {
+  public List<BatchItem> cut(int slots, IntPredicate isUnwanted) {
     List<BatchItem> wanted = cutWanted(slots, isUnwanted);
     return wanted.isEmpty() ? cutWanted(slots, _ -> false) : wanted;
   }
@@ -186,7 +186,7 @@ final class ItemQueue {
   }
 
   /** Removes items that are in an open share. */
-  void remove(List<BatchItem> share) {
+  public void remove(List<BatchItem> share) {
     for (BatchItem item : share) {
       remove(item.number());
       pauses.removeIf(pause -> pause.item() == item.number());
@@ -194,19 +194,19 @@ final class ItemQueue {
   }
 
   /** Returns the items of a share that are not settled. */
-  void giveBack(List<BatchItem> share) {
+  public void giveBack(List<BatchItem> share) {
     share.stream()
         .filter(item -> !tally.isSettled(item.number()))
         .forEach(item -> add(item.number()));
   }
 
   /** Returns an item that has failed, for an attempt at this instant or later. */
-  void giveBack(BatchItem item, Instant end) {
+  public void giveBack(BatchItem item, Instant end) {
     pauses.add(new Pause(item.number(), end));
   }
 
   /** Returns an item that came too early for its group, and holds back the others of the group. */
-  void giveBackWithGroup(BatchItem item, Instant end) {
+  public void giveBackWithGroup(BatchItem item, Instant end) {
     String group = group(item.number());
     if (group.isEmpty()) {
       giveBack(item, end);
@@ -227,7 +227,7 @@ final class ItemQueue {
   }
 
   /** An item is over, so that the next one can run that waits for its group. */
-  void over(BatchItem item) {
+  public void over(BatchItem item) {
     String group = group(item.number());
     NavigableSet<Integer> others = waiting.getOrDefault(group, new TreeSet<>());
     Integer next = others.pollFirst();
@@ -239,7 +239,7 @@ final class ItemQueue {
   }
 
   /** Lets the items run whose pause is over. */
-  void endPauses(Instant now) {
+  public void endPauses(Instant now) {
     while (!pauses.isEmpty() && !now.isBefore(pauses.element().end())) {
       int item = pauses.remove().item();
       pausing.remove(group(item));
@@ -247,12 +247,13 @@ final class ItemQueue {
     }
   }
 
-  Optional<Instant> nextPauseEnd() {
+  /** When to call {@link #endPauses}; empty if no item pauses. */
+  public Optional<Instant> nextPauseEnd() {
     return Optional.ofNullable(pauses.peek()).map(Pause::end);
   }
 
   /** Fills the queue after a restart: with every item that is not settled, pauses included. */
-  void restore() {
+  public void restore() {
     Map<Integer, Pause> latest = new LinkedHashMap<>();
     pauses.forEach(pause -> latest.merge(pause.item(), pause, Pause::later));
     clear();
@@ -272,7 +273,7 @@ final class ItemQueue {
    *
    * @param took time for the items of a share that the worker has done
    */
-  void learn(int done, Duration took) {
+  public void learn(int done, Duration took) {
     long each = Math.max(1, took.toNanos() / Math.max(1, done));
     doneInAll += done;
     long fitting = Math.min(SHARE_TIME.toNanos() / each, doneInAll + 1);
@@ -282,7 +283,7 @@ final class ItemQueue {
   }
 
   /** Removes all items. */
-  void clear() {
+  public void clear() {
     ready.clear();
     waiting.clear();
     pausing.clear();

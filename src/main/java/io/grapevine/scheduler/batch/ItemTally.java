@@ -50,14 +50,14 @@ public final class ItemTally {
   }
 
   /** No item has this number. */
-  void skip(int number) {
+  public void skip(int number) {
     grow(number);
     settled.set(number);
     unused++;
   }
 
   /** The number of items. */
-  int items() {
+  public int items() {
     return highest - unused;
   }
 

@@ -47,7 +47,7 @@ public record ShareResult(
   }
 
   /** How many items the worker had time for. */
-  int done() {
+  public int done() {
     return (int) results.stream().filter(one -> one.kind() != ItemResult.Kind.DEFERRED).count();
   }
 }

@@ -1,4 +1,4 @@
-package io.grapevine.scheduler.batch;
+package io.grapevine.scheduler;
 
 import static io.grapevine.limits.Comparables.max;
 
@@ -6,14 +6,22 @@ import io.grapevine.job.BatchItem;
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.RetryPause;
+import io.grapevine.scheduler.batch.FoundItems;
+import io.grapevine.scheduler.batch.Frontier;
+import io.grapevine.scheduler.batch.ItemQueue;
+import io.grapevine.scheduler.batch.ItemTally;
+import io.grapevine.scheduler.batch.ShareResult;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,6 +34,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +51,10 @@ final class ActiveBatch {
 
   private final JobSpec spec;
   private final Instant deadline;
-  private final BatchContext context;
+  private final PeerId self;
+  private final Effects effects;
+  private final BiConsumer<JobId, String> cancelShare;
+  private final BiConsumer<Outcome, Content> conclude;
   private final BatchPlan plan;
   private final Frontier frontier;
   private final ItemTally tally;
@@ -72,11 +84,26 @@ final class ActiveBatch {
 
   private record OpenShare(List<BatchItem> items, Instant since) {}
 
-  ActiveBatch(JobSpec spec, Instant deadline, BatchContext context) {
-    this.spec = spec;
-    this.deadline = deadline;
-    this.context = context;
-    this.plan = context.plan(spec);
+  /**
+   * A batch that waits for {@link #start} or {@link #restore}.
+   *
+   * @param cancelShare cancels a share with a reason, after the current step
+   * @param conclude writes the outcome and the result; is called once
+   */
+  ActiveBatch(
+      JobEvent.Submitted entry,
+      BatchPlan plan,
+      PeerId self,
+      Effects effects,
+      BiConsumer<JobId, String> cancelShare,
+      BiConsumer<Outcome, Content> conclude) {
+    this.spec = entry.spec();
+    this.deadline = entry.at().plus(spec.timeout());
+    this.plan = plan;
+    this.self = self;
+    this.effects = effects;
+    this.cancelShare = cancelShare;
+    this.conclude = conclude;
     this.frontier = new Frontier(plan, ShareFormat.items(spec.payload()));
     this.tally = new ItemTally(spec, frontier.items().size());
     this.queue = new ItemQueue(frontier.items(), frontier::group, tally);
@@ -102,8 +129,8 @@ final class ActiveBatch {
             && !restoring
             && !concluded
             && ending == null
-            && !context.now().isBefore(pausedUntil)
-            && context.now().isBefore(deadline);
+            && !effects.now().isBefore(pausedUntil)
+            && effects.now().isBefore(deadline);
     return mayRun ? queue.size() : 0;
   }
 
@@ -119,13 +146,13 @@ final class ActiveBatch {
    *
    * @param slots known for such jobs
    */
-  JobSpec cut(PeerId worker, int slots) {
-    Instant now = context.now();
+  JobSpec cut(JobId shareId, PeerId worker, int slots) {
+    Instant now = effects.now();
     List<BatchItem> items = queue.cut(slots, item -> Objects.equals(failedAt.get(item), worker));
     items.forEach(item -> failedAt.remove(item.number()));
     JobSpec share =
         new JobSpec(
-            context.nextId(),
+            shareId,
             spec.type(),
             ShareFormat.encode(items),
             spec.options().toBuilder()
@@ -147,7 +174,7 @@ final class ActiveBatch {
   /** The batch continues after a restart: its shares are read first. */
   void restore() {
     restoring = true;
-    context.readShares(id(), plan);
+    effects.add(new SchedulerEffect.ReadShares(id(), plan));
   }
 
   /** Continues with the shares that the journal has. */
@@ -169,11 +196,11 @@ final class ActiveBatch {
     for (JobSpec share : running) {
       List<BatchItem> cut = ShareFormat.decode(share.payload());
       queue.remove(cut);
-      open.put(share.id(), new OpenShare(cut, context.now()));
+      open.put(share.id(), new OpenShare(cut, effects.now()));
       // The share may have ended since, or belong to another requester.
-      context.readShare(share.id(), plan);
+      readShare(share.id());
       if (ending != null) {
-        context.cancelShare(share.id(), ending.detail());
+        cancelShare.accept(share.id(), ending.detail());
       }
     }
     start();
@@ -181,13 +208,13 @@ final class ActiveBatch {
 
   /** The journal could not be read. */
   void notRestored() {
-    pausedUntil = context.now().plus(RETRY);
+    pausedUntil = effects.now().plus(RETRY);
   }
 
   /** A share is in the journal. */
   void shareAdmitted(JobId share) {
     if (ending != null) {
-      context.cancelShare(share, ending.detail());
+      cancelShare.accept(share, ending.detail());
     }
   }
 
@@ -197,13 +224,13 @@ final class ActiveBatch {
     if (cut != null && ending == null) {
       queue.giveBack(cut.items());
     }
-    pausedUntil = context.now().plus(RETRY);
+    pausedUntil = effects.now().plus(RETRY);
     advance();
   }
 
-  /** A share has left the scheduler. */
-  void shareFinished(JobId share) {
-    context.readShare(share, plan);
+  /** Reads how a share ended; answered by {@link #shareRead} or {@link #shareUnfinished}. */
+  void readShare(JobId share) {
+    effects.add(new SchedulerEffect.ReadShare(share, plan));
   }
 
   /** A share is over. */
@@ -227,7 +254,7 @@ final class ActiveBatch {
   void shareUnfinished(JobId share) {
     if (open.containsKey(share)) {
       unfinished.add(share);
-      Instant next = context.now().plus(CHECK);
+      Instant next = effects.now().plus(CHECK);
       checkAt = next.isBefore(checkAt) ? next : checkAt;
     }
     advance();
@@ -235,15 +262,15 @@ final class ActiveBatch {
 
   void cancel(String reason) {
     end(JobStatus.CANCELLED, Failure.permanent(FailureCode.CANCELLED, reason));
-    open.keySet().forEach(share -> context.cancelShare(share, reason));
+    open.keySet().forEach(share -> cancelShare.accept(share, reason));
     start();
   }
 
   void deadlineReached() {
-    Instant now = context.now();
+    Instant now = effects.now();
     if (restoring) {
       if (!now.isBefore(pausedUntil)) {
-        context.readShares(id(), plan);
+        effects.add(new SchedulerEffect.ReadShares(id(), plan));
       }
       return;
     }
@@ -259,7 +286,7 @@ final class ActiveBatch {
       checkAt = Instant.MAX;
       List<JobId> due = unfinished.stream().filter(open::containsKey).toList();
       unfinished.clear();
-      due.forEach(share -> context.readShare(share, plan));
+      due.forEach(this::readShare);
     }
     advance();
   }
@@ -270,12 +297,12 @@ final class ActiveBatch {
       return Optional.empty();
     }
     if (restoring) {
-      return pausedUntil.isAfter(context.now()) ? Optional.of(pausedUntil) : Optional.empty();
+      return pausedUntil.isAfter(effects.now()) ? Optional.of(pausedUntil) : Optional.empty();
     }
     return Stream.of(
             queue.nextPauseEnd(),
             Optional.of(checkAt).filter(Instant.MAX::isAfter),
-            Optional.of(pausedUntil).filter(context.now()::isBefore),
+            Optional.of(pausedUntil).filter(effects.now()::isBefore),
             Optional.of(deadline).filter(_ -> ending == null))
         .flatMap(Optional::stream)
         .min(Instant::compareTo);
@@ -286,7 +313,7 @@ final class ActiveBatch {
     BatchProgress progress = progress();
     if (!progress.equals(reported)) {
       reported = progress;
-      context.progressed(id(), progress);
+      effects.add(new SchedulerEffect.BatchProgressed(id(), progress));
     }
   }
 
@@ -306,7 +333,7 @@ final class ActiveBatch {
     if (concluded || restoring) {
       return;
     }
-    queue.endPauses(context.now());
+    queue.endPauses(effects.now());
     if (started && open.isEmpty()) {
       if (ending != null) {
         tally.abandon(ending);
@@ -333,7 +360,7 @@ final class ActiveBatch {
       workers.add(result.worker());
     }
     finished++;
-    context.shareFinished(id(), result.share(), fromHistory);
+    effects.add(new SchedulerEffect.ShareFinished(id(), result.share(), fromHistory));
     if (ending == null) {
       giveBack(result, fromHistory);
     }
@@ -394,7 +421,12 @@ final class ActiveBatch {
               !tally.isAnyFailedForGood());
     }
     report();
-    context.conclude(
-        spec, succeeded ? JobStatus.SUCCEEDED : endStatus, succeeded ? null : failure, progress());
+    BatchProgress progress = progress();
+    Content result = progress.toContent();
+    JobStatus status = succeeded ? JobStatus.SUCCEEDED : endStatus;
+    conclude.accept(
+        OutcomeFactory.ofBatch(
+            spec, self, status, succeeded ? null : failure, progress.shares(), result),
+        result);
   }
 }

@@ -1,0 +1,198 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.testing.JobSamples.START;
+import static io.grapevine.testing.JobSamples.content;
+import static io.grapevine.testing.JobSamples.job;
+import static io.grapevine.testing.JobSamples.peer;
+import static io.grapevine.testing.JobSamples.spec;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.job.BatchItem;
+import io.grapevine.job.BatchPlan;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
+import io.grapevine.job.ItemResult;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.batch.FoundItems;
+import io.grapevine.scheduler.batch.ShareResult;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class ActiveBatchTest {
+  private static final JobId BATCH = job(1);
+
+  private final Effects effects = new Effects(1);
+  private final List<JobId> cancelled = new ArrayList<>();
+  private int shares = 100;
+  private @Nullable JobStatus outcome;
+
+  @Test
+  void batchWaitsWithItsItemsUntilAllAreInShares() {
+    ActiveBatch batch = batch("1\n2\n3");
+    assertThat(batch.ready()).isZero();
+    batch.start();
+    assertThat(batch.ready()).isEqualTo(3);
+    for (int number = 1; number <= 3; number++) {
+      assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1))).containsExactly(item(number));
+      assertThat(batch.ready()).isEqualTo(3 - number);
+    }
+  }
+
+  @Test
+  void shareHasOneAttemptAndTheTimeThatTheBatchHasLeft() {
+    ActiveBatch batch = batch("1\n2");
+    batch.start();
+    effects.begin(START.plusSeconds(10));
+    JobSpec share = batch.cut(job(shares++), peer(1), 1);
+    assertThat(share.maxAttempts()).isEqualTo(1);
+    assertThat(share.timeout()).isEqualTo(Duration.ofSeconds(50));
+    assertThat(share.batch()).isEqualTo(BATCH);
+  }
+
+  @Test
+  void itemsOfALostShareWaitAgainAtOnceAndGoToAnotherWorker() {
+    ActiveBatch batch = batch("1\n2");
+    batch.start();
+    JobSpec lost = batch.cut(job(shares++), peer(1), 1);
+    batch.shareRead(failed(lost, peer(1)), found());
+    assertThat(batch.ready()).isEqualTo(2);
+    assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1)))
+        .as("not this one")
+        .containsExactly(item(2));
+    assertThat(itemsOf(batch.cut(job(shares++), peer(2), 1)))
+        .containsExactly(new BatchItem(1, 2, item(1).payload()));
+  }
+
+  @Test
+  void batchEndsWithItsLastItem() {
+    ActiveBatch batch = batch("1\n2");
+    batch.start();
+    for (int number = 1; number <= 2; number++) {
+      assertThat(outcome).isNull();
+      batch.shareRead(delivered(batch.cut(job(shares++), peer(1), 1)), found());
+    }
+    assertThat(outcome).isEqualTo(JobStatus.SUCCEEDED);
+  }
+
+  @Test
+  void shareThatWasNotStoredDelaysItsItemsByASecond() {
+    ActiveBatch batch = batch("1");
+    batch.start();
+    batch.shareRejected(batch.cut(job(shares++), peer(1), 1).id());
+    assertThat(batch.ready()).isZero();
+    assertThat(batch.nextDeadline()).contains(START.plusSeconds(1));
+    effects.begin(START.plusSeconds(1));
+    batch.deadlineReached();
+    assertThat(batch.ready()).isEqualTo(1);
+  }
+
+  @Test
+  void cancelledBatchWaitsForItsOpenSharesOnly() {
+    ActiveBatch batch = batch("1\n2\n3");
+    batch.start();
+    JobSpec open = batch.cut(job(shares++), peer(1), 1);
+    batch.cancel("changed my mind");
+    assertThat(batch.ready()).isZero();
+    assertThat(cancelled).containsExactly(open.id());
+    assertThat(outcome).isNull();
+    batch.shareRead(delivered(open), found());
+    assertThat(outcome).isEqualTo(JobStatus.CANCELLED);
+  }
+
+  @Test
+  void expiredBatchIsNotReady() {
+    ActiveBatch batch = batch("1\n2");
+    batch.start();
+    effects.begin(START.plusSeconds(60));
+    assertThat(batch.ready()).isZero();
+    batch.deadlineReached();
+    assertThat(outcome).isEqualTo(JobStatus.EXPIRED);
+  }
+
+  @Test
+  void batchContinuesAfterARestartAlthoughItsFirstShareWasRefused() {
+    ActiveBatch batch = batch("1\n2\n3");
+    batch.restore();
+    JobSpec refused = share(2, item(1));
+    JobSpec delivered = share(3, item(2));
+    Failure refusal = Failure.permanent(FailureCode.ALL_REFUSED, "too large");
+    ShareResult first =
+        new ShareResult(
+            refused.id(),
+            JobStatus.REFUSED,
+            itemsOf(refused),
+            List.of(),
+            refusal,
+            null,
+            false,
+            START,
+            null);
+    batch.restored(List.of(first, delivered(delivered)), List.of(), found());
+    assertThat(outcome).isNull();
+    assertThat(batch.ready()).isEqualTo(1);
+    assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1))).containsExactly(item(3));
+  }
+
+  private ActiveBatch batch(String items) {
+    JobSpec plain = spec(1, 3, Delivery.AT_LEAST_ONCE);
+    JobSpec batch =
+        new JobSpec(
+            BATCH,
+            plain.type(),
+            Content.of(ShareFormat.ITEMS_MEDIA_TYPE, items.getBytes(UTF_8)),
+            plain.options().toBuilder().maxAttempts(3).build(),
+            BATCH,
+            null);
+    effects.begin(START);
+    return new ActiveBatch(
+        new JobEvent.Submitted(BATCH, START, batch, peer(100)),
+        BatchPlan.FIXED,
+        peer(100),
+        effects,
+        (share, _) -> cancelled.add(share),
+        (end, _) -> outcome = end.status());
+  }
+
+  private static JobSpec share(int number, BatchItem item) {
+    return spec(number, 1, Delivery.AT_LEAST_ONCE).withPayload(ShareFormat.encode(List.of(item)));
+  }
+
+  private static List<BatchItem> itemsOf(JobSpec share) {
+    return ShareFormat.decode(share.payload());
+  }
+
+  private static BatchItem item(int number) {
+    return new BatchItem(number, 1, Bytes.wrap(new byte[] {(byte) ('0' + number)}));
+  }
+
+  private static FoundItems found() {
+    return new FoundItems(BatchPlan.FIXED);
+  }
+
+  private static ShareResult delivered(JobSpec share) {
+    List<ItemResult> results =
+        itemsOf(share).stream()
+            .map(item -> ItemResult.succeeded(item.number(), content("x")))
+            .toList();
+    return new ShareResult(
+        share.id(), JobStatus.SUCCEEDED, itemsOf(share), results, null, peer(1), true, START, null);
+  }
+
+  private static ShareResult failed(JobSpec share, PeerId worker) {
+    Failure lost = Failure.transientFailure(FailureCode.ATTEMPTS_EXHAUSTED, "connection lost");
+    return new ShareResult(
+        share.id(), JobStatus.FAILED, itemsOf(share), List.of(), lost, worker, true, START, null);
+  }
+}
