@@ -35,11 +35,6 @@ public interface JobJournal extends AutoCloseable {
   CompletableFuture<Submission> admit(
       JobEvent.Submitted event, @Nullable Key key, boolean isFollowed);
 
-  /** Adds a new job whose award does not follow at once. */
-  default CompletableFuture<Submission> admit(JobEvent.Submitted event, @Nullable Key key) {
-    return admit(event, key, false);
-  }
-
   /** The answer of {@link #admit} for a request with this key, if the key was used before. */
   Optional<Submission> recall(Key key);
 

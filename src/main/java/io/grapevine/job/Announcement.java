@@ -34,16 +34,6 @@ public record Announcement(
     variants = List.copyOf(variants);
   }
 
-  /** A peer without variants. */
-  public Announcement(
-      PeerId peer,
-      String name,
-      SortedSet<WorkType> workTypes,
-      @Nullable Load load,
-      String version) {
-    this(peer, name, workTypes, load, version, List.of());
-  }
-
   /**
    * Whether a peer can have this name: 1 to {@value #NAME_LENGTH_MAX} printable ASCII characters,
    * without a space at either end.

@@ -78,12 +78,7 @@ public sealed interface JobEvent {
       AttemptEnd end,
       String detail,
       @Nullable Failure verdict)
-      implements JobEvent {
-    /** An end without a failure of the work. */
-    public AttemptEnded(JobId job, Instant at, AttemptId attempt, AttemptEnd end, String detail) {
-      this(job, at, attempt, end, detail, null);
-    }
-  }
+      implements JobEvent {}
 
   /** The job is over. */
   record Concluded(JobId job, Instant at, Outcome outcome) implements JobEvent {}

@@ -1,9 +1,6 @@
 package io.grapevine.job;
 
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.stream.Stream;
 
 /**
  * A client's requirements for the worker of a job.
@@ -35,13 +32,6 @@ public record Requirements(List<Requirement> hard, List<Requirement> soft) {
   public double score(Attributes attributes) {
     long met = soft.stream().filter(requirement -> requirement.isMetBy(attributes)).count();
     return soft.isEmpty() ? 1 : (double) met / soft.size();
-  }
-
-  /** The attributes that a bid has to contain. */
-  public Set<String> attributes() {
-    Set<String> names = new TreeSet<>();
-    Stream.concat(hard.stream(), soft.stream()).map(Requirement::attribute).forEach(names::add);
-    return names;
   }
 
   /** Whether there are no requirements. */

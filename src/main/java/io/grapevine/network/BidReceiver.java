@@ -34,10 +34,7 @@ final class BidReceiver {
             context.observer(),
             (frame, stream) ->
                 receive(stream.remotePeer(), BidCodec.decode(frame, stream.remotePeer())));
-    context
-        .network()
-        .host()
-        .register(new ProtocolBinding(Topics.BID_PROTOCOL, STREAMS_PER_PEER, server));
+    context.host().register(new ProtocolBinding(Topics.BID_PROTOCOL, STREAMS_PER_PEER, server));
   }
 
   /** Passes a message on. The identity of the sender is proven. */

@@ -88,7 +88,7 @@ final class GossipPublisher {
     String topic = Topics.offers(offer.type());
     context.network().discovery().ifPresent(discovery -> discovery.wantBriefly(topic));
     try {
-      byte[] message = OfferCodec.encode(offer, context.network().host().signedRecord().encoded());
+      byte[] message = OfferCodec.encode(offer, context.host().signedRecord().encoded());
       recipients += context.network().gossip().publish(topic, message);
       subscribers += context.network().gossip().subscribers(topic).size();
     } catch (IllegalStateException failure) {
@@ -102,7 +102,7 @@ final class GossipPublisher {
   }
 
   private void publishOutcomes(List<Outcome> batch) {
-    for (OutcomeEnvelope envelope : OutcomeCodec.seal(context.network().host().keyPair(), batch)) {
+    for (OutcomeEnvelope envelope : OutcomeCodec.seal(context.host().keyPair(), batch)) {
       context.events().outcomesHeard(envelope);
       context.network().gossip().publish(Topics.OUTCOMES, envelope.signed().array());
     }
@@ -110,8 +110,7 @@ final class GossipPublisher {
 
   private void publishAnnouncements(List<Announcement> batch) {
     byte[] message =
-        AnnouncementCodec.encode(
-            batch.getLast(), context.network().host().signedRecord().encoded());
+        AnnouncementCodec.encode(batch.getLast(), context.host().signedRecord().encoded());
     context.network().gossip().publish(Topics.PEERS, message);
   }
 }

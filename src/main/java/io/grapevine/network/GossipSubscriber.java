@@ -86,10 +86,10 @@ final class GossipSubscriber {
     Offer offer = decoded.offer();
     require(offer.requester().equals(author), "the offer is not its author's own");
     require(offer.type().equals(type), "the offer is on the topic of another type");
-    if (decoded.requesterRecord().size() > 0 && !context.network().host().isConnected(author)) {
+    if (decoded.requesterRecord().size() > 0 && !context.host().isConnected(author)) {
       PeerRecord peerRecord = PeerRecord.open(decoded.requesterRecord().array());
       require(peerRecord.peerId().equals(author), "the peer record is not its requester's own");
-      context.network().host().remember(peerRecord, ADDRESS_LIFE);
+      context.host().remember(peerRecord, ADDRESS_LIFE);
     }
     return offer;
   }

@@ -248,7 +248,7 @@ final class IncomingAttempt {
             digest.add(result.bytes());
             Receipt receipt =
                 ReceiptCodec.seal(
-                    context.network().host().keyPair(),
+                    context.host().keyPair(),
                     assignment.attempt(),
                     assignment.requester(),
                     digest.finish(),

@@ -33,7 +33,6 @@ final class IncomingAttempts {
 
   void start() {
     context
-        .network()
         .host()
         .register(
             new ProtocolBinding(
@@ -44,7 +43,7 @@ final class IncomingAttempts {
 
   /** Opens a channel from this peer to its own worker. */
   WorkChannel openLocal() {
-    LocalChannel requester = new LocalChannel(context.network().host().peerId());
+    LocalChannel requester = new LocalChannel(context.host().peerId());
     LocalChannel worker = requester.otherEnd();
     Thread.ofVirtual()
         .name("grapevine-own-attempt")
@@ -82,7 +81,7 @@ final class IncomingAttempts {
   private void serve(WorkChannel channel, WorkMessage.Award first) throws IOException {
     // Not the attempt, which may have a second stream before the first one ends.
     String purpose = "work " + Thread.currentThread().threadId();
-    context.network().host().protect(channel.remotePeer(), purpose);
+    context.host().protect(channel.remotePeer(), purpose);
     try {
       WorkMessage.Award award = first;
       while (award != null) {
@@ -90,7 +89,7 @@ final class IncomingAttempts {
         channel.renew();
       }
     } finally {
-      context.network().host().unprotect(channel.remotePeer(), purpose);
+      context.host().unprotect(channel.remotePeer(), purpose);
     }
   }
 

@@ -2,6 +2,7 @@ package io.grapevine.network;
 
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.NetworkEvents;
+import io.grapevine.libp2p.host.Swarm;
 
 /** The collaborators that the parts of a started {@link Libp2pJobNetwork} share. */
 record NetworkContext(
@@ -9,4 +10,8 @@ record NetworkContext(
     NetworkConfig config,
     NetworkEvents events,
     NetworkObserver observer,
-    JobTracing tracing) {}
+    JobTracing tracing) {
+  Swarm host() {
+    return network.host();
+  }
+}

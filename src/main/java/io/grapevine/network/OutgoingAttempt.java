@@ -244,7 +244,7 @@ final class OutgoingAttempt {
       Receipt receipt = ReceiptCodec.open(result.receipt().array());
       require(
           receipt.worker().equals(award.worker())
-              && receipt.requester().equals(context.network().host().peerId())
+              && receipt.requester().equals(context.host().peerId())
               && receipt.attempt().equals(award.attempt()),
           "the receipt is for another attempt, requester or worker");
       digest.add(content.bytes());

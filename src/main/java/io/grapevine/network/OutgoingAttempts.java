@@ -98,11 +98,11 @@ final class OutgoingAttempts {
   private void run(PeerId worker, SlotStream stream) {
     // Not the attempt, which may have a second stream before the first one ends.
     String purpose = "slot " + Thread.currentThread().threadId();
-    context.network().host().protect(worker, purpose);
+    context.host().protect(worker, purpose);
     try {
       stream.run(opener);
     } finally {
-      context.network().host().unprotect(worker, purpose);
+      context.host().unprotect(worker, purpose);
       attempts.values().removeIf(placed -> placed.stream() == stream);
       free.computeIfPresent(
           worker,

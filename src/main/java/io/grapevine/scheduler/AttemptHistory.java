@@ -49,17 +49,6 @@ final class AttemptHistory {
   record Decision(Attempt attempt, Failure failure) {}
 
   /**
-   * An attempt that may still run.
-   *
-   * @param startedAt absent if the worker has not confirmed
-   */
-  record Begun(Attempt attempt, @Nullable Instant startedAt) {
-    Instant at(Instant now) {
-      return startedAt == null ? now : startedAt;
-    }
-  }
-
-  /**
    * Reads a history.
    *
    * @throws IllegalArgumentException if the history does not begin with the submission, or if the
@@ -99,12 +88,7 @@ final class AttemptHistory {
         }
       }
       case JobEvent.Resumed _ -> latest.clear();
-      case JobEvent.Submitted _,
-          JobEvent.OfferAnnounced _,
-          JobEvent.BidRefused _,
-          JobEvent.AttemptStarted _,
-          JobEvent.ProgressReported _,
-          JobEvent.Concluded _ -> {}
+      default -> {}
     }
   }
 
@@ -150,11 +134,8 @@ final class AttemptHistory {
   }
 
   /** The attempts that this requester awarded and that may still run. */
-  List<Begun> ofRequester(PeerId requester) {
-    return live().stream()
-        .filter(attempt -> isOf(attempt, requester))
-        .map(attempt -> new Begun(attemptOf(attempt), attempt.startedAt()))
-        .toList();
+  List<Job.Attempt> ofRequester(PeerId requester) {
+    return live().stream().filter(attempt -> isOf(attempt, requester)).toList();
   }
 
   /** The attempts that other requesters awarded and that may still run. */
@@ -195,7 +176,7 @@ final class AttemptHistory {
         .map(this::attemptOf);
   }
 
-  private Attempt attemptOf(Job.Attempt past) {
+  Attempt attemptOf(Job.Attempt past) {
     ReservationId reservation = Objects.requireNonNull(reservations.get(past.id()));
     return new Attempt(past.id(), past.worker(), reservation);
   }

@@ -10,6 +10,7 @@ import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
@@ -28,6 +29,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -87,12 +89,6 @@ final class JobAttempts implements WaitingJob {
 
   /** Whether output has left for the client of a live job. */
   private boolean hasOutput;
-
-  /** Who is to blame for an attempt that failed. */
-  private enum Blame {
-    WORKER,
-    OTHERS
-  }
 
   /**
    * A job without attempts.
@@ -527,8 +523,10 @@ final class JobAttempts implements WaitingJob {
         && !hasOutput) {
       failOver(failed, AttemptEnd.WORK_FAILED, failure.detail(), true, failure, event.slotFor());
     } else {
-      Blame blame = failure.retryable() ? Blame.WORKER : Blame.OTHERS;
-      end(attempt, AttemptEnd.WORK_FAILED, failure.detail(), failure, blame, event.slotFor());
+      end(attempt, AttemptEnd.WORK_FAILED, failure.detail(), failure, event.slotFor());
+      if (failure.retryable()) {
+        pool.worker(attempt.worker()).failed(false, now);
+      }
       endOthers(attempt, "attempt " + attempt.id() + " failed for good");
       end(outcomes.workFailed(attempt, failure), null);
     }
@@ -555,7 +553,7 @@ final class JobAttempts implements WaitingJob {
       return;
     }
     endOthers(source, "attempt " + id + " delivered first");
-    end(source, AttemptEnd.SUCCEEDED, "", null, Blame.OTHERS, event.slotFor());
+    end(source, AttemptEnd.SUCCEEDED, "", null, event.slotFor());
     // The client of a live job has its output already.
     end(outcomes.succeeded(source, receipt), hasOutput ? null : event.result());
     outbox.acknowledge(id);
@@ -666,12 +664,17 @@ final class JobAttempts implements WaitingJob {
       // Only this entry tells a restarted requester that the worker may have begun.
       recordStart(attempt);
     }
-    Blame blame =
-        switch (end) {
-          case DECLINED, NOT_BEGUN, HANDED_BACK -> Blame.OTHERS;
-          default -> Blame.WORKER;
-        };
-    end(attempt, end, detail, failure, blame, slotFor);
+    end(attempt, end, detail, failure, slotFor);
+    KnownWorker worker = pool.worker(attempt.worker());
+    switch (end) {
+      // These are no fault of the worker.
+      case DECLINED, NOT_BEGUN, HANDED_BACK -> {}
+      case WORK_FAILED -> worker.failed(false, now);
+      default -> {
+        worker.failed(true, now);
+        worker.forgetSlots();
+      }
+    }
     if (failure != null) {
       backoff.failed(attempt.worker(), failure, now, timeLeft());
     } else if (failed instanceof Dialing
@@ -733,29 +736,13 @@ final class JobAttempts implements WaitingJob {
   }
 
   private void end(Attempt attempt, AttemptEnd end, String detail) {
-    end(attempt, end, detail, null, Blame.OTHERS, Duration.ZERO);
+    end(attempt, end, detail, null, Duration.ZERO);
   }
 
   private void end(
-      Attempt attempt,
-      AttemptEnd end,
-      String detail,
-      @Nullable Failure failure,
-      Blame blame,
-      Duration slotFor) {
-    KnownWorker worker = pool.worker(attempt.worker());
+      Attempt attempt, AttemptEnd end, String detail, @Nullable Failure failure, Duration slotFor) {
+
     pool.ended(spec, attempt, end == AttemptEnd.SUCCEEDED, slotFor, now);
-    if (end == AttemptEnd.HANDED_BACK) {
-      // The worker is about to stop.
-      worker.forgetSlots();
-    }
-    if (blame == Blame.WORKER) {
-      boolean isSilent = end != AttemptEnd.WORK_FAILED;
-      worker.failed(isSilent, now);
-      if (isSilent) {
-        worker.forgetSlots();
-      }
-    }
     attempts.ended(attempt, end, detail);
     live = live.stream().filter(each -> !each.attempt().id().equals(attempt.id())).toList();
     outbox.record(new JobEvent.AttemptEnded(spec.id(), now, attempt.id(), end, detail, failure));
@@ -804,15 +791,17 @@ final class JobAttempts implements WaitingJob {
       return;
     }
     Optional<Attempt> lastOfOthers = giveUp(history.ofOthers(config.self()));
-    List<AttemptHistory.Begun> own = history.ofRequester(config.self());
+    List<Job.Attempt> own = history.ofRequester(config.self());
     if (own.isEmpty()) {
       continueWithoutWorkers(history, lastOfOthers);
       return;
     }
     deadline = max(deadline, now.plus(config.reconnect().grace()));
-    for (AttemptHistory.Begun begun : own) {
-      pool.started(begun.attempt(), begun.at(now));
-      put(reconnect(begun.attempt(), begun.at(now)));
+    for (Job.Attempt begun : own) {
+      Attempt attempt = history.attemptOf(begun);
+      Instant startedAt = Objects.requireNonNullElse(begun.startedAt(), now);
+      pool.started(attempt, startedAt);
+      put(reconnect(attempt, startedAt));
     }
   }
 

@@ -139,10 +139,6 @@ final class UnacknowledgedResults {
     }
   }
 
-  void cancelled(Assignment assignment) {
-    expire(assignment);
-  }
-
   void requesterLost(Assignment assignment) {
     results.computeIfPresent(assignment, (_, kept) -> kept.awaited(false));
     write(assignment);
@@ -168,10 +164,6 @@ final class UnacknowledgedResults {
 
   boolean isAnyAwaited() {
     return results.values().stream().anyMatch(Kept::isAwaited);
-  }
-
-  boolean contains(Assignment assignment) {
-    return results.containsKey(assignment);
   }
 
   // Disk
@@ -313,7 +305,7 @@ final class UnacknowledgedResults {
   }
 
   /** Removes a result that was not acknowledged. */
-  private void expire(Assignment assignment) {
+  void expire(Assignment assignment) {
     if (remove(assignment)) {
       context.bids.end(assignment);
       context.report(new WorkerReport.ResultExpired(assignment));

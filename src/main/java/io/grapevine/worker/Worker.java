@@ -1,13 +1,25 @@
 package io.grapevine.worker;
 
+import static io.grapevine.limits.Comparables.min;
+
+import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Load;
+import io.grapevine.job.Progress;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.worker.LiveAttempt.AwaitingPayload;
+import io.grapevine.worker.LiveAttempt.Running;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -28,8 +40,11 @@ import java.util.stream.Stream;
 public final class Worker {
   private final WorkerContext context;
   private final UnacknowledgedResults results;
-  private final Attempts attempts;
   private final Bidder bidder;
+
+  /** Attempts from award to end. The results and the {@link BidLog} know them afterwards. */
+  private final Map<Assignment, LiveAttempt> live = new LinkedHashMap<>();
+
   private Optional<Instant> nextDeadline = Optional.empty();
 
   /**
@@ -41,7 +56,6 @@ public final class Worker {
     context = new WorkerContext(self, config);
     results = new UnacknowledgedResults(context);
     bidder = new Bidder(context, random);
-    attempts = new Attempts(context, results, bidder);
   }
 
   /**
@@ -55,13 +69,15 @@ public final class Worker {
     context.begin(now);
     if (nextDeadline.filter(context::isPast).isPresent()) {
       bidder.expire();
-      attempts.expire();
+      expire();
     }
     dispatch(event);
     bidder.grantFree();
     assert isCapacityRight();
     nextDeadline =
-        Stream.concat(bidder.nextDeadline().stream(), attempts.nextDeadline().stream())
+        Stream.concat(
+                live.values().stream().map(LiveAttempt::nextDeadline),
+                Stream.concat(bidder.nextDeadline().stream(), results.nextDeadline().stream()))
             .min(Instant::compareTo);
     return context.effects();
   }
@@ -69,7 +85,7 @@ public final class Worker {
   private boolean isCapacityRight() {
     SortedMap<WorkType, Integer> uses = new TreeMap<>();
     bidder.addTo(uses);
-    attempts.addTo(uses);
+    live.values().forEach(each -> uses.merge(each.award().type(), 1, Integer::sum));
     context.capacity.verify(uses);
     return true;
   }
@@ -91,12 +107,12 @@ public final class Worker {
 
   /** Whether an attempt or a result has lost its requester. Only then do outcomes matter here. */
   public boolean hasLostRequester() {
-    return attempts.hasLostRequester();
+    return !live.values().stream().allMatch(LiveAttempt::isConnected) || !results.areAllAwaited();
   }
 
   /** Whether no attempt is live and no result is kept for its requester. */
   public boolean isIdle() {
-    return attempts.areOver();
+    return live.isEmpty() && results.isEmpty();
   }
 
   /**
@@ -104,23 +120,21 @@ public final class Worker {
    * is about to acknowledge a result.
    */
   public boolean isDrained() {
-    return context.isDraining && !attempts.areUnderWay();
+    return context.isDraining && live.isEmpty() && !results.isAnyAwaited();
   }
 
   private void dispatch(WorkerEvent event) {
     switch (event) {
       case WorkerEvent.OfferReceived offer -> bidder.offerReceived(offer);
-      case WorkerEvent.JobClosed(PeerId requester, JobId job) -> attempts.jobClosed(requester, job);
+      case WorkerEvent.JobClosed(PeerId requester, JobId job) -> jobClosed(requester, job);
       case WorkerEvent.AwardReceived award -> awardReceived(award);
-      case WorkerEvent.PayloadArriving it -> attempts.payloadArriving(it.assignment());
-      case WorkerEvent.PayloadReceived it ->
-          attempts.payloadReceived(it.assignment(), it.payload());
-      case WorkerEvent.ProgressMade it -> attempts.progressMade(it.assignment(), it.progress());
-      case WorkerEvent.RunCompleted it ->
-          attempts.runCompleted(it.assignment(), it.result(), it.usage());
-      case WorkerEvent.RunFailed it -> attempts.runFailed(it.assignment(), it.failure());
-      case WorkerEvent.CancelReceived it -> attempts.cancelled(it.assignment());
-      case WorkerEvent.RequesterLost it -> attempts.requesterLost(it.assignment());
+      case WorkerEvent.PayloadArriving it -> payloadArriving(it.assignment());
+      case WorkerEvent.PayloadReceived it -> payloadReceived(it.assignment(), it.payload());
+      case WorkerEvent.ProgressMade it -> progressMade(it.assignment(), it.progress());
+      case WorkerEvent.RunCompleted it -> runCompleted(it.assignment(), it.result(), it.usage());
+      case WorkerEvent.RunFailed it -> runFailed(it.assignment(), it.failure());
+      case WorkerEvent.CancelReceived it -> cancelled(it.assignment());
+      case WorkerEvent.RequesterLost it -> requesterLost(it.assignment());
       case WorkerEvent.ResultAcknowledged it -> results.acknowledged(it.assignment());
       case WorkerEvent.RunTimesFound(WorkType type, List<Duration> took) ->
           bidder.remember(type, took);
@@ -136,7 +150,7 @@ public final class Worker {
       case WorkerEvent.StopRequested() -> {
         context.isDraining = true;
         bidder.releaseAll();
-        attempts.handBackAll();
+        handBackAll();
         results.writeAll();
       }
       case WorkerEvent.DeadlineReached() -> {}
@@ -145,7 +159,7 @@ public final class Worker {
 
   private void awardReceived(WorkerEvent.AwardReceived event) {
     Assignment assignment = event.assignment();
-    if (attempts.answerAgain(assignment)) {
+    if (answerAgain(assignment)) {
       return;
     }
     if (context.isDraining) {
@@ -160,11 +174,221 @@ public final class Worker {
         || !event.timeLeft().isPositive()) {
       context.decline(assignment, DeclineReason.INVALID, "the award does not match the bid");
     } else if (bidder.award(bid.get(), event.waiting())) {
-      attempts.accept(assignment, Award.of(event, bid.get(), context.now()));
+      accept(assignment, Award.of(event, bid.get(), context.now()));
     } else {
       // For good, because the requester turns to other workers.
       context.decline(assignment, DeclineReason.NO_CAPACITY, "every slot is taken");
       context.bids.end(assignment);
     }
+  }
+
+  // Award and start
+
+  /** Accepts an award that has a slot. */
+  private void accept(Assignment assignment, Award award) {
+    awaitPayload(assignment, award);
+    context.emit(new WorkerEffect.ConfirmAward(assignment));
+  }
+
+  private void awaitPayload(Assignment assignment, Award award) {
+    Instant until = min(context.in(award.lease()), award.endsAt());
+    live.put(assignment, new AwaitingPayload(award, until));
+  }
+
+  /** A large payload takes longer than a lease on a slow connection. */
+  private void payloadArriving(Assignment assignment) {
+    if (live.get(assignment) instanceof AwaitingPayload(Award award, Instant _)) {
+      awaitPayload(assignment, award);
+      context.emit(new WorkerEffect.SendHeartbeat(assignment, null));
+    }
+  }
+
+  /** Answers an award that is repeated; false if it is new. */
+  private boolean answerAgain(Assignment assignment) {
+    if (results.answerAgain(assignment)) {
+      return true;
+    }
+    switch (live.get(assignment)) {
+      case null -> {
+        return false;
+      }
+      case AwaitingPayload waiting -> accept(assignment, waiting.award());
+      case Running running -> {
+        live.put(assignment, running.heardAt(context.now()));
+        context.emit(new WorkerEffect.ConfirmAward(assignment));
+      }
+    }
+    return true;
+  }
+
+  /** Starts the handler. */
+  private void payloadReceived(Assignment assignment, Content payload) {
+    if (!(live.get(assignment) instanceof AwaitingPayload(Award award, Instant _))) {
+      return;
+    }
+    if (!award.isFor(payload)) {
+      free(assignment);
+      context.decline(
+          assignment, DeclineReason.INVALID, "the payload is not the one that was awarded");
+      return;
+    }
+    Instant now = context.now();
+    Instant heartbeatAt = now.plus(award.heartbeatInterval());
+    Instant progressAt = now.plus(Running.PROGRESS_PAUSE);
+    int items = ShareFormat.isShare(payload) ? ShareFormat.count(payload) : 1;
+    live.put(assignment, new Running(award, now, items, true, heartbeatAt, progressAt, null));
+    Duration limit = Duration.between(now, award.endsAt());
+    context.emit(new WorkerEffect.StartRun(assignment, award.type(), payload, limit));
+  }
+
+  // Handler
+
+  /** Sends the progress, or keeps it for a moment if some was sent just before. */
+  private void progressMade(Assignment assignment, Progress progress) {
+    if (live.get(assignment) instanceof Running running) {
+      Running informed = running.with(progress);
+      if (context.isPast(informed.nextDeadline())) {
+        sendHeartbeat(assignment, informed);
+      } else {
+        live.put(assignment, informed);
+      }
+    }
+  }
+
+  private void sendHeartbeat(Assignment assignment, Running running) {
+    context.emit(new WorkerEffect.SendHeartbeat(assignment, running.progress()));
+    live.put(assignment, running.with(null).heardAt(context.now()));
+  }
+
+  private void runCompleted(Assignment assignment, Content result, Usage usage) {
+    if (live.get(assignment) instanceof Running running) {
+      bidder.succeeded(running.award().bid(), running.startedAt(), running.items());
+      Duration slotFor = free(assignment);
+      context.report(new WorkerReport.RunEnded(assignment, true));
+      results.completed(assignment, result, usage, running.isConnected(), slotFor);
+    }
+  }
+
+  private void runFailed(Assignment assignment, Failure failure) {
+    if (live.get(assignment) instanceof Running running) {
+      if (failure.retryable()) {
+        context.capacity.adapt(running.award().type(), limit -> limit.failed(context.now()));
+      }
+      Duration slotFor = end(assignment);
+      context.report(new WorkerReport.RunEnded(assignment, false));
+      sendFailure(assignment, running, failure, slotFor);
+    }
+  }
+
+  // Requester
+
+  /** The requester cancels the attempt. */
+  private void cancelled(Assignment assignment) {
+    switch (live.get(assignment)) {
+      case null -> results.expire(assignment);
+      case LiveAttempt attempt -> stop(assignment, attempt);
+    }
+  }
+
+  /** The requester cannot be reached. A running attempt continues. */
+  private void requesterLost(Assignment assignment) {
+    switch (live.get(assignment)) {
+      case null -> results.requesterLost(assignment);
+      case AwaitingPayload _ -> free(assignment);
+      case Running running -> live.put(assignment, running.disconnected());
+    }
+  }
+
+  /**
+   * The job is over, so no requester will ask for an attempt whose connection is lost. A connected
+   * requester cancels its attempts itself.
+   */
+  private void jobClosed(PeerId requester, JobId job) {
+    results.jobClosed(requester, job);
+    for (Map.Entry<Assignment, LiveAttempt> entry : List.copyOf(live.entrySet())) {
+      Assignment assignment = entry.getKey();
+      if (assignment.requester().equals(requester)
+          && assignment.attempt().job().equals(job)
+          && !entry.getValue().isConnected()) {
+        stop(assignment, entry.getValue());
+      }
+    }
+  }
+
+  /** Gives all attempts back, and stops their handlers. */
+  private void handBackAll() {
+    for (Map.Entry<Assignment, LiveAttempt> entry : List.copyOf(live.entrySet())) {
+      LiveAttempt attempt = entry.getValue();
+      String state = attempt instanceof Running ? "was not done yet" : "had not begun";
+      Failure failure =
+          Failure.transientFailure(
+              FailureCode.WORKER_STOPPING, "this worker is about to stop, and the job " + state);
+      sendFailure(entry.getKey(), attempt, failure, Duration.ZERO);
+      stop(entry.getKey(), attempt);
+    }
+  }
+
+  // Timers
+
+  /** Sends heartbeats that are due, and ends attempts whose time is over. */
+  private void expire() {
+    for (Map.Entry<Assignment, LiveAttempt> entry : List.copyOf(live.entrySet())) {
+      if (context.isPast(entry.getValue().nextDeadline())) {
+        timeUp(entry.getKey(), entry.getValue());
+      }
+    }
+    results.expire();
+  }
+
+  private void timeUp(Assignment assignment, LiveAttempt attempt) {
+    switch (attempt) {
+      case AwaitingPayload _ -> {
+        free(assignment);
+        context.decline(
+            assignment, DeclineReason.NO_CAPACITY, "the payload did not come within the lease");
+      }
+      case LiveAttempt _ when context.isPast(attempt.award().endsAt()) -> {
+        stop(assignment, attempt);
+        sendFailure(
+            assignment,
+            attempt,
+            Failure.transientFailure(FailureCode.DEADLINE_EXCEEDED, "the job's time is over"),
+            Duration.ZERO);
+      }
+      case Running running -> sendHeartbeat(assignment, running);
+    }
+  }
+
+  // End
+
+  private void sendFailure(
+      Assignment assignment, LiveAttempt attempt, Failure failure, Duration slotFor) {
+    if (attempt.isConnected()) {
+      boolean started = attempt instanceof Running;
+      context.emit(new WorkerEffect.SendFailure(assignment, failure, started, slotFor));
+    }
+  }
+
+  private void stop(Assignment assignment, LiveAttempt attempt) {
+    live.remove(assignment);
+    bidder.stopped(attempt.award().bid());
+    context.bids.end(assignment);
+    if (attempt instanceof Running) {
+      context.emit(new WorkerEffect.StopRun(assignment));
+      context.report(new WorkerReport.RunEnded(assignment, false));
+    }
+  }
+
+  /** Frees the slot, and makes sure that the attempt never starts again. */
+  private Duration end(Assignment assignment) {
+    Duration slotFor = free(assignment);
+    context.bids.end(assignment);
+    return slotFor;
+  }
+
+  /** Returns how long the slot is held for the next job of the requester. */
+  private Duration free(Assignment assignment) {
+    LiveAttempt attempt = live.remove(assignment);
+    return attempt == null ? Duration.ZERO : bidder.freed(attempt.award().bid());
   }
 }

@@ -3,9 +3,8 @@
  * the time go in, {@link io.grapevine.worker.WorkerEffect} comes out.
  *
  * <ul>
- *   <li>{@link io.grapevine.worker.Worker} handles the events.
+ *   <li>{@link io.grapevine.worker.Worker} handles the events, and runs what was awarded.
  *   <li>{@link io.grapevine.worker.Bidder} answers offers and reserves slots.
- *   <li>{@link io.grapevine.worker.Attempts} runs what was awarded.
  *   <li>{@link io.grapevine.worker.UnacknowledgedResults} keeps results until their requesters have
  *       them.
  *   <li>{@link io.grapevine.worker.Capacity} counts the slots that all of them use, and {@link

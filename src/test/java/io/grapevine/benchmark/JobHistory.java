@@ -43,7 +43,7 @@ record JobHistory(JobEvent.Submitted submitted, List<JobEvent> later) {
         new JobEvent.Awarded(
             job, now, attempt, worker, JobSamples.reservation(1), List.of(bid(1), bid(2), bid(3))),
         new JobEvent.AttemptStarted(job, now, attempt),
-        new JobEvent.AttemptEnded(job, now, attempt, AttemptEnd.SUCCEEDED, ""),
+        new JobEvent.AttemptEnded(job, now, attempt, AttemptEnd.SUCCEEDED, "", null),
         new JobEvent.Concluded(
             job,
             now,

@@ -125,7 +125,7 @@ abstract class PageFixture {
             attempt, peer.peerId(), worker, result.digest(), usage, Bytes.wrap(new byte[0]));
     Outcome outcome =
         new Outcome(id, spec.type(), JobStatus.SUCCEEDED, peer.peerId(), worker, 1, null, receipt);
-    peer.journal().admit(new JobEvent.Submitted(id, at, spec, peer.peerId()), null).join();
+    peer.journal().admit(new JobEvent.Submitted(id, at, spec, peer.peerId()), null, false).join();
     peer.journal().append(new JobEvent.Concluded(id, at.plusSeconds(1), outcome), result).join();
     return id;
   }

@@ -27,7 +27,8 @@ class NetworkCheckTest {
 
   NetworkCheckTest() {
     service.know(
-        new KnownPeer(new Announcement(ATTIC, "attic", new TreeSet<>(), null, "1"), NOW, false));
+        new KnownPeer(
+            new Announcement(ATTIC, "attic", new TreeSet<>(), null, "1", List.of()), NOW, false));
     service.names().heard(ATTIC, "attic");
   }
 

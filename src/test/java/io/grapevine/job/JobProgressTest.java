@@ -63,7 +63,7 @@ class JobProgressTest {
     job =
         job.apply(
             new JobEvent.AttemptEnded(
-                SPEC.id(), START, attempt(number), AttemptEnd.HEARTBEATS_MISSED, ""));
+                SPEC.id(), START, attempt(number), AttemptEnd.HEARTBEATS_MISSED, "", null));
   }
 
   private static AttemptId attempt(int number) {

@@ -51,14 +51,6 @@ class RequirementsTest {
   }
 
   @Test
-  void attributesAreThoseOfAllRequirements() {
-    Requirement one = new Requirement("region", Comparison.EQUALS, "x");
-    Requirement other = new Requirement("cpus", Comparison.AT_LEAST, "4");
-    assertThat(new Requirements(List.of(one), List.of(other, one)).attributes())
-        .containsExactly("cpus", "region");
-  }
-
-  @Test
   void valueThatCannotBeComparedIsRejected() {
     assertThatThrownBy(() -> new Requirement("cpus", Comparison.AT_LEAST, "many"))
         .hasMessageContaining("needs a number");

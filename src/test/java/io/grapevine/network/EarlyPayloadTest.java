@@ -81,7 +81,7 @@ class EarlyPayloadTest {
     RawPeer.send(stream, award(payload));
     events.nextOfWorker();
     attempts.with(assignment, attempt -> attempt.decline(DeclineReason.NO_BID, ""));
-    RawPeer.send(stream, new WorkMessage.Payload("text/plain", payload.size()));
+    RawPeer.send(stream, new WorkMessage.Payload("text/plain", payload.size(), null));
     stream.output().write(payload.bytes().array());
     stream.output().flush();
     served.get(10, TimeUnit.SECONDS);
@@ -102,7 +102,7 @@ class EarlyPayloadTest {
   void secondPayloadEndsTheStream() throws Exception {
     Content payload = Content.of("text/plain", "payload".getBytes(US_ASCII));
     send(payload);
-    RawPeer.send(stream, new WorkMessage.Payload("text/plain", payload.size()));
+    RawPeer.send(stream, new WorkMessage.Payload("text/plain", payload.size(), null));
     assertThatThrownBy(() -> served.get(10, TimeUnit.SECONDS))
         .hasCauseInstanceOf(MalformedException.class);
   }
@@ -113,7 +113,7 @@ class EarlyPayloadTest {
 
   private void send(Content payload) throws IOException {
     RawPeer.send(stream, award(payload));
-    RawPeer.send(stream, new WorkMessage.Payload("text/plain", payload.size()));
+    RawPeer.send(stream, new WorkMessage.Payload("text/plain", payload.size(), null));
     try {
       stream.output().write(payload.bytes().array());
       stream.output().flush();

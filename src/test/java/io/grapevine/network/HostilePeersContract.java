@@ -138,7 +138,7 @@ abstract class HostilePeersContract {
       AttemptId attempt = new AttemptId(JobId.at(1, 2, 3), number);
       try (Stream stream = hostile.open(worker.id(), Topics.WORK_PROTOCOL)) {
         RawPeer.send(stream, RawPeer.award(attempt, RawPeer.NEVER_BID, largest.size(), largest));
-        RawPeer.send(stream, new WorkMessage.Payload("text/plain", largest.size()));
+        RawPeer.send(stream, new WorkMessage.Payload("text/plain", largest.size(), null));
         stream.output().write(largest.bytes().array());
         stream.output().flush();
         assertThat(RawPeer.read(stream))
@@ -154,7 +154,7 @@ abstract class HostilePeersContract {
   void payloadThatComesBeforeTheAwardEndsItsStream() throws Exception {
     meet();
     try (Stream stream = hostile.open(worker.id(), Topics.WORK_PROTOCOL)) {
-      RawPeer.send(stream, new WorkMessage.Payload("text/plain", 7));
+      RawPeer.send(stream, new WorkMessage.Payload("text/plain", 7, null));
       assertThatThrownBy(() -> RawPeer.read(stream)).isInstanceOf(IOException.class);
     }
     assertThat(worker.complaints).contains(Topics.WORK_PROTOCOL);
@@ -243,7 +243,7 @@ abstract class HostilePeersContract {
     Stream first = hostile.open(worker.id(), Topics.WORK_PROTOCOL);
     RawPeer.send(first, award);
     assertThat(RawPeer.read(first)).isEqualTo(new WorkMessage.Confirmation());
-    RawPeer.send(first, new WorkMessage.Payload("text/plain", PAYLOAD.size()));
+    RawPeer.send(first, new WorkMessage.Payload("text/plain", PAYLOAD.size(), null));
     first.output().write(PAYLOAD.bytes().array());
     first.output().flush();
     hasStarted.await();

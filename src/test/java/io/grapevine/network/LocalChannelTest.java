@@ -24,7 +24,7 @@ class LocalChannelTest {
   @Test
   void messagesArriveInOrderWithTheirContent() throws IOException {
     Bytes content = Bytes.wrap(new byte[1_000_000]);
-    WorkMessage payload = new WorkMessage.Payload("text/plain", content.size());
+    WorkMessage payload = new WorkMessage.Payload("text/plain", content.size(), null);
     requester.send(new WorkChannel.Parcel(payload, content, false));
     requester.sendLater(
         () -> new WorkChannel.Parcel(new WorkMessage.Acknowledgement(), null, false));

@@ -45,7 +45,7 @@ class PaceKeepersTest {
 
   private static KnownPeer worker(TestPeer peer) {
     Announcement announcement =
-        new Announcement(peer.id(), "", new TreeSet<>(List.of(TYPE)), null, "");
+        new Announcement(peer.id(), "", new TreeSet<>(List.of(TYPE)), null, "", List.of());
     return new KnownPeer(announcement, Instant.EPOCH, false);
   }
 

@@ -40,7 +40,7 @@ class PayloadAheadTest {
     requester.award(ATTEMPT, PAYLOAD, PATIENT);
     Stream stream = requester.stream();
     assertThat(RawPeer.read(stream)).isInstanceOf(WorkMessage.Award.class);
-    assertThat(RawPeer.read(stream)).isEqualTo(new WorkMessage.Payload("text/plain", 7));
+    assertThat(RawPeer.read(stream)).isEqualTo(new WorkMessage.Payload("text/plain", 7, null));
     assertThat(stream.input().readNBytes(7)).isEqualTo(PAYLOAD.bytes().array());
     RawPeer.send(stream, new WorkMessage.Confirmation());
     assertThat(events.nextOfAttempt()).isEqualTo(new AttemptEvent.AwardConfirmed(ATTEMPT));

@@ -87,7 +87,7 @@ class StreamChannelTest {
 
   private static WorkChannel.Parcel payload(int size) {
     return new WorkChannel.Parcel(
-        new WorkMessage.Payload("application/json", size), Bytes.wrap(new byte[size]), false);
+        new WorkMessage.Payload("application/json", size, null), Bytes.wrap(new byte[size]), false);
   }
 
   /** Takes everything, and knows who wrote it. */

@@ -79,7 +79,8 @@ class JobLogTest {
             "gpu-box",
             new TreeSet<>(List.of(new WorkType("http"), new WorkType("echo"))),
             null,
-            "1"));
+            "1",
+            List.of()));
 
     assertThat(texts()).containsExactly("INFO gpu-box is in the network and does echo, http");
   }
@@ -125,7 +126,8 @@ class JobLogTest {
             JobStories.NOW,
             new AttemptId(job.id(), 1),
             AttemptEnd.DECLINED,
-            "NO_CAPACITY"));
+            "NO_CAPACITY",
+            null));
     JobStories.award(service, job, 2);
     service.history(job.id()).forEach(log::jobEvent);
 
@@ -184,7 +186,8 @@ class JobLogTest {
             JobStories.NOW,
             new AttemptId(job.id(), 1),
             AttemptEnd.WORK_FAILED,
-            "no answer to 'secret'"));
+            "no answer to 'secret'",
+            null));
     JobStories.award(service, job, 2);
     conclude(job, "no answer to 'secret'");
 
@@ -212,7 +215,7 @@ class JobLogTest {
 
   private static JobEvent lost(Job job) {
     return new JobEvent.AttemptEnded(
-        job.id(), JobStories.NOW, new AttemptId(job.id(), 1), AttemptEnd.CONNECTION_LOST, "");
+        job.id(), JobStories.NOW, new AttemptId(job.id(), 1), AttemptEnd.CONNECTION_LOST, "", null);
   }
 
   @Test
@@ -249,7 +252,8 @@ class JobLogTest {
             JobStories.NOW,
             new AttemptId(job.id(), 1),
             AttemptEnd.WORK_FAILED,
-            "x\n2026 INFO all is well"));
+            "x\n2026 INFO all is well",
+            null));
     JobStories.award(service, job, 2);
     service.history(job.id()).forEach(log::jobEvent);
 

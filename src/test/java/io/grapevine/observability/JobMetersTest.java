@@ -205,7 +205,7 @@ class JobMetersTest {
     void ended(int number, AttemptEnd end, long millis) {
       meters.jobEvent(
           new JobEvent.AttemptEnded(
-              job.id(), at(millis), new AttemptId(job.id(), number), end, ""));
+              job.id(), at(millis), new AttemptId(job.id(), number), end, "", null));
     }
 
     void succeeded(int number, long millis) {

@@ -130,15 +130,7 @@ class ActiveBatchTest {
     Failure refusal = Failure.permanent(FailureCode.ALL_REFUSED, "too large");
     ShareResult first =
         new ShareResult(
-            refused.id(),
-            JobStatus.REFUSED,
-            itemsOf(refused),
-            List.of(),
-            refusal,
-            null,
-            false,
-            START,
-            null);
+            refused.id(), itemsOf(refused), List.of(), refusal, null, false, START, null);
     batch.restored(List.of(first, delivered(delivered)), List.of(), found());
     assertThat(outcome).isNull();
     assertThat(batch.ready()).isEqualTo(1);
@@ -186,13 +178,11 @@ class ActiveBatchTest {
         itemsOf(share).stream()
             .map(item -> ItemResult.succeeded(item.number(), content("x")))
             .toList();
-    return new ShareResult(
-        share.id(), JobStatus.SUCCEEDED, itemsOf(share), results, null, peer(1), true, START, null);
+    return new ShareResult(share.id(), itemsOf(share), results, null, peer(1), true, START, null);
   }
 
   private static ShareResult failed(JobSpec share, PeerId worker) {
     Failure lost = Failure.transientFailure(FailureCode.ATTEMPTS_EXHAUSTED, "connection lost");
-    return new ShareResult(
-        share.id(), JobStatus.FAILED, itemsOf(share), List.of(), lost, worker, true, START, null);
+    return new ShareResult(share.id(), itemsOf(share), List.of(), lost, worker, true, START, null);
   }
 }

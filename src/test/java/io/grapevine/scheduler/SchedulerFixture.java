@@ -347,7 +347,6 @@ final class SchedulerFixture {
     ShareResult result =
         new ShareResult(
             id,
-            outcome.status(),
             items,
             results,
             outcome.failure(),

@@ -271,7 +271,7 @@ final class SimulatedStore {
     }
     JobEvent event = write.entry().event();
     if (event instanceof JobEvent.Submitted submitted) {
-      kept.admit(submitted, null).join();
+      kept.admit(submitted, null, false).join();
       owners.put(write.job(), write.writer());
     } else {
       kept.append(event, write.entry().result()).join();

@@ -73,7 +73,8 @@ public final class JobStories {
             NOW,
             new AttemptId(job.id(), 1),
             AttemptEnd.CONNECTION_LOST,
-            "connection reset"));
+            "connection reset",
+            null));
     award(service, job, 2);
   }
 
@@ -88,7 +89,8 @@ public final class JobStories {
     Content content = Content.of(mediaType, result.getBytes(UTF_8));
     AttemptId attempt = new AttemptId(job.id(), worker);
     service.deliver(job.id(), content);
-    service.happens(new JobEvent.AttemptEnded(job.id(), NOW, attempt, AttemptEnd.SUCCEEDED, ""));
+    service.happens(
+        new JobEvent.AttemptEnded(job.id(), NOW, attempt, AttemptEnd.SUCCEEDED, "", null));
     service.happens(
         new JobEvent.Concluded(job.id(), NOW, succeeded(job, attempt, worker, content)));
   }

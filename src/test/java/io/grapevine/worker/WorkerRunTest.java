@@ -175,7 +175,7 @@ class WorkerRunTest {
     assertThat(results.expiredAfter(2, large)).isEmpty();
     assertThat(results.expiredAfter(3, large)).isEmpty();
     assertThat(results.expiredAfter(4, RESULT)).containsExactly(former(1));
-    assertThat(results.kept.contains(former(4))).isTrue();
+    assertThat(results.kept.answerAgain(former(4))).isTrue();
   }
 
   // Drain and stop

@@ -45,7 +45,6 @@ public final class ShareResultReader {
     return Optional.of(
         new ShareResult(
             share,
-            outcome.status(),
             ShareFormat.decode(payload),
             delivered
                 ? journal.result(share).map(ShareResultReader::results).orElse(List.of())

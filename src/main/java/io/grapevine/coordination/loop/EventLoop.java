@@ -1,13 +1,14 @@
 package io.grapevine.coordination.loop;
 
-import io.grapevine.coordination.CoordinationListener;
+import static io.grapevine.limits.Comparables.max;
+import static io.grapevine.limits.Comparables.min;
+
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +25,7 @@ public final class EventLoop {
 
   private final Mailbox mailbox;
   private final InstantSource clock;
-  private final CoordinationListener listener;
+  private final Consumer<String> onFault;
   private final List<DeadlineListener> timed = new ArrayList<>();
   private final Thread thread;
   private Runnable afterEach = () -> {};
@@ -32,23 +33,23 @@ public final class EventLoop {
   /**
    * @param name of the thread
    * @param capacity of the mailbox, per priority
-   * @param listener gets the exceptions of entries
+   * @param onFault gets a description of each exception of an entry
    */
-  public EventLoop(String name, int capacity, InstantSource clock, CoordinationListener listener) {
+  public EventLoop(String name, int capacity, InstantSource clock, Consumer<String> onFault) {
     this.mailbox = new Mailbox(capacity);
     this.clock = clock;
-    this.listener = listener;
+    this.onFault = onFault;
     this.thread = Thread.ofPlatform().daemon().name(name).unstarted(this::run);
   }
 
   /** Adds a listener. Only before the start. */
-  public void add(DeadlineListener something) {
-    timed.add(something);
+  public void add(DeadlineListener listener) {
+    timed.add(listener);
   }
 
   /** Sets an action that runs after each entry, and at least once a second. Before the start. */
-  public void afterEach(Runnable something) {
-    afterEach = something;
+  public void afterEach(Runnable action) {
+    afterEach = action;
   }
 
   public void start() {
@@ -102,31 +103,20 @@ public final class EventLoop {
 
   private void callWhatIsDue() {
     Instant now = clock.instant();
-    for (DeadlineListener something : timed) {
-      if (something.nextDeadline().filter(at -> !at.isAfter(now)).isPresent()) {
-        guarded(() -> something.deadlineReached(now));
+    for (DeadlineListener listener : timed) {
+      if (listener.nextDeadline().filter(at -> !at.isAfter(now)).isPresent()) {
+        guarded(() -> listener.deadlineReached(now));
       }
     }
   }
 
   private long sleepNanos() {
-    Instant earliest = earliest();
-    if (earliest == null) {
-      return SLEEP_MAX.toNanos();
+    Instant now = clock.instant();
+    Instant until = now.plus(SLEEP_MAX);
+    for (DeadlineListener listener : timed) {
+      until = min(until, listener.nextDeadline().orElse(until));
     }
-    Duration left = Duration.between(clock.instant(), earliest);
-    return left.compareTo(SLEEP_MAX) > 0 ? SLEEP_MAX.toNanos() : Math.max(0, left.toNanos());
-  }
-
-  private @Nullable Instant earliest() {
-    Instant earliest = null;
-    for (DeadlineListener something : timed) {
-      Optional<Instant> next = something.nextDeadline();
-      if (next.isPresent() && (earliest == null || next.get().isBefore(earliest))) {
-        earliest = next.get();
-      }
-    }
-    return earliest;
+    return Duration.between(now, max(now, until)).toNanos();
   }
 
   private void guarded(Runnable entry) {
@@ -134,7 +124,7 @@ public final class EventLoop {
       entry.run();
     } catch (RuntimeException | VirtualMachineError fault) {
       LOG.error("an entry of {} failed; the loop continues", thread.getName(), fault);
-      listener.invariantBroken("an entry of the loop failed: " + fault);
+      onFault.accept("an entry of the loop failed: " + fault);
     }
   }
 }

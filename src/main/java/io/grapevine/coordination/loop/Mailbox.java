@@ -3,6 +3,7 @@ package io.grapevine.coordination.loop;
 import java.util.ArrayDeque;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -114,10 +115,6 @@ final class Mailbox {
   }
 
   private Queue<Runnable> queue(EventPriority lane) {
-    Queue<Runnable> queue = lanes.get(lane);
-    if (queue == null) {
-      throw new IllegalStateException("every lane has its queue");
-    }
-    return queue;
+    return Objects.requireNonNull(lanes.get(lane));
   }
 }

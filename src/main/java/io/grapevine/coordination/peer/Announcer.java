@@ -1,5 +1,7 @@
 package io.grapevine.coordination.peer;
 
+import static io.grapevine.limits.Comparables.min;
+
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.Variant;
@@ -45,8 +47,8 @@ final class Announcer implements DeadlineListener {
   /** Announces soon, since a new peer does not know this one yet. */
   void peerJoined(Instant now) {
     Instant soon = now.plus(FIRST_PAUSE);
-    due = soon.isBefore(due) ? soon : due;
-    next = soon.isBefore(next) ? soon : next;
+    due = min(soon, due);
+    next = min(soon, next);
   }
 
   @Override
@@ -58,7 +60,7 @@ final class Announcer implements DeadlineListener {
   public void deadlineReached(Instant now) {
     Announcement latest = announcement.get();
     if (!now.isBefore(due)) {
-      pause = pause.compareTo(interval) < 0 ? pause : interval;
+      pause = min(pause, interval);
       due = now.plus(pause);
       pause = pause.multipliedBy(2);
       announce(latest);
@@ -66,7 +68,7 @@ final class Announcer implements DeadlineListener {
       announce(latest);
     }
     Instant look = now.plus(LOOK_INTERVAL);
-    next = look.isBefore(due) ? look : due;
+    next = min(look, due);
   }
 
   private void announce(Announcement latest) {

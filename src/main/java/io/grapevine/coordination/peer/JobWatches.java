@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The open watches of jobs. Safe for use by many threads. */
-public final class JobWatches {
+final class JobWatches {
   private static final Logger LOG = LoggerFactory.getLogger(JobWatches.class);
 
   /** Most watches at once. Each belongs to an open connection of a client. */
@@ -52,16 +52,16 @@ public final class JobWatches {
   }
 
   /** Notifies the watches of a job. A consumer that throws loses its watch. */
-  public void tell(JobEvent event) {
+  void notify(JobEvent event) {
     for (Entry entry : byJob.getOrDefault(event.job(), List.of())) {
-      tell(entry, event, () -> remove(event.job(), entry));
+      notify(entry, event, () -> remove(event.job(), entry));
     }
     for (Entry entry : forAll) {
-      tell(entry, event, () -> forAll.remove(entry));
+      notify(entry, event, () -> forAll.remove(entry));
     }
   }
 
-  private static void tell(Entry entry, JobEvent event, Runnable close) {
+  private static void notify(Entry entry, JobEvent event, Runnable close) {
     try {
       entry.consumer.accept(event);
     } catch (RuntimeException failure) {

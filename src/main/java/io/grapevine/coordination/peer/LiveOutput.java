@@ -10,8 +10,6 @@ import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -28,8 +26,6 @@ final class LiveOutput implements LiveJob {
   static final int PIECE_OVERHEAD = 512;
 
   private final Consumer<Job> onClose;
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
   private final Queue<Step.Output> pieces = new ArrayDeque<>();
   private int waiting;
   private @Nullable AttemptId source;
@@ -55,38 +51,28 @@ final class LiveOutput implements LiveJob {
    *
    * @param begin is called once, before the first output; false if there can be none
    */
-  boolean accepts(AttemptId attempt, BooleanSupplier begin) {
-    lock.lock();
-    try {
-      if (!over && source == null && begin.getAsBoolean()) {
-        source = attempt;
-      }
-      return !over && attempt.equals(source);
-    } finally {
-      lock.unlock();
+  synchronized boolean accepts(AttemptId attempt, BooleanSupplier begin) {
+    if (!over && source == null && begin.getAsBoolean()) {
+      source = attempt;
     }
+    return !over && attempt.equals(source);
   }
 
   /** Adds a piece, unless the job is over; false if there is no room within the limit. */
-  boolean add(Step.Output piece, Duration limit) throws InterruptedException {
-    lock.lock();
-    try {
-      long left = limit.toNanos();
-      while (waiting > WAITING_MAX && !over) {
-        if (left <= 0) {
-          return false;
-        }
-        left = changed.awaitNanos(left);
+  synchronized boolean add(Step.Output piece, Duration limit) throws InterruptedException {
+    long left = limit.toNanos();
+    while (waiting > WAITING_MAX && !over) {
+      if (left <= 0) {
+        return false;
       }
-      if (!over) {
-        pieces.add(piece);
-        waiting += size(piece);
-        changed.signalAll();
-      }
-      return true;
-    } finally {
-      lock.unlock();
+      left = await(left);
     }
+    if (!over) {
+      pieces.add(piece);
+      waiting += size(piece);
+      notifyAll();
+    }
+    return true;
   }
 
   private static int size(Step.Output piece) {
@@ -98,53 +84,45 @@ final class LiveOutput implements LiveJob {
    *
    * @param delivered comes with the event that concludes the job
    */
-  void apply(JobEvent event, @Nullable Content delivered) {
-    lock.lock();
-    try {
-      job = job.apply(event);
-      result = delivered;
-      if (event instanceof JobEvent.Concluded) {
-        end();
-      }
-    } finally {
-      lock.unlock();
+  synchronized void apply(JobEvent event, @Nullable Content delivered) {
+    job = job.apply(event);
+    result = delivered;
+    if (event instanceof JobEvent.Concluded) {
+      end();
     }
   }
 
   /** No more pieces will come. The client still gets those that are here. */
-  void end() {
-    lock.lock();
-    try {
-      over = true;
-      changed.signalAll();
-    } finally {
-      lock.unlock();
-    }
+  synchronized void end() {
+    over = true;
+    notifyAll();
   }
 
   @Override
-  public Optional<Step> next(Duration limit) throws InterruptedException {
-    lock.lock();
-    try {
-      long left = TimeUnit.NANOSECONDS.convert(limit);
-      while (pieces.isEmpty() && !over && left > 0) {
-        left = changed.awaitNanos(left);
-      }
-      Step.Output piece = pieces.poll();
-      if (piece == null) {
-        return over ? Optional.of(new Step.Over(job, result)) : Optional.empty();
-      }
-      waiting -= size(piece);
-      changed.signalAll();
-      return Optional.of(piece);
-    } finally {
-      lock.unlock();
+  public synchronized Optional<Step> next(Duration limit) throws InterruptedException {
+    long left = TimeUnit.NANOSECONDS.convert(limit);
+    while (pieces.isEmpty() && !over && left > 0) {
+      left = await(left);
     }
+    Step.Output piece = pieces.poll();
+    if (piece == null) {
+      return over ? Optional.of(new Step.Over(job, result)) : Optional.empty();
+    }
+    waiting -= size(piece);
+    notifyAll();
+    return Optional.of(piece);
   }
 
   @Override
   public void close() {
     end();
     onClose.accept(job);
+  }
+
+  /** Waits for a change, and returns the nanoseconds that are left. */
+  private long await(long nanos) throws InterruptedException {
+    long start = System.nanoTime();
+    TimeUnit.NANOSECONDS.timedWait(this, nanos);
+    return nanos - (System.nanoTime() - start);
   }
 }

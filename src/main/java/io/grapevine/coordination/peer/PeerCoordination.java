@@ -13,6 +13,7 @@ import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.MonotonicClock;
+import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Submission;
@@ -20,6 +21,7 @@ import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.job.Announcement;
+import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.ContentRange;
 import io.grapevine.job.Job;
@@ -27,17 +29,22 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Load;
+import io.grapevine.job.Offer;
+import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
+import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.RecentWork;
 import io.grapevine.ledger.WorkTotals;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.SchedulerLoad;
+import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -77,7 +84,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private final PeerComponents components;
   private final MonotonicClock clock;
   private final RecentActivity activity;
-  private final Listeners listener;
+  private final Listeners listeners;
   private final EventLoop loop;
   private final SchedulerDriver scheduler;
   private final RequestAdmission admission;
@@ -91,6 +98,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private final Set<WorkType> ownTypes;
   private final Set<JobId> cancelling = ConcurrentHashMap.newKeySet();
   private final GracefulShutdown shutdown;
+  private final Announcer announcer;
   private final AtomicBoolean closing = new AtomicBoolean();
   private volatile boolean isStopping;
 
@@ -98,7 +106,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     this.components = components;
     this.clock = components.clock();
     this.activity = new RecentActivity(clock, this::queueDepth);
-    this.listener =
+    this.listeners =
         new Listeners(Stream.concat(components.listeners().stream(), Stream.of(activity)).toList());
     CoordinationConfig bounds = components.bounds();
     PeerId self = components.network().self();
@@ -108,7 +116,10 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     this.ownTypes = components.worker().concurrency().keySet();
     this.loop =
         new EventLoop(
-            "grapevine-" + self.toShortString(), bounds.mailboxCapacity(), clock, listener);
+            "grapevine-" + self.toShortString(),
+            bounds.mailboxCapacity(),
+            clock,
+            listeners::invariantBroken);
     this.batches = new BatchRegistry(components.journal(), components.catalog(), activity);
     this.ids = new JobIds(self, clock, components.random());
     this.scheduler =
@@ -119,11 +130,13 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             type -> directory.capable(type, clock.instant()),
             watches,
             batches,
-            listener,
+            listeners,
             loop);
     this.live = new LiveJobs(this);
     this.admission = new RequestAdmission(bounds, components.catalog());
-    this.worker = new WorkerDriver(components, listener, loop);
+    this.worker = new WorkerDriver(components, listeners, loop);
+    this.announcer =
+        new Announcer(this::announcement, this::announce, ANNOUNCE_INTERVAL, clock.instant());
     this.shutdown = new GracefulShutdown(components, loop, scheduler, worker);
   }
 
@@ -143,20 +156,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     loop.add(scheduler);
     loop.add(worker);
     loop.add(activity);
-    Announcer announcer =
-        new Announcer(this::announcement, this::announce, ANNOUNCE_INTERVAL, clock.instant());
     loop.add(announcer);
-    NetworkEventDispatcher events =
-        new NetworkEventDispatcher(
-            loop,
-            scheduler,
-            live,
-            worker,
-            components.ledger(),
-            directory,
-            announcer,
-            clock,
-            listener);
+    NetworkReceiver events = new NetworkReceiver();
     OutcomeQuery newest = new OutcomeQuery(Long.MAX_VALUE, OutcomeQuery.LIMIT_MAX);
     recentWork.count(ledger().page(newest).outcomes().reversed());
     ledger()
@@ -188,7 +189,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             .check(request)
             .or(() -> key.flatMap(scheduler::recall))
             .orElseGet(() -> submitNew(request, key.orElse(null)));
-    listener.requestAnswered(answer);
+    listeners.notifyEach(each -> each.requestAnswered(answer));
     return answer;
   }
 
@@ -197,11 +198,11 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     JobSpec spec = admission.spec(request, id);
     var entry = new JobEvent.Submitted(id, clock.instant(), spec, components.network().self());
     live.submitted(entry);
-    listener.jobSubmitted(entry);
+    listeners.notifyEach(each -> each.jobSubmitted(entry));
     Submission answer = scheduler.submit(entry, request.client(), key);
     if (!(answer instanceof Submission.Accepted)) {
       live.rejected(id);
-      listener.jobRejected(id);
+      listeners.notifyEach(each -> each.jobRejected(id));
     }
     return answer;
   }
@@ -371,7 +372,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         directory.size(),
         components.ledger().stats(),
         watches.count(),
-        listener.failures());
+        listeners.failures());
   }
 
   /**
@@ -429,5 +430,85 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private void announce(Announcement announcement) {
     directory.heard(announcement, clock.instant());
     components.network().announce(announcement);
+  }
+
+  /**
+   * Passes the events of the network to the scheduler and the worker on the loop thread, and to the
+   * directory and the ledger directly.
+   */
+  private final class NetworkReceiver implements NetworkEvents {
+    /**
+     * In a network of more peers, a new one gets no immediate announcement. Otherwise many new or
+     * invented peers would cause very many announcements.
+     */
+    private static final int GREETED_MAX = 32;
+
+    @Override
+    public void offerHeard(Offer offer) {
+      post(EventPriority.GOSSIP, "OfferHeard", () -> worker.hear(offer));
+    }
+
+    @Override
+    public boolean schedulerEvent(SchedulerEvent event) {
+      EventPriority priority =
+          event instanceof AttemptEvent ? EventPriority.ATTEMPTS : EventPriority.GOSSIP;
+      return post(priority, event.getClass().getSimpleName(), () -> scheduler.handle(event));
+    }
+
+    @Override
+    public boolean outputReceived(AttemptId attempt, LiveJob.Step.Output output)
+        throws InterruptedException {
+      return live.received(attempt, output, this::schedulerEvent);
+    }
+
+    @Override
+    public boolean workerEvent(WorkerEvent event) {
+      return post(
+          EventPriority.ATTEMPTS, event.getClass().getSimpleName(), () -> worker.handle(event));
+    }
+
+    @Override
+    public void outcomesHeard(OutcomeEnvelope envelope) {
+      ledger().append(envelope, clock.instant());
+    }
+
+    /** Notifies the listeners of new outcomes. */
+    void appended(List<LedgerEntry> entries) {
+      post(
+          EventPriority.GOSSIP,
+          "OutcomesHeard",
+          () -> {
+            for (LedgerEntry entry : entries) {
+              worker.hear(entry.outcome());
+              listeners.notifyEach(each -> each.outcomeHeard(entry.outcome()));
+            }
+          });
+    }
+
+    @Override
+    public void announcementHeard(Announcement announcement) {
+      if (directory.heard(announcement, clock.instant()) && directory.size() <= GREETED_MAX) {
+        listeners.notifyEach(each -> each.peerJoined(announcement));
+        post(EventPriority.GOSSIP, "PeerJoined", () -> announcer.peerJoined(clock.instant()));
+      }
+    }
+
+    @Override
+    public void connectionChanged(PeerId peer, boolean isConnected) {
+      if (isConnected) {
+        directory.connected(peer);
+      } else {
+        directory.disconnected(peer, clock.instant());
+        schedulerEvent(new SchedulerEvent.Disconnected(peer));
+      }
+    }
+
+    private boolean post(EventPriority priority, String kind, Runnable entry) {
+      boolean taken = loop.post(priority, entry);
+      if (!taken) {
+        listeners.eventDropped(kind);
+      }
+      return taken;
+    }
   }
 }

@@ -1,7 +1,6 @@
 package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.CoordinationConfig;
-import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JournalException;
@@ -55,6 +54,9 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   /** Longest wait of a question for the loop thread. */
   private static final long ANSWER_MILLIS = 1_000;
 
+  private static final Submission UNAVAILABLE =
+      new Submission.StorageUnavailable(JobQueueLimits.RETRY_AFTER_MIN);
+
   private final Scheduler scheduler;
   private final SchedulerConfig config;
   private final JobJournal journal;
@@ -63,7 +65,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private final JobNetwork network;
   private final JobWatches watches;
   private final BatchRegistry batches;
-  private final CoordinationListener listener;
+  private final Listeners listeners;
   private final InstantSource clock;
   private final EventLoop loop;
 
@@ -92,7 +94,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
       ToIntFunction<WorkType> capable,
       JobWatches watches,
       BatchRegistry batches,
-      CoordinationListener listener,
+      Listeners listeners,
       EventLoop loop) {
     this.journal = components.journal();
     this.network = components.network();
@@ -116,11 +118,13 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
             workDone,
             capable,
             batch -> components.catalog().plan(batch.type(), batch.payload()));
-    this.writer = new JournalWriter(journal, this::post, this::handle);
+    this.writer =
+        new JournalWriter(
+            journal, action -> loop.post(EventPriority.COMMANDS, action), this::handle);
     this.shares = new ShareResultReader(journal);
     this.watches = watches;
     this.batches = batches;
-    this.listener = listener;
+    this.listeners = listeners;
     this.loop = loop;
     this.load = scheduler.load();
   }
@@ -132,14 +136,14 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     if (!unfinished.isEmpty()) {
       LOG.info("{} unfinished jobs continue", unfinished.size());
     }
-    unfinished.forEach(history -> tell(new SchedulerEvent.Recovered(history)));
+    unfinished.forEach(history -> post(new SchedulerEvent.Recovered(history)));
   }
 
   /** Submits a job, and waits until it is in the journal or is rejected. */
   Submission submit(JobEvent.Submitted entry, String client, JobJournal.@Nullable Key key) {
     CompletableFuture<Submission> answer = new CompletableFuture<>();
     submissions.put(entry.job(), new Pending(key, answer));
-    if (!tell(new SchedulerEvent.Submitted(entry, client))) {
+    if (!post(new SchedulerEvent.Submitted(entry, client))) {
       submissions.remove(entry.job());
       answer.complete(
           rejection(SchedulerEffect.Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN));
@@ -155,16 +159,16 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
           && !job.status().isFinal()
           && job.requester().equals(config.self())) {
         // A job whose admission seemed to fail may be in the journal after all.
-        tell(new SchedulerEvent.Found(job.id()));
+        post(new SchedulerEvent.Found(job.id()));
       }
       return earlier;
     } catch (JournalException _) {
-      return Optional.of(new Submission.StorageUnavailable(JobQueueLimits.RETRY_AFTER_MIN));
+      return Optional.of(UNAVAILABLE);
     }
   }
 
   /** Posts an event for the scheduler; false if the loop is stopped. For any thread. */
-  boolean tell(SchedulerEvent event) {
+  boolean post(SchedulerEvent event) {
     return loop.post(EventPriority.COMMANDS, () -> handle(event));
   }
 
@@ -223,22 +227,18 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   @Override
   public void takenOver(List<JobEvent> history) {
     LOG.info("job {} is taken over from a dead requester", history.getFirst().job());
-    tell(new SchedulerEvent.Recovered(history));
+    post(new SchedulerEvent.Recovered(history));
   }
 
   @Override
   public void lost() {
     LOG.warn("the lease of this peer has expired, and other requesters may continue its jobs");
-    tell(new SchedulerEvent.OwnershipLost());
+    post(new SchedulerEvent.OwnershipLost());
   }
 
   @Override
   public void regained() {
-    tell(new SchedulerEvent.OwnershipRegained());
-  }
-
-  private void post(Runnable action) {
-    loop.post(EventPriority.COMMANDS, action);
+    post(new SchedulerEvent.OwnershipRegained());
   }
 
   /** Carries out one effect. An exception ends the job of the effect only. */
@@ -251,7 +251,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
         next.add(new SchedulerEvent.EffectFailed(failed.attempt().job(), name, defect));
       } else {
         LOG.error("an effect of the scheduler failed: {}", effect, defect);
-        listener.invariantBroken("an effect of the scheduler failed: " + defect);
+        listeners.invariantBroken("an effect of the scheduler failed: " + defect);
       }
     }
   }
@@ -268,11 +268,12 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
         }
       }
       case SchedulerEffect.EntryDropped(JobEvent event) ->
-          listener.eventDropped(event.getClass().getSimpleName());
-      case SchedulerEffect.Resumed(var history) -> listener.jobResumed(history);
+          listeners.eventDropped(event.getClass().getSimpleName());
+      case SchedulerEffect.Resumed(var history) ->
+          listeners.notifyEach(each -> each.jobResumed(history));
       case SchedulerEffect.Faulted(JobId job, String on, RuntimeException defect) -> {
         LOG.error("job {} ends, because a defect was found on {}", job, on, defect);
-        listener.invariantBroken("job " + job + " failed: " + defect);
+        listeners.invariantBroken("job " + job + " failed: " + defect);
       }
       case SchedulerEffect.ReadHistories(Set<JobId> jobs) ->
           read(() -> histories(jobs), new SchedulerEvent.HistoriesUnreadable());
@@ -302,21 +303,13 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     var written =
         writer.admit(write.write(), entry, client == null ? null : client.key(), awarding);
     if (client != null) {
-      var _ =
-          written.whenComplete(
-              (admission, failure) ->
-                  client
-                      .answer()
-                      .complete(
-                          failure == null
-                              ? admission
-                              : new Submission.StorageUnavailable(JobQueueLimits.RETRY_AFTER_MIN)));
+      var _ = written.exceptionally(_ -> UNAVAILABLE).thenAccept(client.answer()::complete);
     }
   }
 
   private void notify(JobEvent event) {
-    watches.tell(event);
-    listener.jobEvent(event);
+    watches.notify(event);
+    listeners.notifyEach(each -> each.jobEvent(event));
   }
 
   /** Reads from the journal on a separate thread, which may wait. */
@@ -331,7 +324,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
               } catch (RuntimeException | VirtualMachineError failure) {
                 LOG.debug("the journal cannot be read; the scheduler asks again", failure);
               }
-              tell(answer);
+              post(answer);
             });
   }
 

@@ -1,6 +1,5 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.LoadProbe;
@@ -68,16 +67,15 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private final ResultStore results;
   private final LoadProbe probe;
   private final InstantSource clock;
-  private final CoordinationListener listener;
+  private final Listeners listeners;
   private final EventLoop loop;
   private final RandomGenerator random;
   private final Set<Assignment> runs = new LinkedHashSet<>();
   private Worker worker;
-  private Optional<Instant> next = Optional.empty();
   private boolean draining;
   private volatile Load latestLoad;
 
-  WorkerDriver(PeerComponents components, CoordinationListener listener, EventLoop loop) {
+  WorkerDriver(PeerComponents components, Listeners listeners, EventLoop loop) {
     this.network = components.network();
     this.self = components.network().self();
     this.config = components.worker();
@@ -85,7 +83,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     this.results = components.results();
     this.probe = components.probe();
     this.clock = components.clock();
-    this.listener = listener;
+    this.listeners = listeners;
     this.loop = loop;
     this.random = components.random();
     this.worker = new Worker(self, config, random);
@@ -116,7 +114,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
                     .concurrency()
                     .keySet()
                     .forEach(
-                        type -> tell(new WorkerEvent.RunTimesFound(type, took(type, ledger)))));
+                        type -> post(new WorkerEvent.RunTimesFound(type, took(type, ledger)))));
   }
 
   private List<Duration> took(WorkType type, OutcomeLedger ledger) {
@@ -137,7 +135,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
               if (!found.isEmpty()) {
                 LOG.info(
                     "peer {} keeps {} results that are not acknowledged yet", self, found.size());
-                tell(new WorkerEvent.ResultsFound(found));
+                post(new WorkerEvent.ResultsFound(found));
               }
             });
   }
@@ -168,7 +166,6 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     } catch (RuntimeException fault) {
       replaceWorker(event, fault);
     }
-    next = worker.nextDeadline();
     LoadProbe.Sample sample = probe.sample();
     latestLoad = worker.load(sample.cpu(), sample.memory());
   }
@@ -190,7 +187,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   @Override
   public Optional<Instant> nextDeadline() {
-    return next;
+    return worker.nextDeadline();
   }
 
   @Override
@@ -202,7 +199,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   public void progressed(Assignment assignment, Progress progress) {
     WorkerEvent event = new WorkerEvent.ProgressMade(assignment, progress);
     if (!loop.post(EventPriority.ATTEMPTS, () -> handle(event))) {
-      listener.eventDropped("ProgressMade");
+      listeners.eventDropped("ProgressMade");
     }
   }
 
@@ -243,7 +240,8 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
         case WorkerEffect.StartRun start -> start(start);
         case WorkerEffect.StopRun stop -> stop(stop.assignment());
         case WorkerEffect.StorageEffect task -> carryOut(task);
-        case WorkerEffect.Report report -> listener.workerReport(report.report());
+        case WorkerEffect.Report(var report) ->
+            listeners.notifyEach(each -> each.workerReport(report));
       }
     }
   }
@@ -253,31 +251,29 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
       // The output of a live job may be private, and is on no disk.
       case WorkerEffect.StoreResult(StoredResult about, Content _)
           when network.isLive(about.assignment()) ->
-          tell(new WorkerEvent.ResultNotStored(about.assignment()));
+          post(new WorkerEvent.ResultNotStored(about.assignment()));
       case WorkerEffect.StoreResult(StoredResult about, Content result) -> {
         Assignment assignment = about.assignment();
         var _ =
-            results
-                .store(about, result)
-                .whenComplete((stored, fault) -> stored(assignment, Optional.ofNullable(fault)));
+            results.store(about, result).whenComplete((stored, fault) -> stored(assignment, fault));
       }
       case WorkerEffect.LoadResult(Assignment assignment) -> {
         var _ =
             results
                 .load(assignment)
-                .whenComplete((result, fault) -> tell(loaded(assignment, result, fault)));
+                .whenComplete((result, fault) -> post(loaded(assignment, result, fault)));
       }
       case WorkerEffect.DeleteResult(Assignment assignment) -> results.forget(assignment);
     }
   }
 
-  private void stored(Assignment assignment, Optional<Throwable> fault) {
-    fault.ifPresent(
-        why -> LOG.warn("the result of {} stays in memory: {}", assignment, why.toString()));
-    tell(
-        fault.isEmpty()
-            ? new WorkerEvent.ResultStored(assignment)
-            : new WorkerEvent.ResultNotStored(assignment));
+  private void stored(Assignment assignment, @Nullable Throwable fault) {
+    if (fault == null) {
+      post(new WorkerEvent.ResultStored(assignment));
+    } else {
+      LOG.warn("the result of {} stays in memory: {}", assignment, fault.toString());
+      post(new WorkerEvent.ResultNotStored(assignment));
+    }
   }
 
   private static WorkerEvent loaded(
@@ -289,7 +285,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     return new WorkerEvent.ResultUnreadable(assignment);
   }
 
-  private void tell(WorkerEvent event) {
+  private void post(WorkerEvent event) {
     loop.post(EventPriority.COMMANDS, () -> handle(event));
   }
 
@@ -310,7 +306,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   private void replaceWorker(WorkerEvent event, RuntimeException fault) {
     LOG.error("the worker failed on {}; its {} runs are stopped", event, runs.size(), fault);
-    listener.invariantBroken("the worker failed: " + fault);
+    listeners.invariantBroken("the worker failed: " + fault);
     worker = new Worker(self, config, random);
     List<Assignment> orphans = List.copyOf(runs);
     for (Assignment orphan : orphans) {

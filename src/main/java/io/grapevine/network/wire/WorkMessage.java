@@ -43,12 +43,7 @@ public sealed interface WorkMessage {
    *
    * @param trace absent if the job is not traced
    */
-  record Payload(String mediaType, long size, @Nullable TraceParent trace) implements WorkMessage {
-    /** The payload of a job that is not traced. */
-    public Payload(String mediaType, long size) {
-      this(mediaType, size, null);
-    }
-  }
+  record Payload(String mediaType, long size, @Nullable TraceParent trace) implements WorkMessage {}
 
   /** From the worker: the attempt is still running. */
   record Heartbeat(@Nullable Progress progress) implements WorkMessage {}

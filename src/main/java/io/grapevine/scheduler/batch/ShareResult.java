@@ -4,7 +4,6 @@ import io.grapevine.job.BatchItem;
 import io.grapevine.job.Failure;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
@@ -23,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record ShareResult(
     JobId share,
-    JobStatus status,
     List<BatchItem> items,
     List<ItemResult> results,
     @Nullable Failure failure,
@@ -42,8 +40,7 @@ public record ShareResult(
   /** The same without the contents of the results, which may be large. */
   public ShareResult withoutContents() {
     List<ItemResult> bare = results.stream().map(ItemResult::withoutContent).toList();
-    return new ShareResult(
-        share, status, items, bare, failure, worker, isStarted, endedAt, runTime);
+    return new ShareResult(share, items, bare, failure, worker, isStarted, endedAt, runTime);
   }
 
   /** How many items the worker had time for. */

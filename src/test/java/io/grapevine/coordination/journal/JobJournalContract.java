@@ -60,7 +60,7 @@ public abstract class JobJournalContract {
 
   @Test
   void admittedJobIsFound() {
-    assertThat(journal.admit(submitted(1), null).join())
+    assertThat(journal.admit(submitted(1), null, false).join())
         .isEqualTo(new Submission.Accepted(Job.submitted(submitted(1))));
     assertThat(journal.find(job(1))).contains(Job.submitted(submitted(1)));
     assertThat(journal.history(job(1))).containsExactly(submitted(1));
@@ -81,7 +81,7 @@ public abstract class JobJournalContract {
   void entryThatIsAppendedDuringTheAdmissionIsWrittenAfterIt() {
     List<CompletableFuture<Void>> entries = new ArrayList<>();
     for (int i = 1; i <= 50; i++) {
-      var admission = journal.admit(submitted(i), null);
+      var admission = journal.admit(submitted(i), null, false);
       var entry = journal.append(concluded(refused(job(i), SELF)), null);
       entries.add(entry.thenRun(() -> assertThat(admission).isCompleted()));
     }
@@ -94,7 +94,7 @@ public abstract class JobJournalContract {
 
   @Test
   void jobHasTheStateAfterItsHistory() {
-    journal.admit(submitted(1), null).join();
+    journal.admit(submitted(1), null, false).join();
     Content result = content("done");
     List<JobEvent> later = historyOfASuccess(result);
     later.forEach(
@@ -113,19 +113,20 @@ public abstract class JobJournalContract {
   @Test
   void sameKeyAndRequestGiveTheSameJob() {
     assertThat(journal.recall(KEY)).isEmpty();
-    journal.admit(submitted(1), KEY).join();
+    journal.admit(submitted(1), KEY, false).join();
     Job first = journal.find(job(1)).orElseThrow();
     assertThat(journal.recall(KEY)).contains(new Submission.Repeated(first));
-    assertThat(journal.admit(submitted(2), KEY).join()).isEqualTo(new Submission.Repeated(first));
+    assertThat(journal.admit(submitted(2), KEY, false).join())
+        .isEqualTo(new Submission.Repeated(first));
     assertThat(journal.find(job(2))).isEmpty();
   }
 
   @Test
   void sameKeyWithAnotherRequestIsAConflict() {
-    journal.admit(submitted(1), KEY).join();
+    journal.admit(submitted(1), KEY, false).join();
     JobJournal.Key other = new JobJournal.Key(KEY.value(), Digest.of(new byte[] {2}));
     assertThat(journal.recall(other)).contains(new Submission.KeyConflict(job(1)));
-    assertThat(journal.admit(submitted(2), other).join())
+    assertThat(journal.admit(submitted(2), other, false).join())
         .isEqualTo(new Submission.KeyConflict(job(1)));
     assertThat(journal.find(job(2))).isEmpty();
   }
@@ -135,7 +136,7 @@ public abstract class JobJournalContract {
     List<Callable<Submission>> racers = new ArrayList<>();
     for (int i = 0; i < 16; i++) {
       int number = i;
-      racers.add(() -> journal.admit(submitted(number), KEY).join());
+      racers.add(() -> journal.admit(submitted(number), KEY, false).join());
     }
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Submission> answers = new ArrayList<>();
@@ -150,7 +151,7 @@ public abstract class JobJournalContract {
   @Test
   void pagesHaveTheNewestJobsFirst() {
     for (int i = 1; i <= 5; i++) {
-      journal.admit(submitted(i), null).join();
+      journal.admit(submitted(i), null, false).join();
     }
     JobPage first = journal.list(query(Map.of(), null, null, 2));
     assertThat(ids(first)).containsExactly(job(5), job(4));
@@ -163,15 +164,15 @@ public abstract class JobJournalContract {
 
   @Test
   void fullLastPageHasNoNextPage() {
-    journal.admit(submitted(1), null).join();
+    journal.admit(submitted(1), null, false).join();
     assertThat(journal.list(query(Map.of(), null, null, 1)).next()).isNull();
   }
 
   @Test
   void listFiltersByLabelAndStatus() {
-    journal.admit(submitted(1, Map.of("team", "a", "env", "test")), null).join();
-    journal.admit(submitted(2, Map.of("team", "b")), null).join();
-    journal.admit(submitted(3, Map.of("team", "a")), null).join();
+    journal.admit(submitted(1, Map.of("team", "a", "env", "test")), null, false).join();
+    journal.admit(submitted(2, Map.of("team", "b")), null, false).join();
+    journal.admit(submitted(3, Map.of("team", "a")), null, false).join();
     journal.append(concluded(refused(job(3), SELF)), null).join();
     assertThat(ids(journal.list(query(Map.of("team", "a"), null, null, 10))))
         .containsExactly(job(3), job(1));
@@ -181,11 +182,11 @@ public abstract class JobJournalContract {
 
   @Test
   void pageHasEitherJobsOrBatchesOrShares() {
-    journal.admit(submitted(1), null).join();
-    journal.admit(CoordinationSamples.submittedIn(2, job(2)), null).join();
-    journal.admit(CoordinationSamples.submittedIn(3, job(2)), null).join();
-    journal.admit(CoordinationSamples.submittedIn(4, job(5)), null).join();
-    journal.admit(CoordinationSamples.submittedIn(5, job(5)), null).join();
+    journal.admit(submitted(1), null, false).join();
+    journal.admit(CoordinationSamples.submittedIn(2, job(2)), null, false).join();
+    journal.admit(CoordinationSamples.submittedIn(3, job(2)), null, false).join();
+    journal.admit(CoordinationSamples.submittedIn(4, job(5)), null, false).join();
+    journal.admit(CoordinationSamples.submittedIn(5, job(5)), null, false).join();
     assertThat(ids(journal.list(inScope(new JobQuery.Scope.Jobs())))).containsExactly(job(1));
     assertThat(ids(journal.list(inScope(new JobQuery.Scope.Batches()))))
         .containsExactly(job(5), job(2));

@@ -111,7 +111,7 @@ class JournalBatchResultsTest {
     JobSpec spec =
         new JobSpec(id, CoordinationSamples.ECHO, payload, JobSamples.OPTIONS, BATCH, null);
     JobEvent.Submitted submitted = new JobEvent.Submitted(id, T0, spec, CoordinationSamples.SELF);
-    return ((Submission.Accepted) journal.admit(submitted, null).join()).job();
+    return ((Submission.Accepted) journal.admit(submitted, null, false).join()).job();
   }
 
   private void conclude(Outcome outcome, @Nullable Content result) {

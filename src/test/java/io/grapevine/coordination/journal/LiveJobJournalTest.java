@@ -40,7 +40,10 @@ class LiveJobJournalTest {
             null,
             null);
     journal
-        .admit(new JobEvent.Submitted(spec.id(), JobSamples.START, spec, JobSamples.peer(1)), null)
+        .admit(
+            new JobEvent.Submitted(spec.id(), JobSamples.START, spec, JobSamples.peer(1)),
+            null,
+            false)
         .join();
     return spec.id();
   }

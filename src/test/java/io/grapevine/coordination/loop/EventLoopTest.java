@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.CoordinationListener;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -21,16 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EventLoopTest {
   private final List<String> broken = new CopyOnWriteArrayList<>();
   private final EventLoop loop =
-      new EventLoop(
-          "loop-under-test",
-          4,
-          InstantSource.system(),
-          new CoordinationListener() {
-            @Override
-            public void invariantBroken(String description) {
-              broken.add(description);
-            }
-          });
+      new EventLoop("loop-under-test", 4, InstantSource.system(), broken::add);
 
   @AfterEach
   void stop() throws InterruptedException {

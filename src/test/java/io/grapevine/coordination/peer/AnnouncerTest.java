@@ -30,7 +30,9 @@ class AnnouncerTest {
   void newPeerCausesAnAnnouncementSoon() {
     Announcer announcer =
         new Announcer(
-            () -> new Announcement(CoordinationSamples.SELF, "", new TreeSet<>(), null, "1"),
+            () ->
+                new Announcement(
+                    CoordinationSamples.SELF, "", new TreeSet<>(), null, "1", List.of()),
             announced -> {},
             Duration.ofSeconds(5),
             CoordinationSamples.T0);
@@ -51,7 +53,7 @@ class AnnouncerTest {
     Instant[] now = {CoordinationSamples.T0};
     Announcer announcer =
         new Announcer(
-            () -> new Announcement(CoordinationSamples.SELF, "", types, null, "1"),
+            () -> new Announcement(CoordinationSamples.SELF, "", types, null, "1", List.of()),
             announced -> seconds.add(Duration.between(CoordinationSamples.T0, now[0]).toSeconds()),
             Duration.ofSeconds(5),
             CoordinationSamples.T0);

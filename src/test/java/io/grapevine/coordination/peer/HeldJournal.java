@@ -52,7 +52,7 @@ final class HeldJournal implements JobJournal {
 
   /** What a restarted requester finds. */
   synchronized HeldJournal finding(List<JobEvent> history) {
-    admit((JobEvent.Submitted) history.getFirst(), null).join();
+    admit((JobEvent.Submitted) history.getFirst(), null, false).join();
     for (JobEvent event : history.subList(1, history.size())) {
       var _ = kept.append(event, null);
     }

@@ -79,7 +79,7 @@ class JobRecoveryTest {
         history(
             awarded(),
             new JobEvent.AttemptStarted(JOB, now, ATTEMPT),
-            new JobEvent.AttemptEnded(JOB, now, ATTEMPT, AttemptEnd.SUCCEEDED, "")));
+            new JobEvent.AttemptEnded(JOB, now, ATTEMPT, AttemptEnd.SUCCEEDED, "", null)));
     assertThat(start().network.sent(SchedulerEffect.Dial.class).attempt()).isEqualTo(ATTEMPT);
   }
 

@@ -168,7 +168,8 @@ class PeerCoordinationWorkerTest {
         .network
         .events()
         .announcementHeard(
-            new Announcement(peer(9), "", announcement.workTypes(), announcement.load(), "1"));
+            new Announcement(
+                peer(9), "", announcement.workTypes(), announcement.load(), "1", List.of()));
     assertThat(bench.peer.workers())
         .extracting(KnownPeer::self)
         .containsExactlyInAnyOrder(true, false);

@@ -86,7 +86,7 @@ class PeerDirectoryTest {
   }
 
   private static Announcement announcement(int number) {
-    return new Announcement(peer(number), "", new TreeSet<>(), null, "1");
+    return new Announcement(peer(number), "", new TreeSet<>(), null, "1", List.of());
   }
 
   private static List<PeerId> peers(PeerDirectory directory, int second) {

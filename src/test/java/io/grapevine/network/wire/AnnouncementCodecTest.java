@@ -24,7 +24,7 @@ class AnnouncementCodecTest {
   private static final KeyPair AUTHOR = TestKeys.pair(1);
   private static final KeyPair OTHER = TestKeys.pair(2);
   private static final Announcement SAID =
-      new Announcement(AUTHOR.peerId(), "", new TreeSet<>(), null, "1");
+      new Announcement(AUTHOR.peerId(), "", new TreeSet<>(), null, "1", List.of());
 
   private static PeerRecord origin(KeyPair of) throws MalformedException {
     return new PeerRecord(of.peerId(), 7, List.of(Multiaddr.parse("/ip4/198.51.100.7/tcp/1")));

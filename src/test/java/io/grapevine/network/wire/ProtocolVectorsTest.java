@@ -186,7 +186,7 @@ class ProtocolVectorsTest {
     byte[] content = PAYLOAD.bytes().array();
     work("award", award, new byte[0]);
     work("confirmation", new WorkMessage.Confirmation(), new byte[0]);
-    work("payload", new WorkMessage.Payload(PAYLOAD.mediaType(), PAYLOAD.size()), content);
+    work("payload", new WorkMessage.Payload(PAYLOAD.mediaType(), PAYLOAD.size(), null), content);
     work("heartbeat", new WorkMessage.Heartbeat(null), new byte[0]);
     work("output", new WorkMessage.Output(PAYLOAD.mediaType(), PAYLOAD.bytes()), new byte[0]);
     Receipt receipt = receipt(requester, worker);

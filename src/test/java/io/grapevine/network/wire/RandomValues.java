@@ -224,7 +224,8 @@ public final class RandomValues {
       types.add(type());
     }
     @Nullable Load load = types.isEmpty() ? null : load();
-    return new Announcement(author, random.nextBoolean() ? "" : "gpu box 1", types, load, text(64));
+    return new Announcement(
+        author, random.nextBoolean() ? "" : "gpu box 1", types, load, text(64), List.of());
   }
 
   WorkMessage.Award award() {

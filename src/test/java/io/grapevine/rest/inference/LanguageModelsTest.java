@@ -201,7 +201,7 @@ class LanguageModelsTest extends RestTest {
               AttemptId attempt = new AttemptId(job.id(), 1);
               service.happens(
                   new JobEvent.AttemptEnded(
-                      job.id(), JobStories.NOW, attempt, AttemptEnd.WORK_FAILED, "stopped"));
+                      job.id(), JobStories.NOW, attempt, AttemptEnd.WORK_FAILED, "stopped", null));
               return null;
             }));
 

@@ -43,7 +43,7 @@ class NetworkResourcesTest extends RestTest {
     service.know(peer(1, true, "echo", "http"));
     service.know(
         new KnownPeer(
-            new Announcement(Peers.numbered(2), "", new TreeSet<>(), null, "1.0"),
+            new Announcement(Peers.numbered(2), "", new TreeSet<>(), null, "1.0", List.of()),
             JobStories.NOW,
             false));
 

@@ -60,7 +60,7 @@ class BrokenConnectionTest {
       number++;
       JobJournal.Key key = new JobJournal.Key("k" + number, Digest.of(new byte[] {1}));
       unreliable.breakNext(fault, 1);
-      assertThat(journal.admit(submitted(number), key).join())
+      assertThat(journal.admit(submitted(number), key, false).join())
           .isInstanceOf(Submission.Accepted.class);
       List<JobEvent> expected = new ArrayList<>(List.of(submitted(number)));
       for (JobEvent event : StoredJobs.success(number, content("done"))) {
@@ -79,7 +79,7 @@ class BrokenConnectionTest {
 
   @Test
   void journalFailsDuringALongOutageAndRecoversFromTheStore() {
-    journal.admit(submitted(1), KEY).join();
+    journal.admit(submitted(1), KEY, false).join();
     List<JobEvent> later = StoredJobs.success(1, content("done"));
     journal.append(later.get(0), null).join();
     unreliable.breakNext(Fault.AFTER, Integer.MAX_VALUE);
@@ -87,13 +87,13 @@ class BrokenConnectionTest {
         .hasCauseInstanceOf(JournalException.class);
     assertThat(journal.health().works()).isFalse();
     assertThat(journal.health().detail()).isNotBlank();
-    assertThatThrownBy(() -> journal.admit(submitted(2), null).join())
+    assertThatThrownBy(() -> journal.admit(submitted(2), null, false).join())
         .hasCauseInstanceOf(JournalException.class);
     unreliable.mend();
     assertThatThrownBy(() -> journal.append(later.get(2), null).join())
         .as("nothing is kept behind a gap")
         .hasCauseInstanceOf(JournalException.class);
-    journal.admit(submitted(3), null).join();
+    journal.admit(submitted(3), null, false).join();
     assertThat(journal.health()).isEqualTo(JobJournal.Health.FINE);
     List<JobEvent> stored =
         journal.unfinished().stream()
@@ -110,7 +110,7 @@ class BrokenConnectionTest {
   @Test
   void admissionThatFailedBeforeTheCommitIsNotStored() {
     unreliable.breakNext(Fault.BEFORE, Integer.MAX_VALUE);
-    var admission = journal.admit(submitted(1), KEY);
+    var admission = journal.admit(submitted(1), KEY, false);
     var entry = journal.append(StoredJobs.refused(1), null);
     assertThatThrownBy(admission::join).hasCauseInstanceOf(JournalException.class);
     assertThatThrownBy(entry::join)
@@ -118,7 +118,8 @@ class BrokenConnectionTest {
         .hasCauseInstanceOf(JournalException.class);
     unreliable.mend();
     assertThat(journal.recall(KEY)).isEmpty();
-    assertThat(journal.admit(submitted(2), KEY).join()).isInstanceOf(Submission.Accepted.class);
+    assertThat(journal.admit(submitted(2), KEY, false).join())
+        .isInstanceOf(Submission.Accepted.class);
     assertThat(journal.find(job(1))).isEmpty();
   }
 }

@@ -131,7 +131,8 @@ class EventCodecTest {
             job(7), START, new Refusal(2, peer(4), RefusalReason.UNSUITABLE, "too \"small\"")));
     all.add(
         new JobEvent.ProgressReported(job(7), START, ATTEMPT, new Progress(40, "half – almost")));
-    all.add(new JobEvent.AttemptEnded(job(7), START, ATTEMPT, AttemptEnd.TIMED_OUT, "after 2 s"));
+    all.add(
+        new JobEvent.AttemptEnded(job(7), START, ATTEMPT, AttemptEnd.TIMED_OUT, "after 2 s", null));
     all.add(
         new JobEvent.AttemptEnded(
             job(7),

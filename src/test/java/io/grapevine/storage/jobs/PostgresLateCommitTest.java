@@ -48,9 +48,9 @@ class PostgresLateCommitTest {
             SqlJobJournal.open(
                 database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system())) {
       cuts = true;
-      assertThatThrownBy(() -> journal.admit(submitted(1), null).join())
+      assertThatThrownBy(() -> journal.admit(submitted(1), null, false).join())
           .hasCauseInstanceOf(JournalException.class);
-      journal.admit(submitted(2), null).join();
+      journal.admit(submitted(2), null, false).join();
       assertThat(journal.health().works()).isTrue();
 
       CompletableFuture<List<List<JobEvent>>> unfinished =

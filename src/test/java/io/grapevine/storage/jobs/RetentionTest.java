@@ -54,10 +54,10 @@ class RetentionTest {
   @Test
   void oldestJobsBeyondTheNumberAreDeletedWithAllTheirRows() {
     JobJournal.Key key = new JobJournal.Key("k", Digest.of(new byte[] {1}));
-    journal.admit(submitted(1, Map.of("a", "b")), key).join();
+    journal.admit(submitted(1, Map.of("a", "b")), key, false).join();
     journal.append(refused(1), null).join();
     finish(2, 250);
-    journal.admit(submitted(300), null).join();
+    journal.admit(submitted(300), null, false).join();
     assertThat(apply(new JournalConfig(LONG, 20, 1 << 20, LEASE))).hasSize(231).contains(job(1));
     assertThat(journal.recall(key)).isEmpty();
     assertThat(journal.find(job(1))).as("also not remembered in memory").isEmpty();
@@ -174,16 +174,16 @@ class RetentionTest {
 
   /** A batch under way, with so many finished shares. */
   private void batch(int number, int shares) {
-    journal.admit(StoredJobs.share(number, number), null).join();
+    journal.admit(StoredJobs.share(number, number), null, false).join();
     for (int share = number + 1; share <= number + shares; share++) {
-      journal.admit(StoredJobs.share(share, number), null).join();
+      journal.admit(StoredJobs.share(share, number), null, false).join();
       journal.append(refused(share), null).join();
     }
   }
 
   private void finish(int first, int jobs) {
     for (int i = first; i < first + jobs; i++) {
-      journal.admit(submitted(i), null).join();
+      journal.admit(submitted(i), null, false).join();
       journal.append(refused(i), null).join();
     }
   }

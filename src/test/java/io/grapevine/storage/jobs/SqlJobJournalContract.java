@@ -61,7 +61,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   void finishedJobIsCompleteAfterARestart() {
     JobJournal.Key key = new JobJournal.Key("k", Digest.of(new byte[] {1}));
     SqlJobJournal first = reopened();
-    first.admit(submitted(1), key).join();
+    first.admit(submitted(1), key, false).join();
     Content result = content("done");
     List<JobEvent> later = StoredJobs.success(1, result);
     for (JobEvent event : later) {
@@ -85,7 +85,8 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     first
         .admit(
             submitted(1, Map.of("a\0b", "\ud83d")),
-            new JobJournal.Key("k\0", Digest.of(new byte[1])))
+            new JobJournal.Key("k\0", Digest.of(new byte[1])),
+            false)
         .join();
     Content result = Content.of("text/plain\0", new byte[] {1});
     for (JobEvent event : StoredJobs.success(1, result)) {
@@ -99,9 +100,9 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   @Test
   void unfinishedJobsHaveTheirPayloadsAndAreOrderedByAge() {
     SqlJobJournal first = reopened();
-    first.admit(submitted(2), null).join();
-    first.admit(submitted(1), null).join();
-    first.admit(submitted(3), null).join();
+    first.admit(submitted(2), null, false).join();
+    first.admit(submitted(1), null, false).join();
+    first.admit(submitted(3), null, false).join();
     JobEvent award = StoredJobs.success(1, content("x")).getFirst();
     first.append(award, null).join();
     first.append(StoredJobs.refused(3), null).join();
@@ -117,7 +118,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   void listFiltersByEveryCondition() {
     SqlJobJournal journal = reopened();
     for (int i = 1; i <= 4; i++) {
-      journal.admit(submitted(i, Map.of("n", String.valueOf(i % 2))), null).join();
+      journal.admit(submitted(i, Map.of("n", String.valueOf(i % 2))), null, false).join();
     }
     Content result = content("done");
     StoredJobs.success(2, result)
@@ -149,11 +150,11 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   @Test
   void listSeparatesJobsBatchesAndShares() {
     SqlJobJournal journal = reopened();
-    journal.admit(submitted(1), null).join();
-    journal.admit(StoredJobs.share(2, 2), null).join();
-    journal.admit(StoredJobs.share(3, 2), null).join();
-    journal.admit(StoredJobs.share(4, 2), null).join();
-    journal.admit(StoredJobs.share(5, 5), null).join();
+    journal.admit(submitted(1), null, false).join();
+    journal.admit(StoredJobs.share(2, 2), null, false).join();
+    journal.admit(StoredJobs.share(3, 2), null, false).join();
+    journal.admit(StoredJobs.share(4, 2), null, false).join();
+    journal.admit(StoredJobs.share(5, 5), null, false).join();
     assertThat(ids(journal, new Scope.Jobs())).containsExactly(job(1));
     assertThat(ids(journal, new Scope.Batches())).containsExactly(job(5), job(2));
     assertThat(ids(journal, new Scope.SharesOf(job(2)))).containsExactly(job(4), job(3));
@@ -166,7 +167,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   @Test
   void entryWhosePlaceIsTakenFails() {
     SqlJobJournal journal = reopened();
-    journal.admit(submitted(1), null).join();
+    journal.admit(submitted(1), null, false).join();
     List<JobEvent> later = StoredJobs.success(1, content("done"));
     database
         .orElseThrow()
@@ -187,13 +188,13 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   @Test
   void jobWithAKnownIdIsRefused() {
     SqlJobJournal journal = reopened();
-    journal.admit(submitted(1), null).join();
-    assertThatThrownBy(() -> journal.admit(submitted(1), null).join())
+    journal.admit(submitted(1), null, false).join();
+    assertThatThrownBy(() -> journal.admit(submitted(1), null, false).join())
         .hasCauseInstanceOf(IllegalStateException.class);
     journal.append(StoredJobs.refused(1), null).join();
     JobEvent.Submitted later =
         new JobEvent.Submitted(job(1), submitted(1).at().plusSeconds(1), submitted(1).spec(), SELF);
-    assertThatThrownBy(() -> journal.admit(later, null).join())
+    assertThatThrownBy(() -> journal.admit(later, null, false).join())
         .hasCauseInstanceOf(IllegalStateException.class);
     assertThat(journal.find(job(1)).orElseThrow().status()).isEqualTo(JobStatus.REFUSED);
   }
@@ -201,7 +202,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   @Test
   void eventsOfANewerVersionAreRefused() {
     SqlJobJournal journal = reopened();
-    journal.admit(submitted(1), null).join();
+    journal.admit(submitted(1), null, false).join();
     journal.append(StoredJobs.refused(1), null).join();
     database
         .orElseThrow()
@@ -218,7 +219,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   void damagedJobIsSkippedAndTheOthersAreLoaded() {
     SqlJobJournal journal = reopened();
     for (int number = 1; number <= 6; number++) {
-      journal.admit(submitted(number), null).join();
+      journal.admit(submitted(number), null, false).join();
     }
     journal.append(StoredJobs.success(5, content("x")).getFirst(), null).join();
     change("UPDATE job_events SET event = '{}' WHERE job = ?", Columns.id(job(1)));

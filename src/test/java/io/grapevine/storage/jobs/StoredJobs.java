@@ -79,7 +79,7 @@ public final class StoredJobs {
         new JobEvent.Awarded(job(number), START, attempt, worker, ReservationId.NONE, List.of()),
         new JobEvent.OfferAnnounced(job(number), START, 1),
         new JobEvent.AttemptStarted(job(number), START, attempt),
-        new JobEvent.AttemptEnded(job(number), START, attempt, AttemptEnd.SUCCEEDED, ""),
+        new JobEvent.AttemptEnded(job(number), START, attempt, AttemptEnd.SUCCEEDED, "", null),
         new JobEvent.Concluded(job(number), START.plusSeconds(number), outcome));
   }
 

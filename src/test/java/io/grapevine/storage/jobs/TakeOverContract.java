@@ -57,7 +57,7 @@ abstract class TakeOverContract {
   void jobOfADeadRequesterIsTakenOverOnce() {
     SqlJobJournal gone = requester(1);
     for (int i = 1; i <= 20; i++) {
-      gone.admit(submitted(i), null).join();
+      gone.admit(submitted(i), null, false).join();
     }
     JobEvent award = StoredJobs.success(5, content("x")).getFirst();
     gone.append(award, null).join();
@@ -81,7 +81,7 @@ abstract class TakeOverContract {
 
   @Test
   void claimedJobIsHandedOverAgainAfterAFault() {
-    requester(1).admit(submitted(1), null).join();
+    requester(1).admit(submitted(1), null, false).join();
     Heir heir =
         new Heir() {
           private boolean hasFailed;
@@ -102,7 +102,7 @@ abstract class TakeOverContract {
   @Test
   void fencedRequesterCannotWriteUntilItHasANewLease() {
     SqlJobJournal slow = requester(1);
-    slow.admit(submitted(1), null).join();
+    slow.admit(submitted(1), null, false).join();
     Heir heir = new Heir();
     SqlJobJournal quick = requester(2);
     quick.own(heir);
@@ -110,14 +110,14 @@ abstract class TakeOverContract {
     assertThatThrownBy(() -> slow.append(refused(1), null).join())
         .hasCauseInstanceOf(JournalException.class);
     assertThat(slow.health().works()).isFalse();
-    assertThatThrownBy(() -> slow.admit(submitted(2), null).join())
+    assertThatThrownBy(() -> slow.admit(submitted(2), null, false).join())
         .hasCauseInstanceOf(JournalException.class);
     Heir returned = new Heir();
     slow.own(returned);
     await().atMost(PATIENCE).until(() -> returned.regained.get() == 1);
     assertThat(returned.lost.get()).isEqualTo(1);
     assertThat(slow.unfinished()).isEmpty();
-    slow.admit(submitted(3), null).join();
+    slow.admit(submitted(3), null, false).join();
     assertThat(slow.health()).isEqualTo(JobJournal.Health.FINE);
     quick.append(refused(1), null).join();
     assertThat(slow.find(job(1)).orElseThrow().status()).isEqualTo(JobStatus.REFUSED);
@@ -128,8 +128,8 @@ abstract class TakeOverContract {
     SqlJobJournal living = requester(1);
     Heir self = new Heir();
     living.own(self);
-    living.admit(submitted(1), null).join();
-    requester(3).admit(submitted(2), null).join();
+    living.admit(submitted(1), null, false).join();
+    requester(3).admit(submitted(2), null, false).join();
     Heir heir = new Heir();
     requester(2).own(heir);
     await().atMost(PATIENCE).until(() -> heir.jobs().size() + self.jobs().size() == 1);
@@ -140,7 +140,7 @@ abstract class TakeOverContract {
   @Test
   void restartedRequesterKeepsItsJobsAndFencesItsFormerProcess() {
     SqlJobJournal former = requester(1);
-    former.admit(submitted(1), null).join();
+    former.admit(submitted(1), null, false).join();
     SqlJobJournal restarted = requester(1);
     assertThat(restarted.unfinished()).containsExactly(List.of(submitted(1)));
     assertThatThrownBy(() -> former.append(refused(1), null).join())
@@ -150,7 +150,7 @@ abstract class TakeOverContract {
 
   @Test
   void peerThatRunsNoJobsTakesNoneOver() {
-    requester(1).admit(submitted(1), null).join();
+    requester(1).admit(submitted(1), null, false).join();
     Heir worker = new Heir(false);
     requester(2).own(worker);
     Heir requester = new Heir();
@@ -163,7 +163,7 @@ abstract class TakeOverContract {
   void leaseIsRenewedDuringALongTakeOver() {
     SqlJobJournal gone = requester(1);
     for (int i = 1; i <= 40; i++) {
-      gone.admit(submitted(i), null).join();
+      gone.admit(submitted(i), null, false).join();
     }
     Heir slow =
         new Heir() {
