@@ -214,7 +214,15 @@ class PeerCoordinationRequesterTest {
     bench.network.sent(SchedulerEffect.SendPayload.class);
     await()
         .atMost(LIMIT)
-        .until(() -> bench.peer.submit(request("late")) instanceof Submission.NotAccepting);
+        .until(
+            () -> {
+              Submission late = bench.peer.submit(request("late"));
+              if (late instanceof Submission.Accepted(Job early)) {
+                // It came before the stop, which would wait for it.
+                bench.peer.cancel(early.id(), "");
+              }
+              return late instanceof Submission.NotAccepting;
+            });
     assertThat(closed.getCount()).isEqualTo(1);
     deliver(dial);
     assertThat(closed.await(5, TimeUnit.SECONDS)).isTrue();
