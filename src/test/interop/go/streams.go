@@ -205,8 +205,9 @@ func (p *program) hold(ctx context.Context, remote peer.ID) error {
 	return nil
 }
 
-// readToEnd reports how a stream ended.
+// readToEnd reports that it reads a stream, and how the stream ended.
 func (p *program) readToEnd(s network.Stream) {
+	p.emit(line{"event": "reading", "peerId": s.Conn().RemotePeer().String()})
 	_ = s.SetDeadline(time.Time{})
 	_, err := io.Copy(io.Discard, s)
 	how, reason := "closed", ""

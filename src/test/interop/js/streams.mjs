@@ -112,8 +112,9 @@ export async function serve (host, emit) {
   await host.handle(HOLD, (stream, connection) => readToEnd(stream, connection.remotePeer, emit), limits)
 }
 
-/** Reports how a stream ended. */
+/** Reports that it reads a stream, and how the stream ended. */
 async function readToEnd (stream, remotePeer, emit) {
+  emit({ event: 'reading', peerId: remotePeer.toString() })
   const ended = { event: 'ended', peerId: remotePeer.toString(), how: 'closed', reason: '' }
   try {
     await collect(stream)

@@ -108,13 +108,13 @@ abstract class StreamSuite extends InteropSuite {
   @Test
   void ourResetIsSeen() throws IOException {
     OwnPeer own = ownDialled();
+    Map<String, String> us = Map.of("peerId", own.id().toString());
     try (Stream stream = own.host().open(foreign().id(), List.of(OwnPeer.HOLD), LIMIT)) {
       stream.output().write(1);
       stream.output().flush();
-      await().atMost(LIMIT).until(() -> stream.input().available() == 0);
+      foreign().awaitEvent("reading", us, LIMIT);
       stream.reset();
     }
-    Map<String, String> us = Map.of("peerId", own.id().toString());
     JsonNode ended = foreign().awaitEvent("ended", us, LIMIT);
     assertThat(ended.path("how").asString()).isEqualTo("reset");
   }
