@@ -205,8 +205,7 @@ class PackageArrowsArchTest {
               "org.apache.pdfbox",
               "io.airlift.compress",
               "org.brotli.dec",
-              "org.mozilla.universalchardet",
-              "com.fasterxml.jackson.annotation"));
+              "org.mozilla.universalchardet"));
 
   @ArchTest
   static final ArchRule webBorrowsOnlyAddressRangesFromTheStack =

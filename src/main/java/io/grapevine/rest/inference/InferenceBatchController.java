@@ -187,12 +187,9 @@ final class InferenceBatchController {
         .put("completed", progress.succeeded())
         .put("failed", progress.failed());
     ObjectNode metadata = view.putObject("metadata");
-    labels.forEach(
-        (name, value) -> {
-          if (!name.startsWith(InferenceBatchReader.OWN_LABEL)) {
-            metadata.put(name, value);
-          }
-        });
+    labels.keySet().stream()
+        .filter(name -> !name.startsWith(InferenceBatchReader.OWN_LABEL))
+        .forEach(name -> metadata.put(name, labels.get(name)));
     if (status.equals("failed") && progress.failure() != null) {
       addError(view, progress.failure().detail());
     }

@@ -38,7 +38,7 @@ final class EndpointHealth {
   private final LongSupplier nanoTime;
   private Optional<String> obstacle;
   private boolean isKnown;
-  private boolean isProbing;
+  private volatile boolean isProbing;
   private long pauseNanos = PAUSE_MIN.toNanos();
   private long nextProbe;
 
@@ -81,12 +81,8 @@ final class EndpointHealth {
     } catch (IOException unreachable) {
       down(unreachable);
     } finally {
-      probed();
+      isProbing = false;
     }
-  }
-
-  private synchronized void probed() {
-    isProbing = false;
   }
 
   /** The endpoint accepted a connection. */

@@ -96,9 +96,8 @@ public final class InferenceHandler implements WorkHandler {
       Executor background) {
     this.servers =
         servers.stream()
-            .map(
-                url ->
-                    new ModelServer(new ServerClient(client, url, key), defaultSlots, background))
+            .map(url -> new ServerClient(client, url, key, defaultSlots))
+            .map(server -> new ModelServer(server, background))
             .toList();
     this.answerSizeMax = answerSizeMax;
   }

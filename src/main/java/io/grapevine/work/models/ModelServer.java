@@ -20,13 +20,11 @@ final class ModelServer {
   private int running;
 
   /**
-   * @param defaultSlots requests at once, if the server does not report their number
    * @param background runs the looks at the server
    */
-  ModelServer(ServerClient client, int defaultSlots, Executor background) {
+  ModelServer(ServerClient client, Executor background) {
     this.client = client;
-    ServerProbe probe = new ServerProbe(client, defaultSlots);
-    this.watch = new ServerWatch(client.toString(), probe::look, background, System::nanoTime);
+    this.watch = new ServerWatch(client.toString(), client::look, background, System::nanoTime);
   }
 
   ServerClient client() {

@@ -71,9 +71,10 @@ final class ServerCall {
     }
     ModelRequest sent = translation == null ? request : OllamaRequest.toOpenAi(request);
     byte[] body = sent.bodyFor(server.model());
-    Optional<EndpointResponse> whole;
     try {
-      whole = server.server().client().send(sent.url(), body, job.timeLeft(), this::read);
+      Optional<EndpointResponse> whole =
+          server.server().client().send(sent.url(), body, job.timeLeft(), this::read);
+      return whole.isPresent() ? result(whole.get()) : WorkResult.WRITTEN;
     } catch (BodyTooLargeException tooLarge) {
       throw WorkException.permanent("the model server: " + tooLarge.getMessage());
     } catch (AnswerErrorException failed) {
@@ -82,7 +83,6 @@ final class ServerCall {
       server.server().failed(fault);
       throw WorkException.retryable("the model server " + BoundedHttpClient.describe(fault));
     }
-    return whole.isPresent() ? result(whole.get()) : WorkResult.WRITTEN;
   }
 
   /** The whole response; empty if it was written to the output. */

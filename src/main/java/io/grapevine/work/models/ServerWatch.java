@@ -67,12 +67,13 @@ final class ServerWatch {
     if (!isLooking && nanoTime.getAsLong() - nextLook >= 0) {
       isLooking = true;
       ServerState before = state;
-      executor.execute(() -> look(before));
+      int failedBefore = failures;
+      executor.execute(() -> look(before, failedBefore));
     }
     return Optional.ofNullable(state);
   }
 
-  private void look(@Nullable ServerState before) {
+  private void look(@Nullable ServerState before, int failedBefore) {
     ServerState found = null;
     Duration pause = PAUSE;
     int failed = 0;
@@ -83,7 +84,7 @@ final class ServerWatch {
       found = after(loading, before);
       pause = found == null ? PAUSE : STARTING_PAUSE;
     } catch (IOException fault) {
-      failed = failures() + 1;
+      failed = failedBefore + 1;
       found = failed < FAILURES_MAX ? after(fault, before) : null;
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
@@ -97,18 +98,10 @@ final class ServerWatch {
     return before != null && isStarting ? before.starting() : before;
   }
 
-  private synchronized int failures() {
-    return failures;
-  }
-
-  private synchronized void looked(@Nullable ServerState found, int failed, Duration pause) {
-    become(found);
+  private synchronized void looked(@Nullable ServerState next, int failed, Duration pause) {
     failures = failed;
     isLooking = false;
     nextLook = nanoTime.getAsLong() + pause.toNanos();
-  }
-
-  private void become(@Nullable ServerState next) {
     if (next != null && state == null) {
       LOG.info("Found a model server at {} with {}", server, next.models().keySet());
     } else if (next == null && state != null) {

@@ -4,7 +4,6 @@ import io.grapevine.job.WorkType;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.worker.Assignment;
 import java.util.Map;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,15 +25,9 @@ final class CrashLog {
     if (isStackDue(type, crash)) {
       LOG.warn("The handler of {} crashed in {}", type, assignment, crash);
     } else {
-      LOG.warn("The handler of {} crashed again in {}: {}", type, assignment, line(crash));
+      String line = crash.toString().lines().findFirst().orElse("");
+      LOG.warn("The handler of {} crashed again in {}: {}", type, assignment, line);
     }
-  }
-
-  /** Class and message of an exception in one line. */
-  private static String line(Throwable crash) {
-    String message = Optional.ofNullable(crash.getMessage()).orElse("");
-    return crash.getClass().getName()
-        + message.lines().findFirst().map(line -> ": " + line).orElse("");
   }
 
   private synchronized boolean isStackDue(WorkType type, Throwable crash) {

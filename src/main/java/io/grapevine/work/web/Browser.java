@@ -10,7 +10,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -22,7 +21,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -117,8 +115,8 @@ final class Browser {
     long deadline = System.nanoTime() + LIMIT.toNanos();
     Path profile = Files.createTempDirectory("grapevine-browser");
     try (BrowserProxy proxy = new BrowserProxy(addresses, TRAFFIC_MAX, deadline)) {
-      ProcessBuilder command = new ProcessBuilder(command(browser, url, profile, proxy.port()));
-      command.command().add(1, "--user-agent=" + userAgent);
+      ProcessBuilder command =
+          new ProcessBuilder(command(browser, url, profile, proxy.port(), userAgent));
       // The scripts of strangers run there, so it gets no secrets of this process.
       command.environment().keySet().retainAll(Set.of("PATH"));
       command.environment().put("HOME", profile.toString());
@@ -157,10 +155,12 @@ final class Browser {
     }
   }
 
-  private static List<String> command(Path browser, HttpUrl url, Path profile, int proxyPort) {
+  private static List<String> command(
+      Path browser, HttpUrl url, Path profile, int proxyPort, String agent) {
     Stream<String> options =
         Stream.of(
             browser.toString(),
+            "--user-agent=" + agent,
             "--headless",
             "--disable-gpu",
             "--disable-dev-shm-usage",
@@ -182,8 +182,6 @@ final class Browser {
     // Chromium refuses to run as root with its sandbox.
     Stream<String> sandbox =
         "root".equals(System.getProperty("user.name")) ? Stream.of("--no-sandbox") : Stream.of();
-    return Stream.of(options, sandbox, Stream.of(url.toString()))
-        .flatMap(it -> it)
-        .collect(Collectors.toCollection(ArrayList::new));
+    return Stream.of(options, sandbox, Stream.of(url.toString())).flatMap(it -> it).toList();
   }
 }

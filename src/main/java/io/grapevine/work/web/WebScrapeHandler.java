@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Fetches a web page and extracts its content as a {@link ScrapedPage}. Most statuses are results,
@@ -138,9 +139,9 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
     job.progress(0, "fetching " + request.url());
     FetchedPage page = fetcher.fetch(request, job);
     job.progress(80, "reading " + page.body().size() + " bytes");
-    ScrapedPage read = ScrapedPage.read(request.url(), page, config.limits());
-    fetcher.checkRefusal(
-        page, PlainText.shorten((read.title() + " " + read.text()).strip(), SEEN_LENGTH_MAX));
+    ObjectNode read = ScrapedPage.read(request.url(), page, config.limits());
+    String seen = read.path("title").asString() + " " + read.path("text").asString();
+    fetcher.checkRefusal(page, PlainText.shorten(seen.strip(), SEEN_LENGTH_MAX));
     return WorkResult.json(read);
   }
 

@@ -10,9 +10,11 @@ import io.grapevine.job.Bytes;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.HttpUrl;
+import io.grapevine.work.web.page.DocumentKind;
 import io.grapevine.work.web.page.DocumentReader;
 import io.grapevine.work.web.page.HtmlContent;
 import io.grapevine.work.web.page.HtmlContent.Heading;
+import io.grapevine.work.web.page.Relation;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.Charset;
 import java.util.HashMap;
@@ -24,19 +26,49 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 class ScrapedPageTest {
   private static final String URL = "http://h.example/a/b";
 
   private final HtmlContent.Limits limits = ScrapeConfig.DEFAULT.limits();
 
-  private ScrapedPage read(String contentType, byte[] body) throws Exception {
+  /** The result as a client reads it. */
+  private record Result(
+      String url,
+      String finalUrl,
+      int statusCode,
+      String contentType,
+      DocumentKind kind,
+      long byteCount,
+      boolean truncated,
+      String title,
+      String language,
+      String description,
+      List<String> authors,
+      String published,
+      Map<String, List<String>> metadata,
+      List<HtmlContent.Heading> headings,
+      String text,
+      String markdown,
+      List<String> links,
+      List<String> images,
+      List<Relation> relations,
+      List<JsonNode> structuredData,
+      boolean needsScripts) {}
+
+  private static Result result(FetchedPage page, HtmlContent.Limits limits) throws Exception {
+    return JsonMapper.shared().treeToValue(ScrapedPage.read(URL, page, limits), Result.class);
+  }
+
+  private Result read(String contentType, byte[] body) throws Exception {
     return read(limits, contentType, body);
   }
 
-  private static ScrapedPage read(HtmlContent.Limits limits, String contentType, byte[] body)
+  private static Result read(HtmlContent.Limits limits, String contentType, byte[] body)
       throws Exception {
-    return ScrapedPage.read(URL, page(Map.of("Content-Type", contentType), body), limits);
+    return result(page(Map.of("Content-Type", contentType), body), limits);
   }
 
   private static FetchedPage page(Map<String, String> headers, byte[] body) throws WorkException {
@@ -45,7 +77,7 @@ class ScrapedPageTest {
     return new FetchedPage(HttpUrl.parse(URL), 200, values, Bytes.wrap(body), false);
   }
 
-  private ScrapedPage html(String html) throws Exception {
+  private Result html(String html) throws Exception {
     return read("text/html; charset=utf-8", html.getBytes(UTF_8));
   }
 
@@ -60,7 +92,7 @@ class ScrapedPageTest {
 
   @Test
   void pageContentIsExtracted() throws Exception {
-    ScrapedPage page =
+    Result page =
         html(
             """
             <!doctype html><html lang="en-GB"><head>
@@ -100,7 +132,7 @@ class ScrapedPageTest {
 
   @Test
   void linksAreResolvedAgainstTheBaseElement() throws Exception {
-    ScrapedPage page = html("<base href='//cdn.example/x/'><a href='y'>y</a><img src='/z.png'>");
+    Result page = html("<base href='//cdn.example/x/'><a href='y'>y</a><img src='/z.png'>");
     assertThat(page.links()).containsExactly("http://cdn.example/x/y");
     assertThat(page.images()).containsExactly("http://cdn.example/z.png");
   }
@@ -148,7 +180,7 @@ class ScrapedPageTest {
 
   @Test
   void plainTextIsKept() throws Exception {
-    ScrapedPage page = read("text/plain", "\uFEFFone\n  <b>two</b>\n".getBytes(UTF_8));
+    Result page = read("text/plain", "\uFEFFone\n  <b>two</b>\n".getBytes(UTF_8));
     assertThat(page.text()).isEqualTo("one\n  <b>two</b>");
     assertThat(page.title()).isEmpty();
     assertThat(page.links()).isEmpty();
@@ -160,7 +192,7 @@ class ScrapedPageTest {
   void languageOfTheHeaderIsTheFallback() throws Exception {
     FetchedPage page =
         page(Map.of("content-type", "text/html", "content-language", "de"), new byte[0]);
-    assertThat(ScrapedPage.read(URL, page, limits).language()).isEqualTo("de");
+    assertThat(result(page, limits).language()).isEqualTo("de");
     assertThat(html("<html xml:lang=fr>").language()).isEqualTo("fr");
     assertThat(html("<meta http-equiv=Content-Language content=it>").language()).isEqualTo("it");
   }
@@ -198,7 +230,7 @@ class ScrapedPageTest {
                             number,
                             wide))
             .collect(Collectors.joining());
-    ScrapedPage page = html("<title>" + wide + "</title>" + many);
+    Result page = html("<title>" + wide + "</title>" + many);
     assertThat(WorkResult.json(page).content().size()).isLessThan(8 << 20);
   }
 
@@ -222,14 +254,14 @@ class ScrapedPageTest {
   @Timeout(60)
   void deeplyNestedPageIsRead(String unit) throws Exception {
     int tags = (int) unit.chars().filter(character -> character == '<').count();
-    ScrapedPage page = html(unit.repeat(DocumentReader.TAGS_MAX / tags) + "end");
+    Result page = html(unit.repeat(DocumentReader.TAGS_MAX / tags) + "end");
     assertThat(page.byteCount()).isGreaterThan(DocumentReader.TAGS_MAX);
   }
 
   @Test
   void pageWithTooManyTagsIsCut() throws Exception {
     assertThat(html("<p>".repeat(DocumentReader.TAGS_MAX) + "x").truncated()).isFalse();
-    ScrapedPage page = html("first" + "<p>".repeat(DocumentReader.TAGS_MAX + 1) + "last");
+    Result page = html("first" + "<p>".repeat(DocumentReader.TAGS_MAX + 1) + "last");
     assertThat(page.truncated()).isTrue();
     assertThat(page.text()).isEqualTo("first");
   }

@@ -6,7 +6,6 @@ import java.util.regex.Pattern;
 import org.jsoup.nodes.Document;
 import org.jsoup.nodes.Element;
 import org.jsoup.parser.Parser;
-import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.json.JsonFactory;
@@ -14,8 +13,6 @@ import tools.jackson.core.json.JsonReadFeature;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ArrayNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * What a page says about itself to machines: its blocks of JSON-LD as they are, and the items of
@@ -55,9 +52,9 @@ final class StructuredData {
         break;
       }
       JsonNode value = parse(block);
-      if (value instanceof ArrayNode values) {
-        values.forEach(data::add);
-      } else if (value instanceof ObjectNode) {
+      if (value.isArray()) {
+        value.forEach(data::add);
+      } else if (value.isObject()) {
         data.add(value);
       }
     }
@@ -65,13 +62,13 @@ final class StructuredData {
     return List.copyOf(data);
   }
 
-  private static @Nullable JsonNode parse(String block) {
+  private static JsonNode parse(String block) {
     String json = WRAPPING.matcher(block).replaceFirst("");
     try {
       return LENIENT.readTree(
           json.contains("{&quot;") ? Parser.unescapeEntities(json, false) : json);
     } catch (JacksonException broken) {
-      return null;
+      return LENIENT.missingNode();
     }
   }
 }

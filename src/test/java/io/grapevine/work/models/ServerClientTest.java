@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class ServerProbeTest {
+class ServerClientTest {
   private static final int DEFAULT_SLOTS = 3;
   private static final String DIGEST = "a".repeat(64);
 
@@ -33,8 +33,7 @@ class ServerProbeTest {
   }
 
   private @Nullable ServerState look(@Nullable ServerState before) throws Exception {
-    return new ServerProbe(new ServerClient(client, server.url(), null), DEFAULT_SLOTS)
-        .look(before);
+    return new ServerClient(client, server.url(), null, DEFAULT_SLOTS).look(before);
   }
 
   private FakeServer models(String list) {
@@ -97,12 +96,12 @@ class ServerProbeTest {
     assertThat(look(null))
         .isNotNull()
         .extracting(ServerState::slots)
-        .isEqualTo(ServerProbe.BATCH_SLOTS);
+        .isEqualTo(ServerClient.BATCH_SLOTS);
   }
 
   @Test
   void peerIsNoModelServer() throws Exception {
-    Map<String, String> headers = Map.of(ServerProbe.PEER_HEADER, "gpu-box");
+    Map<String, String> headers = Map.of(ServerClient.PEER_HEADER, "gpu-box");
     server
         .answer("/api/version", 200, headers, "{\"version\":\"0.1\"}")
         .answer("/api/tags", 200, headers, "{\"models\":[{\"name\":\"m\"}]}")
