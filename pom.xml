@@ -30,6 +30,8 @@
     <tomcat.version>11.0.29</tomcat.version>
     <!-- Test classes that run at once, each in its own JVM. Many of them mostly wait for sockets. -->
     <forkCount>4</forkCount>
+    <!-- Older versions load the tests in Maven's own JVM to share them out, which fails if that Java is older than 25. -->
+    <maven-surefire-plugin.version>3.6.1</maven-surefire-plugin.version>
   </properties>
 
   <dependencies>
