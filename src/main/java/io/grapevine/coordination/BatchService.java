@@ -1,7 +1,6 @@
 package io.grapevine.coordination;
 
 import io.grapevine.job.BatchProgress;
-import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import java.util.Optional;
 
@@ -12,9 +11,6 @@ import java.util.Optional;
 public interface BatchService {
   /** The progress of a batch; empty if there is no such batch. */
   Optional<BatchProgress> progress(JobId batch);
-
-  /** Its items as they were submitted, one per line; empty if there is no such batch. */
-  Optional<Content> payload(JobId batch);
 
   /**
    * The results of its items; empty if there is no such batch.

@@ -52,8 +52,8 @@ final class HttpTunnel implements PeerHttp {
   /** The calls about one job or batch that take no body. */
   private static final Pattern REQUEST =
       Pattern.compile(
-          "((?:GET|HEAD|POST(?= [^ ?]+/cancel[ ?])|DELETE(?= /v1/files/)) )"
-              + "((?:/api/v1/(?:jobs|batches)/|/v1/(?:batches|files)/[a-z_-]+)"
+          "((?:GET|HEAD|POST(?= [^ ?]+/cancel[ ?])) )"
+              + "(/api/v1/(?:jobs|batches)/"
               + "[0-9A-Fa-f-]{36}(?:/[a-z]+)?(?:\\?[!-~]*)?"
               + " HTTP/1\\.1\r\n)(.*)",
           Pattern.DOTALL);

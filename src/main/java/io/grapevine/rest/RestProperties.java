@@ -4,7 +4,6 @@ import jakarta.validation.constraints.AssertTrue;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import jakarta.validation.constraints.Positive;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -30,7 +29,6 @@ import org.springframework.util.unit.DataSize;
  *     the same limit holds for results of jobs that are being sent, and for those of batches
  * @param eventStreamHeartbeat pause after which a silent event stream gets a comment, which detects
  *     lost clients
- * @param uploadDirectory directory for files that clients upload for batches
  */
 @ConfigurationProperties("grapevine.rest")
 public record RestProperties(
@@ -40,8 +38,7 @@ public record RestProperties(
     @DurationMin(millis = 1) @DefaultValue("25s") Duration waitMax,
     @DefaultValue("X-Client-Id") String clientHeader,
     @Min(1) @DefaultValue("256") int eventStreamsMax,
-    @DurationMin(millis = 1) @DefaultValue("15s") Duration eventStreamHeartbeat,
-    @DefaultValue("data/results/uploads") Path uploadDirectory) {
+    @DurationMin(millis = 1) @DefaultValue("15s") Duration eventStreamHeartbeat) {
 
   private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._-]+");
 

@@ -191,7 +191,6 @@ class AnyPeerAnswersIT {
                 "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
                 "--grapevine.network.mdns=false",
                 "--grapevine.storage.url=memory",
-                "--grapevine.rest.upload-directory=" + data.resolve(name + "-uploads"),
                 "--grapevine.identity.key-file=" + data.resolve(name + ".key")));
     arguments.addAll(List.of(more));
     ConfigurableApplicationContext context =

@@ -199,7 +199,6 @@ abstract class PageFixture {
                 "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
                 "--grapevine.network.mdns=false",
                 "--grapevine.storage.url=memory",
-                "--grapevine.rest.upload-directory=" + data.resolve(name, "uploads"),
                 "--grapevine.identity.key-file=" + join(name)));
     arguments.addAll(List.of(more));
     if (name.equals("garage-pc")) {

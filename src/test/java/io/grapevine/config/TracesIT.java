@@ -143,8 +143,7 @@ class TracesIT {
                 "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
                 "--grapevine.network.mdns=false",
                 "--grapevine.storage.url=memory",
-                "--grapevine.identity.key-file=" + directory.resolve(role + ".key"),
-                "--grapevine.rest.upload-directory=" + directory.resolve(role)));
+                "--grapevine.identity.key-file=" + directory.resolve(role + ".key")));
     arguments.addAll(List.of(more));
     ConfigurableApplicationContext peer =
         new SpringApplicationBuilder(GrapevineApplication.class)

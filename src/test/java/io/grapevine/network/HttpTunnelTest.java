@@ -30,8 +30,6 @@ class HttpTunnelTest {
         .isEqualTo("GET /work" + JOB + "/events?x=1" + ADMITTED);
     assertThat(HttpTunnel.admitted("POST " + JOB + "/cancel" + END, "", PEER))
         .isEqualTo("POST " + JOB + "/cancel" + ADMITTED);
-    String file = "DELETE /v1/files/file-01977f2e-1c2d-7abc-8def-0123456789ab";
-    assertThat(HttpTunnel.admitted(file + END, "", PEER)).isEqualTo(file + ADMITTED);
   }
 
   @ParameterizedTest

@@ -5,21 +5,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.BatchService;
 import io.grapevine.job.BatchProgress;
-import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
-import org.jspecify.annotations.Nullable;
 
 /** Has one batch, whose progress and results the test sets. Each item is a block. */
 public final class FakeBatchService implements BatchService {
   private volatile BatchProgress progress = new BatchProgress(0, 0, 0, 0, 0, 0);
   private volatile List<String> blocks = List.of();
   private volatile boolean known;
-  private volatile @Nullable Content payload;
 
   public void say(BatchProgress batch, String... lines) {
     progress = batch;
@@ -30,15 +27,6 @@ public final class FakeBatchService implements BatchService {
   @Override
   public Optional<BatchProgress> progress(JobId batch) {
     return Optional.of(progress);
-  }
-
-  public void hold(Content items) {
-    payload = items;
-  }
-
-  @Override
-  public Optional<Content> payload(JobId batch) {
-    return Optional.ofNullable(payload);
   }
 
   @Override

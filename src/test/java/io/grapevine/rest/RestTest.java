@@ -41,7 +41,6 @@ import tools.jackson.databind.json.JsonMapper;
     properties = {
       "grapevine.rest.body-max=" + RestTest.BODY_MAX + "B",
       "grapevine.rest.bodies-max=" + RestTest.BODIES_MAX + "B",
-      "grapevine.rest.upload-directory=target/uploads",
       "grapevine.rest.wait-max=3s",
       "grapevine.rest.allowed-hosts=Peer.example.com",
       "grapevine.rest.event-streams-max=2",

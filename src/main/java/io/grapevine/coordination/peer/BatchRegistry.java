@@ -9,7 +9,6 @@ import io.grapevine.coordination.journal.JournalBatchResults;
 import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.BatchProgress;
-import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -81,11 +80,6 @@ final class BatchRegistry implements BatchService {
   public Optional<BatchProgress> progress(JobId id) {
     Active known = active.get(id);
     return known == null ? batch(id).map(this::progressOf) : Optional.of(known.progress());
-  }
-
-  @Override
-  public Optional<Content> payload(JobId id) {
-    return batch(id).flatMap(job -> journal.payload(id));
   }
 
   @Override

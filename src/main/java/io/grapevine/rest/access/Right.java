@@ -24,9 +24,6 @@ public enum Right {
   private static final Pattern SUBMISSION =
       Pattern.compile("/api/v1/(jobs(/live)?|(jobs|batches|crawls)(/[^/]+/cancel)?)");
 
-  /** These have payloads, which readers see nowhere else. */
-  private static final String UPLOADS = "/v1/files";
-
   /** Actuator's endpoints without those that show settings or memory, which have keys. */
   private static final Pattern OBSERVATION =
       Pattern.compile("/actuator(/(health|info|metrics|prometheus|sbom)(/.*)?)?");
@@ -59,7 +56,7 @@ public enum Right {
       return ADMIN;
     }
     if (isReading(method)) {
-      return path.startsWith(UPLOADS) ? SUBMIT : READ;
+      return READ;
     }
     if (path.equals(SESSION)) {
       return null;

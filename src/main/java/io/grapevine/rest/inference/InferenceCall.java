@@ -31,7 +31,7 @@ import tools.jackson.core.json.JsonFactory;
  *
  * @param conversation the same for all calls of a conversation at this peer; absent if the call has
  *     no message of a user
- * @param payload of the job: a line of OpenAI's batch files, with the body as the client sent it
+ * @param payload of the job: the path, and the body as the client sent it
  */
 record InferenceCall(String url, String model, @Nullable Digest conversation, Content payload) {
   private static final JsonFactory JSON =

@@ -91,20 +91,19 @@ public final class ModelDirectory {
         type.type(), type.description(), type.payloadSchema(), example.toString());
   }
 
+  /** The problem for clients that want a model that is not there; it names those that there are. */
   ProblemException notFound(String model) {
-    return ProblemException.of(ProblemType.MODEL_NOT_FOUND, absence(model));
-  }
-
-  /** A sentence for clients that want a model that is not there; it names those that there are. */
-  public String absence(String model) {
     String others =
         all().stream()
             .limit(NAMED_MAX)
             .map(entry -> entry.model().name())
             .collect(Collectors.joining(", "));
-    return others.isEmpty()
-        ? "No machine that is on serves a language model. Start Ollama or another model server"
-            + " beside a peer."
-        : "No machine that is on serves the model '%s'. There are: %s.".formatted(model, others);
+    return ProblemException.of(
+        ProblemType.MODEL_NOT_FOUND,
+        others.isEmpty()
+            ? "No machine that is on serves a language model. Start Ollama or another model server"
+                + " beside a peer."
+            : "No machine that is on serves the model '%s'. There are: %s."
+                .formatted(model, others));
   }
 }

@@ -23,7 +23,7 @@ import tools.jackson.databind.JsonNode;
  * @param type of the items, if the body names it
  * @param content one item per line
  */
-public record BatchItems(@Nullable String type, Content content) {
+record BatchItems(@Nullable String type, Content content) {
   /** Most items of one request. */
   private static final int COUNT_MAX = 10_000;
 
@@ -35,7 +35,7 @@ public record BatchItems(@Nullable String type, Content content) {
    *
    * @throws ProblemException if an item is wrong; names the first such item
    */
-  public static BatchItems ofLines(byte[] body) {
+  static BatchItems ofLines(byte[] body) {
     // The last part has all lines that are too many.
     List<String> lines = Arrays.asList(JsonBody.text(body).split("\n", COUNT_MAX + 2));
     boolean endsWithBreak = lines.getLast().isEmpty();

@@ -81,7 +81,7 @@ public final class BatchResultsController {
    * @param follow whether to continue until the batch ends
    * @throws ProblemException if too many clients read results
    */
-  public void send(BatchResults results, boolean follow, HttpServletResponse response)
+  private void send(BatchResults results, boolean follow, HttpServletResponse response)
       throws IOException, InterruptedException {
     if (!streams.tryAcquire()) {
       throw ProblemException.temporary(

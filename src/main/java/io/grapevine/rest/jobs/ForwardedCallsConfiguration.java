@@ -39,9 +39,7 @@ class ForwardedCallsConfiguration {
             .addPathPatterns(
                 JobController.PATH + "/{id}/**",
                 BatchController.PATH + "/{id}/**",
-                BatchController.CRAWLS + "/{id}/**",
-                "/v1/batches/**",
-                "/v1/files/**");
+                BatchController.CRAWLS + "/{id}/**");
       }
     };
   }

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  *
  * @param mapping gives the new line without its line break; empty to leave the line out
  */
-public record MappedResults(BatchResults all, Function<String, Optional<String>> mapping)
+record MappedResults(BatchResults all, Function<String, Optional<String>> mapping)
     implements BatchResults {
 
   @Override

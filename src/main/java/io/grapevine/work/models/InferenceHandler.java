@@ -31,8 +31,8 @@ import tools.jackson.core.filter.TokenFilter;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Asks a language model of this machine. The payload is a line of OpenAI's batch files: the path
- * and the body of a call of OpenAI's or Ollama's API. The result is the model server's answer.
+ * Asks a language model of this machine. The payload is the path and the body of a call of OpenAI's
+ * or Ollama's API. The result is the model server's answer.
  *
  * <p>Jobs require the attribute {@code model}. For each model the worker has as many slots as its
  * servers answer requests at once, so further requests wait at their requester.

@@ -19,20 +19,7 @@ class RightTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"/v1/files", "/v1/files/file-1/content"})
-  void readersSeeNoUploads(String path) {
-    assertThat(Right.neededFor("GET", path)).isEqualTo(Right.SUBMIT);
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "/v1/chat/completions",
-        "/v1/files",
-        "/api/show",
-        "/api/pull",
-        "/api/v1/jobs/live"
-      })
+  @ValueSource(strings = {"/v1/chat/completions", "/api/show", "/api/pull", "/api/v1/jobs/live"})
   void submittersUseLanguageModels(String path) {
     assertThat(Right.neededFor("POST", path)).isEqualTo(Right.SUBMIT);
   }

@@ -148,7 +148,6 @@ class ModelSlotsIT {
                 "--grapevine.network.mdns=false",
                 "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
                 "--grapevine.storage.url=memory",
-                "--grapevine.rest.upload-directory=" + home.resolve("uploads"),
                 "--grapevine.identity.key-file=" + home.resolve("peer.key"),
                 "--grapevine.inference.servers=" + modelServers,
                 option));
