@@ -28,8 +28,10 @@ x-peer: &peer
 x-environment: &environment
   # All addresses of the container. "ports" decides who reaches them.
   SERVER_ADDRESS: 0.0.0.0
-  # No key, because only this machine reaches the port. Remove this line before you open the port to others. The log then shows the key.
+  # No key, because only this machine reaches the port. Remove this line before you open the port to others. The key is then in data/access.key.
   GRAPEVINE_ACCESS_OPEN: "true"
+  # The names by which other containers call a peer. Its own host name is always allowed.
+  GRAPEVINE_REST_ALLOWEDHOSTS: requester,worker,peers
   GRAPEVINE_NETWORK_BOOTSTRAP: /dns4/peers/tcp/4001
   GRAPEVINE_NETWORK_MDNS: "false"
   # The first container makes the key of the private network, and all others read it.

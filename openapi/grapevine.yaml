@@ -705,44 +705,6 @@ paths:
         "406": {$ref: "#/components/responses/NotAcceptable"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
-    post:
-      operationId: openSession
-      tags: [access]
-      summary: Store a key in a cookie
-      description: "For browsers. Other clients send the header Authorization: Bearer KEY with each call."
-      security: []
-      requestBody:
-        content:
-          application/json:
-            schema: {$ref: "#/components/schemas/Credentials"}
-        required: true
-      responses:
-        "200":
-          description: The key is valid and the cookie is set.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Session"}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-    delete:
-      operationId: closeSession
-      tags: [access]
-      summary: Delete the cookie
-      security: []
-      responses:
-        "204":
-          description: The cookie is deleted.
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthenticated"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "406": {$ref: "#/components/responses/NotAcceptable"}
-        "500": {$ref: "#/components/responses/InternalError"}
-        "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/activity:
     get:
@@ -1076,7 +1038,7 @@ components:
     key:
       type: http
       description: >-
-        A key of this peer, or a token of its OIDC issuer. Not needed on loopback unless keys are configured. Each call
+        A key of this peer, such as the one in data/access.key, or a token of its OIDC issuer. Each call
         names the right that it needs: admin includes submit, and submit includes read.
       scheme: bearer
 
@@ -1662,13 +1624,6 @@ components:
         type: must be an object
         additionalProperties: is not a member of a crawl; those are urls, depth, maxPages, scope, sitemap and page
         required: {urls: "is required: a list of URLs"}
-
-    Credentials:
-      type: object
-      description: The key of a client.
-      properties:
-        key: {type: [string, "null"], maxLength: 4000, minLength: 1}
-      required: [key]
 
     EventPage:
       type: object

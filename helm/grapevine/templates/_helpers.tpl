@@ -82,3 +82,14 @@ fsGroupChangePolicy: OnRootMismatch
 seccompProfile:
   type: RuntimeDefault
 {{- end }}
+
+{{/* The names of the service, and those in the configuration, which the variable would hide. */}}
+{{- define "grapevine.allowedHosts" -}}
+{{- $name := include "grapevine.fullname" . -}}
+{{- $full := printf "%s.%s" $name .Release.Namespace -}}
+{{- $configuration := .Values.configuration | default dict -}}
+{{- $own := list $name $full (printf "%s.svc" $full) (printf "%s.svc.cluster.local" $full) -}}
+{{- $nested := dig "grapevine" "rest" "allowed-hosts" "" $configuration | join "," -}}
+{{- $flat := get $configuration "grapevine.rest.allowed-hosts" | join "," -}}
+{{- concat $own (list $nested $flat) | compact | join "," -}}
+{{- end }}

@@ -72,6 +72,12 @@ spec:
                   name: {{ include "grapevine.secret" . }}
                   key: metrics-key
             {{- end }}
+            - name: GRAPEVINE_REST_ALLOWEDHOSTS
+              value: {{ include "grapevine.allowedHosts" . | quote }}
+            {{- if .Values.configuration }}
+            - name: SPRING_CONFIG_IMPORT
+              value: /grapevine/config/application.yaml
+            {{- end }}
             - name: GRAPEVINE_ROLES
               value: {{ join "," .Values.peer.roles | quote }}
             - name: GRAPEVINE_IDENTITY_KEYFILE

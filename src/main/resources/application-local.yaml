@@ -1,6 +1,13 @@
 # A network of four peers in one process, for trying things out: this one asks, three others work.
 grapevine:
   roles: requester
+  access:
+    open: true
+  # Every local user is its administrator, so it must not have the keys and jobs of a real peer in data/.
+  identity:
+    key-file: data/local/peer.key
+  storage:
+    url: jdbc:sqlite:data/local/grapevine.db
   local:
     workers: 3
   network:

@@ -2,6 +2,17 @@
 
 const ROOT = 'api/v1/';
 
+// Only this origin reads the storage. A cookie would go to every port of the host, and so to other users' servers.
+const KEY = 'grapevine-key:' + new URL(ROOT, document.baseURI).pathname;
+
+/** Stores the key for all further calls; without one, forgets it. */
+export const storeKey = key => (key ? localStorage.setItem(KEY, key) : localStorage.removeItem(KEY));
+
+function authorization() {
+  const key = localStorage.getItem(KEY);
+  return key && { Authorization: 'Bearer ' + key };
+}
+
 /** An answer that is a problem (RFC 9457), or no answer at all, which has the status 0. */
 class Problem extends Error {
   constructor(status, body) {
@@ -34,7 +45,7 @@ export async function send(method, path, { parameters, body, headers, signal } =
       method,
       signal,
       body,
-      headers: { Accept: 'application/json', ...(body && { 'Content-Type': 'application/json' }), ...headers },
+      headers: { Accept: 'application/json', ...(body && { 'Content-Type': 'application/json' }), ...authorization(), ...headers },
     });
   } catch (failure) {
     if (failure.name === 'AbortError') {
@@ -74,6 +85,35 @@ export function decoderFor(mediaType) {
 }
 
 export const get = (path, parameters, signal) => call('GET', path, { parameters, signal });
+
+/**
+ * Reads an event stream until it ends, breaks or is aborted, and passes on the name and the data of each event.
+ * EventSource cannot send a key. The peer ends lines with LF and writes the data in one line.
+ */
+export async function follow(path, signal, receive) {
+  try {
+    const response = await send('GET', path, { signal, headers: { Accept: 'text/event-stream' } });
+    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+    let rest = '';
+    for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
+      const events = (rest + piece.value).split('\n\n');
+      rest = events.pop();
+      for (const event of events) {
+        const [, name, data] = /(?:^|\n)event: ([^\n]*)\ndata: ([^\n]*)/.exec(event) ?? [];
+        if (name) {
+          receive(name, JSON.parse(data));
+        }
+      }
+    }
+  } catch {
+    // The caller finds out why with its next call.
+  }
+}
+
+/** All bytes of a resource. Links and pictures cannot send a key. */
+export async function getBlob(path, parameters, signal) {
+  return (await send('GET', path, { parameters, signal, headers: { Accept: '*/*' } })).blob();
+}
 
 /** Text that is the same for no other request. */
 export function uniqueKey() {

@@ -1,6 +1,6 @@
 // Shows the view that the address names, and the way between them.
 
-import { call, get } from './api.js';
+import { call, get, storeKey } from './api.js';
 import { h, render } from './dom.js';
 import * as add from './add.js';
 import * as batch from './batch.js';
@@ -74,11 +74,12 @@ function drawNavigation(name) {
     h('a', { href: link(path), 'aria-current': path === page && 'page' }, text)));
 }
 
-/** Exchanges a key for a cookie, and takes the key out of the address and of the history. */
+/** Stores a key if the peer accepts it, and takes it out of the address and of the history. */
 async function enter(key) {
   history.replaceState(null, '', link(''));
   try {
-    session = await call('POST', 'session', { body: JSON.stringify({ key }) });
+    session = await call('GET', 'session', { headers: { Authorization: 'Bearer ' + encodeURI(key) } });
+    storeKey(key);
     begin();
   } catch (failure) {
     askForKey(failure.message);
@@ -113,8 +114,8 @@ async function start() {
   }, { passive: true });
   live.addEventListener('offline', () => (document.getElementById('offline').hidden = false));
   live.addEventListener('online', () => (document.getElementById('offline').hidden = true));
-  document.getElementById('logout').onclick = async () => {
-    await call('DELETE', 'session');
+  document.getElementById('logout').onclick = () => {
+    storeKey(null);
     location.reload();
   };
   setInterval(() => live.isOnline && tick(), 1000);

@@ -1,8 +1,9 @@
 // One batch or crawl: its progress, why items failed, and its first results.
 
-import { address, call, decoderFor, get } from './api.js';
+import { call, decoderFor, get, getBlob } from './api.js';
 import { readItems, retry } from './batch-items.js';
 import { progress } from './batches.js';
+import { downloadButton } from './content.js';
 import { h, render } from './dom.js';
 import { count, plural } from './format.js';
 import { action, age, duration, errorText, heading, isOpen, labels, problem, status } from './parts.js';
@@ -80,7 +81,7 @@ const reasonOf = ({ failure }) => failure.code + String(failure.detail)
 function failures(path, lines) {
   const reasons = [...Map.groupBy(lines, reasonOf)].sort(([, one], [, other]) => other.length - one.length);
   return lines.length > 0 && [
-    section('Failures by reason', address(path + '/results', { failed: true }), 'failures.ndjson'),
+    section('Failures by reason', () => getBlob(path + '/results', { failed: true }), 'failures.ndjson'),
     reasons.slice(0, REASONS_MAX).map(([reason, all]) => h('details', { class: 'reason', 'data-key': reason },
       // The last line of a stack trace has its cause.
       h('summary', null, h('strong', null, `${count(all.length)} × `), String(all[0].failure.detail).trim().split('\n').at(-1)),
@@ -94,7 +95,7 @@ function failures(path, lines) {
 function results(path, batch, lines) {
   const records = lines.sort((one, other) => one.item - other.item).map(line => columns(batch.type, line));
   return lines.length > 0 && [
-    section('Results', address(path + '/results'), 'results.ndjson'),
+    section('Results', () => getBlob(path + '/results'), 'results.ndjson'),
     lines.length === RESULTS_MAX && h('p', { class: 'quiet' }, `These are the first ${RESULTS_MAX}. The download has all.`),
     h('div', { class: 'result items', tabindex: 0, role: 'group', 'aria-label': 'Results' },
       table(recordRows(records).map((cells, place) => [place ? String(lines[place - 1].item) : 'Item', ...cells]), text => h('span', { title: text }, text))),
@@ -113,6 +114,6 @@ function columns(type, { result, mediaType, base64 }) {
   return answer ? { answer } : recordRows([result]) ? result : { result };
 }
 
-function section(title, href, download) {
-  return h('div', { class: 'heading' }, h('h2', null, title), h('a', { href, download }, 'Download'));
+function section(title, read, name) {
+  return h('div', { class: 'heading' }, h('h2', null, title), downloadButton(name, read));
 }

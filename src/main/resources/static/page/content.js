@@ -1,10 +1,11 @@
 // Payloads and results, shown by their media type. HTML is shown as text, since it could run in a browser.
 
-import { address, getText } from './api.js';
+import { getBlob, getText } from './api.js';
 import { h } from './dom.js';
 import { bytes, indentedJson } from './format.js';
 import { markdown } from './markdown.js';
 import { answerText } from './models.js';
+import { action } from './parts.js';
 import { csvRows, recordRows, table } from './table.js';
 
 /** Most bytes that are fetched, and most characters that are drawn. */
@@ -34,12 +35,32 @@ export async function storedResult(job, signal) {
   }
   return [
     PICTURE.test(essence(mediaType))
-      ? h('img', { class: 'result', src: address(path), alt: 'The result' })
+      ? await picture(await getBlob(path, {}, signal))
       : isText(mediaType) && content(await getText(path, signal, READ_MAX), mediaType),
     h('p', { class: 'quiet' },
-      h('a', { href: address(path), download: `result-${job.id}${suffix(mediaType)}` }, 'Download'),
+      downloadButton(`result-${job.id}${suffix(mediaType)}`, () => getBlob(path)),
       ` ${bytes(size)}, ${mediaType ?? 'unknown type'}`, size > READ_MAX && isText(mediaType) && '. This is a preview.'),
   ];
+}
+
+/** With a data URL: a blob URL has the origin of this page, so an SVG that is opened from it could read the key. */
+async function picture(blob) {
+  const reader = new FileReader();
+  await new Promise(resolve => {
+    reader.onloadend = resolve;
+    reader.readAsDataURL(blob);
+  });
+  return Object.assign(h('img', { class: 'result', alt: 'The result' }), { src: reader.result });
+}
+
+/** A button that saves the blob which a function gives. */
+export function downloadButton(name, read) {
+  return action('Download', async () => {
+    const anchor = h('a', { download: name });
+    anchor.href = URL.createObjectURL(new Blob([await read()], { type: 'application/octet-stream' }));
+    anchor.click();
+    URL.revokeObjectURL(anchor.href);
+  }, { class: 'link' });
 }
 
 /** A text in its best view, with buttons for the others. */

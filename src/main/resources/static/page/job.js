@@ -1,6 +1,6 @@
 // One job: its input, its result, and what happened to it.
 
-import { address, call, get, getText } from './api.js';
+import { call, follow, get, getText } from './api.js';
 import { content, storedResult } from './content.js';
 import { announce, h, render } from './dom.js';
 import { milliseconds, span, words } from './format.js';
@@ -27,7 +27,6 @@ export async function show({ element, id, signal, may }) {
   const options = h('section');
   let job = null;
   let payload = '';
-  let source = null;
   element.append(top, h('div', { class: 'columns' }, story, h('div', { class: 'side' }, result, input, options)));
 
   const body = () => requestBody(job.type, payload, optionsOf(job));
@@ -83,16 +82,12 @@ export async function show({ element, id, signal, may }) {
   async function read() {
     await readJob();
     if (isOpen(job)) {
-      source = new EventSource(address(path + '/events'));
-      KINDS.forEach(kind => source.addEventListener(kind, event => {
-        const entry = JSON.parse(event.data);
-        events[entry.sequence - 1] = entry;
-        refresh();
-      }));
-      source.onerror = () => {
-        source.close();
-        setTimeout(() => signal.aborted || read().catch(retry), RETRY);
-      };
+      follow(path + '/events', signal, (kind, entry) => {
+        if (KINDS.includes(kind)) {
+          events[entry.sequence - 1] = entry;
+          refresh();
+        }
+      }).then(() => setTimeout(() => signal.aborted || read().catch(retry), RETRY));
     } else if (!job.outcomeOnly) {
       events.splice(0, events.length, ...(await get(path + '/events', {}, signal)).items);
       draw();
@@ -105,7 +100,6 @@ export async function show({ element, id, signal, may }) {
     }
   };
 
-  signal.addEventListener('abort', () => source?.close());
   try {
     await read();
   } catch (failure) {

@@ -1,7 +1,7 @@
 // A live job: the page holds its connection and shows its output as it is written.
 
 import { decoderFor, get, send, uniqueKey } from './api.js';
-import { content, isText, piecesOf, SHOWN_MAX, suffix } from './content.js';
+import { content, downloadButton, isText, piecesOf, SHOWN_MAX, suffix } from './content.js';
 import { announce, h, render } from './dom.js';
 import { bytes } from './format.js';
 import { every, paced } from './live.js';
@@ -82,10 +82,10 @@ async function follow(response, place) {
     }
   } finally {
     if (size <= KEPT_MAX) {
-      const whole = new Blob(kept, { type: 'application/octet-stream' });
+      const whole = new Blob(kept);
       const { scrollTop } = tail.box;
       place.replaceChildren(isText(type) ? content(decoderFor(type).decode(await whole.arrayBuffer()), type) : '',
-        h('p', null, h('button', { type: 'button', class: 'link', onclick: () => save(whole, 'output' + suffix(type)) }, 'Download')));
+        h('p', null, downloadButton('output' + suffix(type), () => whole)));
       place.querySelector('.result')?.scrollTo(0, scrollTop);
     }
   }
@@ -121,11 +121,4 @@ function tailView(decoder) {
     },
     endsWithError: () => /\nevent: error\ndata: .*\n\n$/.test(source),
   };
-}
-
-function save(blob, name) {
-  const anchor = h('a', { download: name });
-  anchor.href = URL.createObjectURL(blob);
-  anchor.click();
-  URL.revokeObjectURL(anchor.href);
 }

@@ -1,7 +1,7 @@
 // The event stream of all jobs. Views listen for "job", with the job as detail, and for "reload", after which they read
 // again what they show. The stream is closed while the page is hidden: browsers open only few connections to a peer.
 
-import { get, address } from './api.js';
+import { follow, get } from './api.js';
 
 const RETRY_FIRST = 1000;
 const RETRY_MAX = 10000;
@@ -35,19 +35,21 @@ class Live extends EventTarget {
       return;
     }
     clearTimeout(this.#timer);
-    const source = new EventSource(address('jobs/events'));
+    const source = new AbortController();
     this.#source = source;
-    source.addEventListener('reload', () => {
-      this.#pause = RETRY_FIRST;
-      this.#setOnline(true);
-      this.#tell('reload');
+    follow('jobs/events', source.signal, (name, data) => {
+      if (name === 'reload') {
+        this.#pause = RETRY_FIRST;
+        this.#setOnline(true);
+      }
+      this.#tell(name, data);
+    }).then(() => {
+      if (!source.signal.aborted) {
+        this.#close();
+        this.#timer = setTimeout(() => this.#check(), this.#pause);
+        this.#pause = Math.min(this.#pause * 2, RETRY_MAX);
+      }
     });
-    source.addEventListener('job', event => this.#tell('job', JSON.parse(event.data)));
-    source.onerror = () => {
-      this.#close();
-      this.#timer = setTimeout(() => this.#check(), this.#pause);
-      this.#pause = Math.min(this.#pause * 2, RETRY_MAX);
-    };
   }
 
   /** A broken stream does not say why: the peer may be gone, or the login may have ended. */
@@ -81,7 +83,7 @@ class Live extends EventTarget {
 
   #close() {
     clearTimeout(this.#timer);
-    this.#source?.close();
+    this.#source?.abort();
     this.#source = null;
   }
 

@@ -12,7 +12,7 @@ export function show(parent, failure, enter) {
     },
   },
   h('h1', null, 'Log in'),
-  h('p', null, 'This peer asks for a key. It printed an address with one in its log when it started.'),
+  h('p', null, 'This peer asks for a key. Its owner finds one in the file data/access.key.'),
   failure && h('p', { class: 'note bad', role: 'alert' }, failure),
   h('label', { for: 'key' }, 'Key'),
   key,

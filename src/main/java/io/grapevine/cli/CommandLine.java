@@ -44,7 +44,8 @@ public final class CommandLine {
         doctor        finds out what is wrong with the peer, and what to do
         --version     prints the version
 
-      Commands ask the peer on this machine at port 8080; another one: --server.port=9090
+      Run commands in the directory of the peer, as its user: they read its key in data/.
+      A file with settings: --spring.config.import=FILE
       """;
 
   private final Map<String, String> environment;

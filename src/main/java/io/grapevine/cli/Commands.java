@@ -1,5 +1,7 @@
 package io.grapevine.cli;
 
+import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.UnsafeFileException;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.membership.Invitation;
 import io.grapevine.network.membership.MembershipFile;
@@ -59,11 +61,12 @@ final class Commands {
       MembershipFile file =
           MembershipFile.beside(
               Path.of(settings.find("grapevine.identity.key-file").orElse("data/peer.key")));
+      PrivateFiles.createDirectoryOf(file.path());
       file.join(invitation);
       out.printf(
           "The invitation is kept in %s. From now on, start this peer without join.%n",
           file.path());
-    } catch (MalformedException wrong) {
+    } catch (MalformedException | UnsafeFileException wrong) {
       throw new CommandException(String.valueOf(wrong.getMessage()));
     } catch (IOException unwritable) {
       throw new CommandException("The invitation cannot be kept: " + unwritable);

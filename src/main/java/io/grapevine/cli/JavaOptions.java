@@ -102,7 +102,8 @@ public final class JavaOptions {
 
   /**
    * At its first end, the process stores the classes that it has loaded, which saves a third of
-   * each later start. The file is of use for one jar only.
+   * each later start. The file is of use for one jar only. Java runs the code in it, so it must not
+   * be one that another user has planted.
    */
   private static List<String> classes(Path jar) {
     try {
@@ -118,7 +119,7 @@ public final class JavaOptions {
       }
       return List.of(
           "-XX:SharedArchiveFile=" + file, "-XX:+AutoCreateSharedArchive", "-Xlog:cds*=off");
-    } catch (IOException notWritable) {
+    } catch (IOException unwritableOrUnsafe) {
       return List.of();
     }
   }

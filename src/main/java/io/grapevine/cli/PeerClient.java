@@ -1,5 +1,6 @@
 package io.grapevine.cli;
 
+import io.grapevine.coordination.UnsafeFileException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -25,11 +26,32 @@ final class PeerClient {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final Set<String> EVERY_ADDRESS = Set.of("0.0.0.0", "::", "[::]", "localhost");
   private static final int ERRORS = 400;
+  private static final int UNAUTHORIZED = 401;
 
   private final URI service;
   private final @Nullable String key;
 
+  /** Only the peer that runs with the key gets it. Any other address is called without one. */
   PeerClient(Settings settings) throws CommandException {
+    Path keyFile = Path.of(settings.find("grapevine.access.key-file").orElse("data/access.key"));
+    Optional<String> port = settings.find("server.port");
+    try {
+      Optional<URI> own =
+          AddressFile.find(keyFile)
+              .map(URI::create)
+              .filter(url -> port.isEmpty() || port.get().equals(String.valueOf(url.getPort())));
+      service = own.isPresent() ? own.get() : configured(settings);
+      key = own.isPresent() ? Files.readString(keyFile).strip() : null;
+    } catch (UnsafeFileException unsafe) {
+      throw new CommandException(String.valueOf(unsafe.getMessage()));
+    } catch (IOException unreadable) {
+      throw new CommandException(
+          "The key of the peer in %s cannot be read. Run this command as the user of the peer."
+              .formatted(keyFile));
+    }
+  }
+
+  private static URI configured(Settings settings) throws CommandException {
     String address = settings.find("server.address").orElse("127.0.0.1");
     String host = EVERY_ADDRESS.contains(address) ? "127.0.0.1" : address;
     String port = settings.find("server.port").orElse("8080");
@@ -39,27 +61,11 @@ final class PeerClient {
         "%s://%s:%s%s"
             .formatted(
                 isTls ? "https" : "http", host.contains(":") ? "[" + host + "]" : host, port, path);
-    key = key(settings);
     try {
-      service = URI.create(url);
+      return URI.create(url);
     } catch (IllegalArgumentException wrong) {
       throw new CommandException(
           "%s is no address of a peer. Check server.address and server.port.".formatted(url));
-    }
-  }
-
-  /** The first key that this user can read; the peer refuses a wrong one. */
-  private static @Nullable String key(Settings settings) throws CommandException {
-    Optional<String> given = settings.find("grapevine.access.keys.admin.key");
-    Path file = Path.of(settings.find("grapevine.access.key-file").orElse("data/access.key"));
-    try {
-      return given.isEmpty() && Files.exists(file)
-          ? Files.readString(file).strip()
-          : given.orElse(null);
-    } catch (IOException unreadable) {
-      throw new CommandException(
-          "The key of the peer in %s cannot be read. Run this command as the user of the peer."
-              .formatted(file));
     }
   }
 
@@ -92,6 +98,12 @@ final class PeerClient {
     try (HttpClient http = HttpClient.newBuilder().connectTimeout(PATIENCE).build()) {
       HttpResponse<String> answer = http.send(request.build(), BodyHandlers.ofString());
       JsonNode json = JsonMapper.shared().readTree(answer.body());
+      if (answer.statusCode() == UNAUTHORIZED && key == null) {
+        throw new CommandException(
+            ("The peer at %s needs its key, and it does not run in this directory. Run this command"
+                    + " in the directory of the peer, as its user.")
+                .formatted(service));
+      }
       if (answer.statusCode() >= ERRORS) {
         throw new CommandException(
             "The peer at %s answered with status %d. %s"
@@ -104,7 +116,7 @@ final class PeerClient {
     } catch (ConnectException nothingListens) {
       throw new CommandException(
           ("No peer answers at %s. Start one with: java -jar grapevine.jar%n"
-                  + "If it listens at another port, add --server.port=9090")
+                  + "If it runs in another directory, run this command there.")
               .formatted(service));
     } catch (IOException | JacksonException unusable) {
       throw new CommandException(

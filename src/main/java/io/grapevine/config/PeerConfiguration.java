@@ -6,6 +6,7 @@ import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.doctor.MachineCheck;
 import io.grapevine.doctor.NetworkCheck;
 import io.grapevine.doctor.PeerDoctor;
@@ -14,6 +15,7 @@ import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.storage.sql.Database;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -23,17 +25,21 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.DependsOn;
 
 /** The peer of this process, and the ones beside it in a local network. */
 @Configuration(proxyBeanMethods = false)
 class PeerConfiguration {
 
   @Bean
-  KeyPair identity(IdentityProperties properties) throws KeyFileException {
+  KeyPair identity(IdentityProperties properties) throws IOException {
+    PrivateFiles.createDirectoryOf(properties.keyFile());
     return KeyFile.loadOrCreate(properties.keyFile());
   }
 
+  /** After the identity, which checks the directory of both. */
   @Bean
+  @DependsOn("identity")
   Membership membership(NetworkProperties network, IdentityProperties identity) {
     return MembershipLoader.of(network, identity.keyFile());
   }

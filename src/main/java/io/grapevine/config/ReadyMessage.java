@@ -2,8 +2,9 @@ package io.grapevine.config;
 
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.rest.access.Access;
+import java.io.Console;
 import java.lang.management.ManagementFactory;
-import java.util.Objects;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
@@ -47,18 +48,29 @@ final class ReadyMessage {
       return;
     }
     String service = address(environment, port);
-    String key = access.ownKey();
-    // Behind the # it stays in the browser, and in no log of a proxy.
-    LOG.info("Open {}/{}", service, key == null ? "" : "#key=" + key);
+    explainAccess(service);
     if (properties.roles().contains(Role.REQUESTER)) {
       LOG.info(
           "Try   curl {}-H 'Content-Type: application/json' -H 'Prefer: wait=10'"
               + " -d '{\"type\":\"echo\",\"payload\":\"hello\"}' {}/api/v1/jobs",
           access.isOpen()
               ? ""
-              : "-H \"Authorization: Bearer " + Objects.requireNonNullElse(key, "$KEY") + "\" ",
+              : "-H \"Authorization: Bearer $(cat '%s')\" ".formatted(access.keyFile()),
           service);
     }
+  }
+
+  /** The key is not for the log, which other users may read. Only a terminal shows it. */
+  private void explainAccess(String service) {
+    if (access.isOpen()) {
+      LOG.info("Open {}/ without a key. Every program that reaches it has full access.", service);
+      return;
+    }
+    LOG.info("Open {}/ and log in with the key in {}", service, access.keyFile());
+    Optional.ofNullable(System.console())
+        .filter(Console::isTerminal)
+        // Behind the # it stays in the browser, and in no log of a proxy.
+        .ifPresent(terminal -> terminal.printf("%n  %s/#key=%s%n%n", service, access.ownKey()));
   }
 
   /** Java's own message about the cache is hard to understand, and switched off. */

@@ -1,5 +1,6 @@
 package io.grapevine.config;
 
+import io.grapevine.coordination.UnsafeFileException;
 import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.storage.sql.StoreException;
 import java.util.List;
@@ -21,6 +22,9 @@ import org.yaml.snakeyaml.error.MarkedYAMLException;
 final class StartupFailureAnalyzer implements FailureAnalyzer {
   @Override
   public @Nullable FailureAnalysis analyze(Throwable failure) {
+    if (NestedExceptionUtils.getMostSpecificCause(failure) instanceof UnsafeFileException unsafe) {
+      return new FailureAnalysis(unsafe.getMessage(), null, unsafe);
+    }
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       String sentence =
           switch (cause) {

@@ -16,7 +16,7 @@ import org.springframework.util.unit.DataSize;
  * Limits of the HTTP API, and the names of this peer.
  *
  * @param allowedHosts names of this peer, such as grapevine.example.com, without scheme and port;
- *     requests for other hosts get a 403. IP addresses and local names, such as nas and nas.local,
+ *     requests for other hosts get a 403. IP addresses, localhost and the host name of this machine
  *     are always allowed
  * @param bodyMax largest body of a request; a larger one gets a 413
  * @param bodiesMax total size of all request bodies in memory, and likewise of all JSON responses

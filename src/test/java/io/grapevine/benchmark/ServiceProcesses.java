@@ -80,6 +80,7 @@ final class ServiceProcesses implements AutoCloseable {
     command.add(ProcessHandle.current().info().command().orElse("java"));
     command.addAll(variant.jvmOptions());
     command.addAll(List.of("-jar", variant.jar().toString()));
+    command.add("--grapevine.access.open=true");
     command.addAll(List.of(properties));
     processes.put(
         name,

@@ -90,6 +90,7 @@ final class Cluster implements AutoCloseable {
             .collect(Collectors.joining(","));
     List<String> all = new ArrayList<>();
     all.add("--server.port=0");
+    all.add("--grapevine.access.open=true");
     all.add("--grapevine.roles=" + role);
     all.add("--grapevine.network.mdns=false");
     all.add("--grapevine.network.announce=" + address(own));

@@ -8,6 +8,7 @@ import java.lang.management.ManagementFactory;
 import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -125,6 +126,14 @@ class JavaOptionsTest {
     makeJar("1.10");
     run();
     assertThat(stored()).hasSize(1).isNotEqualTo(first);
+  }
+
+  @Test
+  void classesInADirectoryThatOthersMayWriteAreNotLoaded() throws Exception {
+    Path data = Files.createDirectory(directory.resolve("data"));
+    Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxrwxrwx"));
+
+    assertThat(run().get(1)).doesNotContain("SharedArchiveFile");
   }
 
   private List<Path> stored() throws IOException {

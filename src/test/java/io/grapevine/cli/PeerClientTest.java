@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,23 +40,40 @@ class PeerClientTest {
   }
 
   @Test
-  void keyOfThePeerIsSent(@TempDir Path folder) throws Exception {
+  void keyIsSentOnlyWhileItsPeerHasThePort(@TempDir Path folder) throws Exception {
     Path file = Files.writeString(folder.resolve("access.key"), "secret\n");
+    List<String> seen = new CopyOnWriteArrayList<>();
     peer.createContext(
-        "/api/v1/network",
+        "/",
         exchange -> {
-          String header = exchange.getRequestHeaders().getFirst("Authorization");
-          exchange.sendResponseHeaders("Bearer secret".equals(header) ? 204 : 401, -1);
+          seen.add(String.valueOf(exchange.getRequestHeaders().getFirst("Authorization")));
+          exchange.sendResponseHeaders(204, -1);
           exchange.close();
         });
+    int port = peer.getAddress().getPort();
+    String option = "--grapevine.access.key-file=" + file;
+    Settings withoutPort = new Settings(List.of(option), Map.of());
+    Settings withPort = new Settings(List.of(option, "--server.port=" + port), Map.of());
 
-    Settings settings =
-        new Settings(
-            List.of(
-                "--server.port=" + peer.getAddress().getPort(),
-                "--grapevine.access.key-file=" + file),
-            Map.of());
-    assertThat(new PeerClient(settings).call("GET", "/api/v1/network").isMissingNode()).isTrue();
+    try (var _ = AddressFile.publish(file, "http://127.0.0.1:" + port)) {
+      new PeerClient(withoutPort).call("GET", "/");
+      new PeerClient(withPort).call("GET", "/");
+    }
+    // The peer is off, and then at another port. Another program has the old one.
+    new PeerClient(withPort).call("GET", "/");
+    try (var _ = AddressFile.publish(file, "http://127.0.0.1:1")) {
+      new PeerClient(withPort).call("GET", "/");
+    }
+
+    assertThat(seen).containsExactly("Bearer secret", "Bearer secret", "null", "null");
+  }
+
+  @Test
+  void peerOfAnotherDirectoryIsReportedWithAdvice() {
+    answer("/api/v1/network", 401, "{}");
+
+    assertThatThrownBy(() -> client().call("GET", "/api/v1/network"))
+        .hasMessageContaining("Run this command in the directory of the peer");
   }
 
   @Test

@@ -192,6 +192,10 @@ class AnyPeerAnswersIT {
                 "--grapevine.network.mdns=false",
                 "--grapevine.storage.url=memory",
                 "--grapevine.identity.key-file=" + data.resolve(name + ".key")));
+    arguments.add(
+        name.equals("requester")
+            ? "--grapevine.access.key-file=" + data.resolve("access.key")
+            : "--grapevine.access.open=true");
     arguments.addAll(List.of(more));
     ConfigurableApplicationContext context =
         new SpringApplicationBuilder(GrapevineApplication.class)

@@ -204,6 +204,9 @@ abstract class PageFixture {
     if (name.equals("garage-pc")) {
       arguments.add("--grapevine.access.keys.me.key=" + KEY);
       arguments.add("--grapevine.access.keys.me.right=submit");
+      arguments.add("--grapevine.access.key-file=" + data.resolve(name, "access.key"));
+    } else {
+      arguments.add("--grapevine.access.open=true");
     }
     if (!PEERS.isEmpty()) {
       Peer first = peer("laptop").getBean(Peer.class);

@@ -174,7 +174,7 @@ class PageIT extends PageFixture {
     browser.see("This peer asks for a key.");
     browser.fill("Key", "a-wrong-one");
     browser.click("Log in");
-    browser.see("Log in This peer asks for a key. It printed an address with one in its log");
+    browser.see("Log in This peer asks for a key. Its owner finds one in the file");
 
     browser.open(page + "#key=" + KEY);
 

@@ -139,6 +139,7 @@ class TracesIT {
             List.of(
                 "--spring.application.name=" + role,
                 "--server.port=0",
+                "--grapevine.access.open=true",
                 "--grapevine.roles=" + role,
                 "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
                 "--grapevine.network.mdns=false",

@@ -168,6 +168,21 @@ class HelmChartTest {
   }
 
   @Test
+  void peersKnowTheNamesOfTheirServiceAndReadTheConfiguration() {
+    JsonNode peers =
+        one(
+            helm.render(
+                "--set", "configuration.grapevine.rest.allowed-hosts={a.example,b.example}"),
+            "StatefulSet");
+
+    assertThat(environment(peers, "GRAPEVINE_REST_ALLOWEDHOSTS"))
+        .startsWith("demo-grapevine,")
+        .endsWith(".svc.cluster.local,a.example,b.example");
+    assertThat(environment(peers, "SPRING_CONFIG_IMPORT"))
+        .isEqualTo("/grapevine/config/application.yaml");
+  }
+
+  @Test
   void peersShareAPrivateNetwork() throws Exception {
     List<JsonNode> objects = helm.render();
     String key = one(objects, "Secret").path("data").path("swarm.key").asString();

@@ -12,6 +12,7 @@ import org.springframework.test.context.TestPropertySource;
 /** A peer with configured keys. */
 @TestPropertySource(
     properties = {
+      "grapevine.access.open=false",
       "grapevine.access.keys.reader.key=" + AccessTest.READER,
       "grapevine.access.keys.client.key=" + AccessTest.CLIENT_KEY,
       "grapevine.access.keys.client.right=submit",
@@ -97,36 +98,31 @@ class AccessTest extends RestTest {
   }
 
   @Test
-  void sessionStoresTheKeyInACookie() throws Exception {
-    HttpResponse<String> opened =
-        post("/api/v1/session", "{\"key\":\"" + CLIENT_KEY + "\"}", "Cookie", "grapevine-key=old");
-    String cookie = header(opened, "Set-Cookie");
-
-    assertThat(opened.body()).isEqualTo("{\"name\":\"client\",\"rights\":[\"read\",\"submit\"]}");
-    assertThat(cookie).contains("; Path=/;", "; HttpOnly", "; SameSite=Strict");
-    String sent = cookie.substring(0, cookie.indexOf(';'));
-    assertThat(get("/api/v1/session", "Cookie", sent).body()).isEqualTo(opened.body());
-    assertThat(submit(ECHO, "Cookie", sent).statusCode()).isEqualTo(202);
-    assertThat(get("/api/v1/session", "Cookie", "grapevine-key=old").statusCode()).isEqualTo(401);
-    assertThat(get("/api/v1/session").statusCode()).isEqualTo(401);
+  void sessionShowsTheNameAndTheRights() throws Exception {
+    assertThat(get("/api/v1/session", "Authorization", "Bearer " + CLIENT_KEY).body())
+        .contains("\"name\":\"client\"", "\"submit\"")
+        .doesNotContain("admin");
   }
 
   @Test
-  void sessionOfAWrongKeyIsRefused() throws Exception {
-    HttpResponse<String> answer = post("/api/v1/session", "{\"key\":\"wrong\"}");
-
-    problem(answer, 401, "unauthenticated", "Key needed");
-    assertThat(header(answer, "Set-Cookie")).isEmpty();
-    problem(post("/api/v1/session", "{}"), 400, "invalid-request", "Invalid request");
-    problem(post("/api/v1/session", "{\"key\":\" \"}"), 400, "invalid-request", "Invalid request");
+  void keyCountsInTheHeaderOnly() throws Exception {
+    assertThat(get("/api/v1/jobs", "Cookie", "grapevine-key=" + OPERATOR).statusCode())
+        .isEqualTo(401);
+    assertThat(get("/api/v1/jobs?access_token=" + OPERATOR).statusCode()).isEqualTo(401);
   }
 
-  @Test
-  void closedSessionDeletesTheCookie() throws Exception {
-    HttpResponse<String> answer = send(to("/api/v1/session").DELETE());
-
-    assertThat(answer.statusCode()).isEqualTo(204);
-    assertThat(header(answer, "Set-Cookie")).contains("grapevine-key=;", "Max-Age=0");
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "/",
+        "/page/app.js",
+        "/swagger-ui/index.html",
+        "/swagger-ui/swagger-initializer.js",
+        "/v3/api-docs",
+        "/v3/api-docs/swagger-config"
+      })
+  void staticFileNeedsNoKey(String path) throws Exception {
+    assertThat(get(path).statusCode()).isEqualTo(200);
   }
 
   @Test

@@ -60,7 +60,7 @@ class ContextPathTest extends RestTest {
         "DELETE /work/api/v1/jobs"
       })
   void problemTypesLeadBelowTheContextPath(String line) throws Exception {
-    String answer = raw(line + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+    String answer = raw(line + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
 
     String type = answer.substring(answer.indexOf("\"type\":\"") + 8).split("\"", 2)[0];
     assertThat(type).startsWith("/work/problems/");

@@ -2,6 +2,8 @@ package io.grapevine.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.InetAddress;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,10 +27,10 @@ class ForeignRequestsTest extends RestTest {
         "GET /actuator/prometheus"
       })
   void foreignRequestIsRefusedOnEveryPath(String line) throws Exception {
-    assertThat(answer(line, "Host: evil.example")).startsWith("HTTP/1.1 403");
-    assertThat(answer(line, "Host: localhost\r\nSec-Fetch-Site: cross-site"))
+    assertThat(rawAnswer(line, "Host: evil.example")).startsWith("HTTP/1.1 403");
+    assertThat(rawAnswer(line, "Host: localhost\r\nSec-Fetch-Site: cross-site"))
         .startsWith("HTTP/1.1 403");
-    assertThat(answer(line, "Host: localhost\r\nOrigin: http://evil.example"))
+    assertThat(rawAnswer(line, "Host: localhost\r\nOrigin: http://evil.example"))
         .startsWith("HTTP/1.1 403");
   }
 
@@ -42,12 +44,21 @@ class ForeignRequestsTest extends RestTest {
         "127.0.0.1.nip.io",
         "grapevine.default.svc.cluster.local.evil.example",
         "evil_host.example",
-        "local.com",
+        "evil",
+        "evil.localhost",
+        "evil.local",
+        "evil.lan",
+        "evil.home.arpa",
+        "evil.internal",
+        "evil.default.svc",
+        "evil.1",
+        "1.2.3.4.5",
         "notpeer.example.com",
         "peer.example.com.evil.example"
       })
-  void unknownPublicHostIsRefused(String host) throws Exception {
-    String answer = answer("GET /api/v1/jobs", "Host: " + host + "\r\nX-Forwarded-Host: localhost");
+  void unknownHostIsRefused(String host) throws Exception {
+    String answer =
+        rawAnswer("GET /api/v1/jobs", "Host: " + host + "\r\nX-Forwarded-Host: localhost");
 
     assertThat(answer)
         .startsWith("HTTP/1.1 403")
@@ -65,21 +76,19 @@ class ForeignRequestsTest extends RestTest {
         "192.168.1.7",
         "[::1]:8080",
         "[2001:db8::1]",
-        "nas",
         "image_resizer:9000",
-        "grapevine-requester-1:8080",
-        "peer.localhost",
-        "nas.local",
-        "nas.lan",
-        "nas.home.arpa",
-        "host.docker.internal:8080",
-        "grapevine.default.svc",
-        "my_peer.default.svc.cluster.local:8080",
         "peer.example.com",
         "PEER.example.com:443"
       })
   void knownHostIsServed(String host) throws Exception {
-    assertThat(answer("GET /api/v1/jobs", "Host: " + host)).startsWith("HTTP/1.1 200");
+    assertThat(rawAnswer("GET /api/v1/jobs", "Host: " + host)).startsWith("HTTP/1.1 200");
+  }
+
+  @Test
+  void nameOfTheMachineIsServed() throws Exception {
+    String name = InetAddress.getLocalHost().getHostName();
+
+    assertThat(rawAnswer("GET /api/v1/jobs", "Host: " + name)).startsWith("HTTP/1.1 200");
   }
 
   @ParameterizedTest
@@ -92,14 +101,14 @@ class ForeignRequestsTest extends RestTest {
           127.0.0.1:80        | same-origin | https://other.example    | 200
           localhost:80        | cross-site  |                          | 403
           localhost:80        | cross-site  | http://localhost         | 403
-          localhost:80        | same-site   |                          | 200
+          localhost:80        | same-site   |                          | 403
           localhost:80        | same-site   | http://localhost:3000    | 403
           localhost:80        |             | http://localhost         | 200
           localhost:81        |             | http://localhost:81      | 200
           localhost:81        |             | http://localhost:82      | 403
           image_resizer:81    |             | http://IMAGE_resizer:81  | 200
           [::1]:81            |             | http://[::1]:81          | 200
-          nas                 |             | https://peer.example.com | 200
+          127.0.0.1           |             | https://peer.example.com | 200
           localhost:80        |             | null                     | 403
           localhost:80        |             | file://                  | 403
           localhost:80        |             | http://127.0.0.1         | 403
@@ -112,7 +121,7 @@ class ForeignRequestsTest extends RestTest {
             + (site == null ? "" : "\r\nSec-Fetch-Site: " + site)
             + (origin == null ? "" : "\r\nOrigin: " + origin);
 
-    assertThat(answer("GET /api/v1/jobs", headers)).startsWith("HTTP/1.1 " + status);
+    assertThat(rawAnswer("GET /api/v1/jobs", headers)).startsWith("HTTP/1.1 " + status);
   }
 
   @ParameterizedTest
@@ -135,7 +144,7 @@ class ForeignRequestsTest extends RestTest {
             + "Sec-Fetch-Dest: "
             + destination;
 
-    assertThat(answer(line, headers)).startsWith("HTTP/1.1 " + status);
+    assertThat(rawAnswer(line, headers)).startsWith("HTTP/1.1 " + status);
   }
 
   @ParameterizedTest
@@ -144,6 +153,7 @@ class ForeignRequestsTest extends RestTest {
     "/api/chat,            https://ui.localhost,      200",
     "/api/tags,            app://obsidian.md,         200",
     "/api/v1/jobs,         http://localhost:3000,     403",
+    "/v1/files,            http://localhost:3000,     403",
     "/api/%761/jobs,       http://localhost:3000,     403",
     "/v1/chat/completions, http://localhost.evil.com, 403",
     "/v1/chat/completions, http://evil.com,           403",
@@ -151,24 +161,18 @@ class ForeignRequestsTest extends RestTest {
   })
   void languageModelsAnswerPagesOfLocalPrograms(String path, String origin, int status)
       throws Exception {
-    String browser = "Host: nas:8080\r\nSec-Fetch-Site: cross-site\r\nOrigin: " + origin;
+    String browser = "Host: localhost:8080\r\nSec-Fetch-Site: cross-site\r\nOrigin: " + origin;
     String preflight =
         "\r\nAccess-Control-Request-Method: POST"
             + "\r\nAccess-Control-Request-Headers: authorization,content-type";
 
-    String allowed = answer("OPTIONS " + path, browser + preflight);
-    String answered = answer("GET " + path, browser);
+    String allowed = rawAnswer("OPTIONS " + path, browser + preflight);
+    String answered = rawAnswer("GET " + path, browser);
 
     assertThat(allowed).startsWith("HTTP/1.1 " + status);
     assertThat(allowed.contains("Access-Control-Allow-Headers: authorization, content-type"))
         .isEqualTo(status == 200);
     assertThat(answered.contains("Access-Control-Allow-Origin: *")).isEqualTo(status == 200);
     assertThat(answered.startsWith("HTTP/1.1 403")).isEqualTo(status == 403);
-  }
-
-  private String answer(String line, String headers) throws Exception {
-    return raw(
-        "%s HTTP/1.1\r\n%s\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"
-            .formatted(line, headers));
   }
 }

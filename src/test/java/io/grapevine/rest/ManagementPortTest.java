@@ -14,6 +14,7 @@ import org.springframework.test.context.TestPropertySource;
 @TestPropertySource(
     properties = {
       "management.server.port=0",
+      "grapevine.access.open=false",
       "grapevine.access.keys.reader.key=" + ManagementPortTest.KEY
     })
 class ManagementPortTest extends RestTest {

@@ -216,7 +216,7 @@ class ProblemsTest extends RestTest {
         raw(
             """
             POST /api/v1/jobs HTTP/1.1
-            Host: a
+            Host: localhost
             Content-Type: application/json
             Content-Length: 999999999
             Expect: 100-continue
@@ -242,13 +242,13 @@ class ProblemsTest extends RestTest {
 
   @ParameterizedTest
   @CsvSource({
-    "'GET /api/v1/jobs?q=<x> HTTP/1.1\r\nHost: a\r\n\r\n', 400, invalid-request",
-    "'GET /api/v1/jobs/%zz HTTP/1.1\r\nHost: a\r\n\r\n', 400, invalid-request",
-    "'GET /../../etc HTTP/1.1\r\nHost: a\r\n\r\n', 400, invalid-request",
+    "'GET /api/v1/jobs?q=<x> HTTP/1.1\r\nHost: localhost\r\n\r\n', 400, invalid-request",
+    "'GET /api/v1/jobs/%zz HTTP/1.1\r\nHost: localhost\r\n\r\n', 400, invalid-request",
+    "'GET /../../etc HTTP/1.1\r\nHost: localhost\r\n\r\n', 400, invalid-request",
     "'GET /api/v1/jobs HTTP/1.1\r\n\r\n', 400, invalid-request",
-    "'GET /api/v1/jobs HTTP/9.9\r\nHost: a\r\n\r\n', 505, internal",
-    "'TRACE /api/v1/jobs HTTP/1.1\r\nHost: a\r\n\r\n', 405, method-not-allowed",
-    "'POST /api/v1/jobs HTTP/1.1\r\nHost: a\r\nContent-Length: x\r\n\r\n', 400, invalid-request"
+    "'GET /api/v1/jobs HTTP/9.9\r\nHost: localhost\r\n\r\n', 505, internal",
+    "'TRACE /api/v1/jobs HTTP/1.1\r\nHost: localhost\r\n\r\n', 405, method-not-allowed",
+    "'POST /api/v1/jobs HTTP/1.1\r\nHost: [::1]\r\nContent-Length: x\r\n\r\n', 400, invalid-request"
   })
   void errorBeforeTheServletIsAProblem(String request, int status, String slug) throws Exception {
     String answer = raw(request);
@@ -264,7 +264,7 @@ class ProblemsTest extends RestTest {
     String request =
         """
         POST /api/v1/jobs HTTP/1.1
-        Host: a
+        Host: localhost
         Content-Type: application/json
         Transfer-Encoding: chunked
 
@@ -288,7 +288,7 @@ class ProblemsTest extends RestTest {
     String answer =
         raw(
             request
-                + " HTTP/1.1\r\nHost: a\r\nContent-Type: application/x-ndjson\r\n"
+                + " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-ndjson\r\n"
                 + "Content-Length: 1\r\nConnection: close\r\n\r\n1");
 
     assertThat(answer)
@@ -300,7 +300,7 @@ class ProblemsTest extends RestTest {
   @Test
   void tooLargeHeaderIsAProblem() throws Exception {
     String answer =
-        raw("GET /api/v1/jobs HTTP/1.1\r\nHost: a\r\nX: " + "x".repeat(9000) + "\r\n\r\n");
+        raw("GET /api/v1/jobs HTTP/1.1\r\nHost: localhost\r\nX: " + "x".repeat(9000) + "\r\n\r\n");
 
     assertThat(answer).startsWith("HTTP/1.1 4").contains("application/problem+json");
   }

@@ -28,6 +28,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ComponentScan;
+import org.springframework.test.context.TestPropertySource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -42,11 +43,14 @@ import tools.jackson.databind.json.JsonMapper;
       "grapevine.rest.body-max=" + RestTest.BODY_MAX + "B",
       "grapevine.rest.bodies-max=" + RestTest.BODIES_MAX + "B",
       "grapevine.rest.wait-max=3s",
-      "grapevine.rest.allowed-hosts=Peer.example.com",
+      "grapevine.access.key-file=" + RestTest.KEY_FILE,
+      "grapevine.rest.allowed-hosts=Peer.example.com,image_resizer",
       "grapevine.rest.event-streams-max=2",
       "grapevine.rest.event-stream-heartbeat=50ms"
     })
+@TestPropertySource(properties = "grapevine.access.open=true")
 public abstract class RestTest {
+  protected static final String KEY_FILE = "target/rest-test/access.key";
   protected static final int BODY_MAX = 200_000;
   protected static final int BODIES_MAX = 2_000_000;
   protected static final JsonMapper JSON = JsonMapper.builder().build();
@@ -97,6 +101,13 @@ public abstract class RestTest {
       socket.shutdownOutput();
       return new String(socket.getInputStream().readAllBytes(), UTF_8);
     }
+  }
+
+  /** The whole answer to a request without a body, such as {@code GET /}. */
+  protected String rawAnswer(String line, String headers) throws IOException {
+    return raw(
+        "%s HTTP/1.1\r\n%s\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"
+            .formatted(line, headers));
   }
 
   protected static JsonNode json(HttpResponse<String> response) {

@@ -31,6 +31,7 @@ import org.yaml.snakeyaml.Yaml;
 @TestPropertySource(
     properties = {
       "server.address=0.0.0.0",
+      "grapevine.access.open=false",
       "grapevine.access.keys.a.key=" + StrangersTourTest.KEY + "read",
       "grapevine.access.keys.b.key=" + StrangersTourTest.KEY + "submit",
       "grapevine.access.keys.b.right=submit",
@@ -50,9 +51,6 @@ class StrangersTourTest extends RestTest {
           "cancelBatch",
           "submitCrawl",
           "cancelCrawl");
-
-  /** How a browser gets a session and gets rid of it. */
-  private static final Set<String> FOR_ALL = Set.of("openSession", "closeSession");
 
   /** A call of the contract, or another one that this peer answers. */
   record Call(String method, String path, String operation) {
@@ -87,10 +85,6 @@ class StrangersTourTest extends RestTest {
             "/actuator/info",
             "/actuator/metrics",
             "/actuator/prometheus",
-            "/v3/api-docs",
-            "/v3/api-docs.yaml",
-            "/swagger-ui.html",
-            "/swagger-ui/index.html",
             "/v1/models",
             "/api/tags",
             "/nowhere")) {
@@ -107,7 +101,7 @@ class StrangersTourTest extends RestTest {
     String own = "Host: 127.0.0.1";
     String known = own + "\r\nAuthorization: Bearer " + KEY + "admin";
 
-    assertThat(status(call, own)).isEqualTo(FOR_ALL.contains(call.operation()) ? 0 : 401);
+    assertThat(status(call, own)).isEqualTo(401);
     assertThat(status(call, own + "\r\nAuthorization: Bearer wrong")).isEqualTo(401);
     assertThat(status(call, known.replace("127.0.0.1", "evil.example"))).isEqualTo(403);
     assertThat(status(call, known + "\r\nOrigin: http://evil.example")).isEqualTo(403);
@@ -118,9 +112,7 @@ class StrangersTourTest extends RestTest {
   @MethodSource("calls")
   void eachCallNeedsItsRight(Call call) throws IOException {
     for (String right : RIGHTS) {
-      boolean enough =
-          FOR_ALL.contains(call.operation())
-              || RIGHTS.indexOf(right) >= RIGHTS.indexOf(call.needed());
+      boolean enough = RIGHTS.indexOf(right) >= RIGHTS.indexOf(call.needed());
       assertThat(status(call, "Host: 127.0.0.1\r\nAuthorization: Bearer " + KEY + right))
           .as("%s with the right %s", call, right)
           .isEqualTo(enough ? 0 : 403);

@@ -48,6 +48,7 @@ class TokenTest extends RestTest {
     issuer = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     issuer.createContext("/", TokenTest::answer);
     issuer.start();
+    properties.add("grapevine.access.open", () -> false);
     properties.add("spring.security.oauth2.resourceserver.jwt.issuer-uri", () -> address());
     properties.add("spring.security.oauth2.resourceserver.jwt.audiences", () -> "grapevine");
   }

@@ -2,6 +2,8 @@ package io.grapevine.rest.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.UnsafeFileException;
 import io.grapevine.job.Digest;
 import io.grapevine.libp2p.identity.SecretFile;
 import jakarta.servlet.ServletRequest;
@@ -13,6 +15,7 @@ import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.core.Authentication;
@@ -28,23 +31,26 @@ public final class Access {
 
   private static final int LENGTH = 26;
 
-  private final boolean open;
   private final @Nullable String ownKey;
+  private final Path keyFile;
+  private final boolean areModelsOpen;
   private final List<HashedKey> keys = new ArrayList<>();
 
   private record HashedKey(String name, Digest digest, Right right) {}
 
   /**
-   * Reads the keys, and makes one if the peer needs a key and has none.
+   * Reads the keys. The own key exists beside all others, so the command line always has one.
    *
    * @param exposed whether other machines reach this peer
    * @param issuer whether clients can have tokens of an OIDC issuer
-   * @throws UncheckedIOException if the file with the own key cannot be read or written
+   * @throws UncheckedIOException if the file with the own key cannot be used, or is not private
    */
   Access(AccessProperties properties, boolean exposed, boolean issuer) {
-    boolean hasOther = issuer || !properties.keys().isEmpty();
-    this.open = properties.open() || (!exposed && !hasOther);
-    this.ownKey = open || hasOther ? null : readOrMake(properties.keyFile().toAbsolutePath());
+    this.keyFile = properties.keyFile().toAbsolutePath();
+    this.ownKey = properties.open() ? null : readOrMake(keyFile);
+    this.areModelsOpen =
+        Objects.requireNonNullElse(
+            properties.openModels(), !exposed && !issuer && properties.keys().isEmpty());
     properties.keys().forEach((name, key) -> add(name, String.valueOf(key.key()), key.right()));
     if (ownKey != null) {
       add("admin", ownKey, Right.ADMIN);
@@ -57,7 +63,17 @@ public final class Access {
 
   /** Whether clients need no key. */
   public boolean isOpen() {
-    return open;
+    return ownKey == null;
+  }
+
+  /** Whether programs on this machine need no key for language models. */
+  boolean areModelsOpen() {
+    return areModelsOpen;
+  }
+
+  /** The absolute path of the file with the own key. */
+  public Path keyFile() {
+    return keyFile;
   }
 
   /**
@@ -68,7 +84,7 @@ public final class Access {
     return request.getLocalPort() == 0;
   }
 
-  /** The key that this peer made, if clients need it. */
+  /** The key that this peer made; null if clients need no key. */
   public @Nullable String ownKey() {
     return ownKey;
   }
@@ -89,21 +105,25 @@ public final class Access {
     return authenticated(EVERYONE, Right.ADMIN);
   }
 
-  private static Authentication authenticated(String name, Right right) {
+  static Authentication authenticated(String name, Right right) {
     return new PreAuthenticatedAuthenticationToken(name, "", right.authorities());
   }
 
   private static String readOrMake(Path file) {
     try {
+      PrivateFiles.createDirectoryOf(file);
       if (!Files.exists(file)) {
         SecretFile.createIfAbsent(file, (generated() + "\n").getBytes(UTF_8));
       }
+      PrivateFiles.requireSecret(file);
       String key = Files.readString(file).strip();
       if (!AccessProperties.TOKEN.matcher(key).matches()) {
         throw new IOException(
             "it holds no key of at least 16 characters; remove it to get a new one");
       }
       return key;
+    } catch (UnsafeFileException unsafe) {
+      throw new UncheckedIOException(unsafe.getMessage(), unsafe);
     } catch (IOException unusable) {
       throw new UncheckedIOException(
           "The key file %s cannot be used (%s). Check that this user may read and write there, or set grapevine.access.key-file."

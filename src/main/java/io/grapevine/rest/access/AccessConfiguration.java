@@ -1,6 +1,5 @@
 package io.grapevine.rest.access;
 
-import jakarta.servlet.http.HttpServletRequest;
 import java.net.InetAddress;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -14,11 +13,8 @@ import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.annotation.web.configurers.AbstractHttpConfigurer;
 import org.springframework.security.config.http.SessionCreationPolicy;
 import org.springframework.security.config.observation.SecurityObservationSettings;
-import org.springframework.security.core.Authentication;
 import org.springframework.security.oauth2.jwt.JwtDecoder;
 import org.springframework.security.oauth2.server.resource.authentication.JwtAuthenticationConverter;
-import org.springframework.security.oauth2.server.resource.web.authentication.BearerTokenAuthenticationConverter;
-import org.springframework.security.oauth2.server.resource.web.authentication.BearerTokenAuthenticationFilter;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.authentication.AnonymousAuthenticationFilter;
 
@@ -61,7 +57,7 @@ class AccessConfiguration {
       HttpSecurity http, Access access, AuthenticationManager keyCheck) {
     AccessProblems problems = new AccessProblems();
     http
-        // ForeignRequestFilter refuses requests from other sites, and the cookie is SameSite.
+        // Browsers send no key by themselves, and ForeignRequestFilter refuses other sites.
         .csrf(AbstractHttpConfigurer::disable)
         .logout(AbstractHttpConfigurer::disable)
         .requestCache(AbstractHttpConfigurer::disable)
@@ -87,35 +83,8 @@ class AccessConfiguration {
                               : AuthorityAuthorizationManager.hasAuthority(needed.authority())
                                   .authorize(caller, call);
                         }));
-    if (access.isOpen()) {
-      http.anonymous(clients -> clients.authenticationFilter(new OpenToEveryone()));
-    } else {
-      http.addFilterBefore(keyFilter(keyCheck, problems), AnonymousAuthenticationFilter.class);
-    }
+    http.addFilterBefore(
+        new KeyFilter(access, keyCheck, problems), AnonymousAuthenticationFilter.class);
     return http.build();
-  }
-
-  private static BearerTokenAuthenticationFilter keyFilter(
-      AuthenticationManager keyCheck, AccessProblems problems) {
-    BearerTokenAuthenticationConverter headerOrCookie = new BearerTokenAuthenticationConverter();
-    headerOrCookie.setBearerTokenResolver(new KeyCookie.Resolver());
-    BearerTokenAuthenticationFilter filter =
-        new BearerTokenAuthenticationFilter(keyCheck, headerOrCookie);
-    filter.setAuthenticationEntryPoint(problems);
-    filter.setAuthenticationFailureHandler(problems::commence);
-    return filter;
-  }
-
-  /** Gives all rights to clients without a key. */
-  private static final class OpenToEveryone extends AnonymousAuthenticationFilter {
-    OpenToEveryone() {
-      super(Access.EVERYONE);
-    }
-
-    /** Not Spring's anonymous client, which counts as unauthenticated. */
-    @Override
-    protected Authentication createAuthentication(HttpServletRequest request) {
-      return Access.everyone();
-    }
   }
 }

@@ -17,16 +17,6 @@ import org.springframework.security.web.access.AccessDeniedHandler;
 /** Answers calls without a key, with a wrong key, or without the needed right. */
 final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHandler {
 
-  /**
-   * The problem of a wrong key or token.
-   *
-   * @param reason a sentence without its full stop
-   */
-  static ProblemException refused(String reason) {
-    return ProblemException.of(
-        ProblemType.UNAUTHENTICATED, "The key is refused: %s.".formatted(reason));
-  }
-
   @Override
   public void commence(
       HttpServletRequest request, HttpServletResponse response, AuthenticationException cause)
@@ -41,15 +31,19 @@ final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHand
     } else if (cause instanceof OAuth2AuthenticationException token) {
       response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer error=\"invalid_token\"");
       ProblemWriter.write(
-          request, response, refused(String.valueOf(token.getError().getDescription())));
+          request,
+          response,
+          ProblemException.of(
+              ProblemType.UNAUTHENTICATED,
+              "The key is refused: %s.".formatted(token.getError().getDescription())));
     } else {
       ProblemWriter.write(
           request,
           response,
           ProblemException.of(
               ProblemType.UNAUTHENTICATED,
-              "This call needs a key. Send the header Authorization: Bearer KEY, or open the page"
-                  + " of this peer with #key=KEY at the end of its address."));
+              "This call needs a key. Send the header Authorization: Bearer KEY. The owner of this"
+                  + " peer finds a key in data/access.key."));
     }
   }
 

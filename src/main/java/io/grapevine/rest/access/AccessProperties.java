@@ -8,12 +8,13 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * Settings for the access over HTTP. By default a peer on loopback needs no key. A peer that
- * listens beyond loopback needs one, and makes it itself.
+ * Settings for the access over HTTP. Clients need a key, on loopback too.
  *
  * @param open whether every client that reaches the port has full access without a key
- * @param keyFile file with the key that this peer makes at its first start, if it listens beyond
- *     loopback and has neither another key nor an OIDC issuer
+ * @param openModels whether programs on this machine may use language models without a key; by
+ *     default true if the peer listens on loopback and has neither configured keys nor an OIDC
+ *     issuer
+ * @param keyFile file with the key that this peer makes at its first start; it has the right admin
  * @param keys keys of clients by name: {@code grapevine.access.keys.NAME.key} has at least 16
  *     characters; {@code grapevine.access.keys.NAME.right} is read (the default), submit or admin,
  *     and each right includes the ones before it
@@ -21,6 +22,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 @ConfigurationProperties(value = "grapevine.access", ignoreUnknownFields = false)
 public record AccessProperties(
     @DefaultValue("false") boolean open,
+    @Nullable Boolean openModels,
     @DefaultValue("data/access.key") Path keyFile,
     @DefaultValue Map<String, Key> keys) {
   private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9-]{0,62}");

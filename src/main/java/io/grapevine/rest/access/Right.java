@@ -29,7 +29,8 @@ public enum Right {
       Pattern.compile("/actuator(/(health|info|metrics|prometheus|sbom)(/.*)?)?");
 
   private static final Pattern FILE = Pattern.compile("(/[A-Za-z0-9_-]+)+(\\.[A-Za-z0-9_-]+)+");
-  private static final String SESSION = "/api/v1/session";
+  private static final Pattern SWAGGER_UI =
+      Pattern.compile("/swagger-ui(\\.html|/[\\w.-]+)|/v3/api-docs(\\.yaml|/swagger-config)?");
   private static final List<String> PROBES =
       List.of("/actuator/health/liveness", "/actuator/health/readiness");
 
@@ -58,16 +59,14 @@ public enum Right {
     if (isReading(method)) {
       return READ;
     }
-    if (path.equals(SESSION)) {
-      return null;
-    }
     boolean isSubmission = method.equals("POST") && SUBMISSION.matcher(path).matches();
     return isSubmission || Api.ofPath(path) != Api.GRAPEVINE ? SUBMIT : ADMIN;
   }
 
-  /** The files of the page at {@code /} are the same at every peer, so they need no key. */
+  /** The page, Swagger UI and the contract are the same at every peer, so they need no key. */
   private static boolean isPage(String path) {
     return path.equals("/")
+        || SWAGGER_UI.matcher(path).matches()
         || (FILE.matcher(path).matches() && Right.class.getResource("/static" + path) != null);
   }
 

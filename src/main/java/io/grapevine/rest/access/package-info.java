@@ -2,7 +2,7 @@
  * Authentication and rights over HTTP, with Spring Security: one chain of filters, no sessions.
  *
  * <p>{@link io.grapevine.rest.access.Right} says which right a call needs. A client has a key, or a
- * token of an OIDC issuer. On loopback every client has all rights, unless keys are configured.
+ * token of an OIDC issuer. {@code KeyFilter} finds the client of a request.
  */
 @NullMarked
 package io.grapevine.rest.access;

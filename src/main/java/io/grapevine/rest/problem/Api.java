@@ -19,6 +19,20 @@ public enum Api {
   /** Own calls are below a version, such as {@code /api/v1}. */
   private static final Pattern UNVERSIONED = Pattern.compile("/api/(?!v[0-9])");
 
+  private static final Pattern MODELS =
+      Pattern.compile(
+          "/v1/(chat/completions|completions|embeddings|responses|models(/.*)?)"
+              + "|/api/(chat|generate|embed|embeddings|show|tags|ps|version"
+              + "|pull|push|create|copy|delete)");
+
+  /**
+   * Whether a request is for language models. These calls show no jobs, so they can be open to
+   * programs that have no key. A new call is closed until it is listed here.
+   */
+  public static boolean isForModels(HttpServletRequest request) {
+    return MODELS.matcher(request.getServletPath()).matches();
+  }
+
   /** The API of a request, also when the container dispatches its error. */
   public static Api of(HttpServletRequest request) {
     Object failed = request.getAttribute(RequestDispatcher.ERROR_REQUEST_URI);

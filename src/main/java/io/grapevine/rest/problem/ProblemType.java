@@ -29,9 +29,8 @@ public enum ProblemType {
   UNAUTHENTICATED(
       401,
       "Key needed",
-      "Other machines can reach this peer, so calls need a key: Authorization: Bearer KEY. The peer"
-          + " logs the address of its page with a key when it starts. Its operator can make more"
-          + " keys."),
+      "Calls need a key, also on the peer's own machine: Authorization: Bearer KEY. The peer makes"
+          + " one at its first start, in data/access.key. Its operator can make more keys."),
   PAYLOAD_PRIVATE(
       403,
       "Payload is private",

@@ -9,9 +9,12 @@ import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -30,10 +33,6 @@ import org.springframework.web.filter.OncePerRequestFilter;
  * machine, as Ollama does.
  */
 final class ForeignRequestFilter extends OncePerRequestFilter {
-  /** Public DNS does not have these, so no stranger can point such a name at this peer. */
-  private static final List<String> PRIVATE_SUFFIXES =
-      List.of(".localhost", ".local", ".internal", ".home.arpa", ".lan", ".svc");
-
   /**
    * The origin of a program on the user's machine: a local web server, or an application with a
    * browser inside. No web site can have it.
@@ -83,25 +82,32 @@ final class ForeignRequestFilter extends OncePerRequestFilter {
         : null;
   }
 
+  /** Names such as nas.lan are unknown, too: any device in that network can answer for them. */
   private boolean isKnown(String name) {
-    String last = name.substring(name.lastIndexOf('.') + 1);
-    return name.startsWith("[")
-        || last.length() == name.length()
-        || last.chars().allMatch(c -> c >= '0' && c <= '9')
-        || PRIVATE_SUFFIXES.stream().anyMatch(name::endsWith)
-        || allowedHosts.contains(name);
+    return name.equals("localhost")
+        || allowedHosts.contains(name)
+        || isAddress(name)
+        || MachineNames.ALL.contains(name);
+  }
+
+  private static boolean isAddress(String name) {
+    try {
+      InetAddress _ = InetAddress.ofLiteral(name);
+      return true;
+    } catch (IllegalArgumentException other) {
+      return false;
+    }
   }
 
   private boolean isFromAnotherSite(HttpServletRequest request, String host) {
     String origin = request.getHeader(HttpHeaders.ORIGIN);
-    if (origin != null
-        && Api.of(request) != Api.GRAPEVINE
-        && LOCAL_PROGRAM.matcher(origin).matches()) {
+    if (origin != null && Api.isForModels(request) && LOCAL_PROGRAM.matcher(origin).matches()) {
       return false;
     }
     return switch (request.getHeader("Sec-Fetch-Site")) {
       case "same-origin", "none" -> false;
-      case "cross-site" -> !isLinkToPage(request);
+      // Another port of the same host is the same site, and may belong to another user.
+      case "cross-site", "same-site" -> !isLinkToPage(request);
       // Old browsers, and all where there is no TLS, say no more than the origin.
       case null, default -> origin != null && !isOwn(origin, host);
     };
@@ -135,5 +141,27 @@ final class ForeignRequestFilter extends OncePerRequestFilter {
   /** The host without its port, in the form in which names are compared. */
   private static String nameIn(String authority) {
     return authority.replaceFirst(":[0-9]*$", "").replaceFirst("\\.$", "").toLowerCase(Locale.ROOT);
+  }
+
+  /** Found at the first use, since the system may ask a name server. */
+  private static final class MachineNames {
+    static final Set<String> ALL = find();
+
+    private MachineNames() {}
+
+    /** The host name, its first label, and the name that the machine has in multicast DNS. */
+    private static Set<String> find() {
+      String name = nameIn(hostName());
+      String label = name.split("\\.", 2)[0];
+      return Set.copyOf(List.of(name, label, label + ".local"));
+    }
+
+    private static String hostName() {
+      try {
+        return InetAddress.getLocalHost().getHostName();
+      } catch (UnknownHostException withoutAddress) {
+        return Objects.requireNonNullElse(System.getenv("HOSTNAME"), "localhost");
+      }
+    }
   }
 }

@@ -6,6 +6,10 @@ import io.grapevine.rest.problem.Api;
 import io.grapevine.rest.problem.ProblemErrorReportValve;
 import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpServletResponse;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,8 +38,9 @@ class ServerConfiguration {
    * own files, parses no HTML from strings, and shows the page in no frame.
    */
   private static final String POLICY =
-      "default-src 'self'; object-src 'none'; base-uri 'none'; form-action 'none';"
-          + " frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
+      "default-src 'self'; img-src 'self' data:; object-src 'none'; base-uri 'none'; form-action"
+          + " 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types"
+          + " 'none'";
 
   /** Before everything that makes links, also when the container dispatches an error. */
   @Bean
@@ -58,7 +63,7 @@ class ServerConfiguration {
     all.addAllowedMethod(CorsConfiguration.ALL);
     all.addAllowedHeader(CorsConfiguration.ALL);
     all.addExposedHeader(CorsConfiguration.ALL);
-    return inOrder(6, new CorsFilter(request -> Api.of(request) == Api.GRAPEVINE ? null : all));
+    return inOrder(6, new CorsFilter(request -> Api.isForModels(request) ? all : null));
   }
 
   /** Outside of the limit for bodies, which are not needed any more when the response is sent. */
@@ -117,6 +122,7 @@ class ServerConfiguration {
    * the body is read.
    */
   static void customize(TomcatServletWebServerFactory factory) {
+    factory.setDocumentRoot(emptyDirectory());
     factory.setProtocol(LenientHttpProtocol.class.getName());
     factory.addContextCustomizers(
         context -> {
@@ -127,6 +133,18 @@ class ServerConfiguration {
     factory.addContextValves(new ClientConnection.Recorder());
     factory.addConnectorCustomizers(
         connector -> connector.setProperty("continueResponseTiming", "onRead"));
+  }
+
+  /** Without one, Spring Boot serves ./public or ./static, whose scripts could read the key. */
+  private static File emptyDirectory() {
+    try {
+      File directory = Files.createTempDirectory("grapevine-").toFile();
+      directory.deleteOnExit();
+      return directory;
+    } catch (IOException full) {
+      throw new UncheckedIOException(
+          "The directory for temporary files cannot be written. Set java.io.tmpdir.", full);
+    }
   }
 
   @Bean

@@ -1,8 +1,10 @@
 package io.grapevine.rest.access;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grapevine.libp2p.identity.SecretFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,11 +22,34 @@ class AccessKeysTest {
   @TempDir Path directory;
 
   @Test
-  void loopbackIsOpenUnlessKeysAreSet() {
-    assertThat(new Access(properties(false, Map.of()), false, false).isOpen()).isTrue();
-    assertThat(new Access(properties(false, key(KEY)), false, false).isOpen()).isFalse();
-    assertThat(new Access(properties(false, Map.of()), false, true).isOpen()).isFalse();
-    assertThat(directory).isEmptyDirectory();
+  void ownKeyExistsOnLoopbackAndBesideOtherKeys() {
+    assertThat(new Access(properties(false, Map.of()), false, false).ownKey()).isNotNull();
+    assertThat(new Access(properties(false, key(KEY)), false, true).ownKey()).isNotNull();
+  }
+
+  @Test
+  void modelsAreOpenOnlyOnAPeerForOnePerson() {
+    assertThat(new Access(properties(false, Map.of()), false, false).areModelsOpen()).isTrue();
+    assertThat(new Access(properties(false, Map.of()), true, false).areModelsOpen()).isFalse();
+    assertThat(new Access(properties(false, Map.of()), false, true).areModelsOpen()).isFalse();
+    assertThat(new Access(properties(false, key(KEY)), false, false).areModelsOpen()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void settingDecidesWhetherModelsAreOpen(boolean open) {
+    AccessProperties properties = new AccessProperties(false, open, file(), Map.of());
+
+    assertThat(new Access(properties, open, false).areModelsOpen()).isEqualTo(open);
+  }
+
+  @Test
+  void keyThatAllUsersMayReadStopsTheStart() throws IOException {
+    SecretFile.replace(file(), KEY.getBytes(UTF_8));
+    Files.setPosixFilePermissions(file(), PosixFilePermissions.fromString("rw-r--r--"));
+
+    assertThatThrownBy(() -> new Access(properties(false, Map.of()), false, false))
+        .hasMessageContaining("All users may read the key");
   }
 
   @Test
@@ -47,8 +72,7 @@ class AccessKeysTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "\n", "short"})
   void keyFileWithoutAKeyStopsTheStart(String content) throws IOException {
-    Files.createDirectories(file().getParent());
-    Files.writeString(file(), content);
+    SecretFile.replace(file(), content.getBytes(UTF_8));
 
     assertThatThrownBy(() -> new Access(properties(false, Map.of()), true, false))
         .hasMessageContaining("holds no key");
@@ -86,6 +110,6 @@ class AccessKeysTest {
   }
 
   private AccessProperties properties(boolean open, Map<String, AccessProperties.Key> keys) {
-    return new AccessProperties(open, file(), keys);
+    return new AccessProperties(open, null, file(), keys);
   }
 }

@@ -144,6 +144,7 @@ class ModelSlotsIT {
         new SpringApplicationBuilder(GrapevineApplication.class)
             .run(
                 "--server.port=0",
+                "--grapevine.access.open=true",
                 "--grapevine.name=" + home.getFileName(),
                 "--grapevine.network.mdns=false",
                 "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",

@@ -1,0 +1,50 @@
+package io.grapevine.config;
+
+import io.grapevine.cli.AddressFile;
+import io.grapevine.rest.access.Access;
+import java.io.Closeable;
+import java.io.IOException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.web.server.context.WebServerInitializedEvent;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.stereotype.Component;
+
+/** Lets the command line find this peer, for as long as the peer has its port. */
+@Component
+final class AddressPublisher {
+  private static final Logger LOG = LoggerFactory.getLogger(AddressPublisher.class);
+
+  private final Access access;
+  private volatile Closeable published = () -> {};
+
+  AddressPublisher(Access access) {
+    this.access = access;
+  }
+
+  @EventListener
+  void publish(WebServerInitializedEvent listening) {
+    var context = listening.getApplicationContext();
+    // The management port has a namespace.
+    if (access.isOpen() || context.getServerNamespace() != null) {
+      return;
+    }
+    String port = String.valueOf(listening.getWebServer().getPort());
+    try {
+      published =
+          AddressFile.publish(
+              access.keyFile(), ReadyMessage.address(context.getEnvironment(), port));
+    } catch (IOException failed) {
+      LOG.warn(
+          "Commands such as invite cannot find this peer: {}. Set grapevine.access.key-file to a"
+              + " file in a writable directory of its own.",
+          failed.getMessage());
+    }
+  }
+
+  @EventListener(ContextClosedEvent.class)
+  void withdraw() throws IOException {
+    published.close();
+  }
+}

@@ -1,0 +1,99 @@
+package io.grapevine.config;
+
+import io.grapevine.coordination.PrivateFiles;
+import java.io.File;
+import java.io.IOException;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.commons.logging.Log;
+import org.springframework.boot.EnvironmentPostProcessor;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.context.config.ConfigDataEnvironmentPostProcessor;
+import org.springframework.boot.env.OriginTrackedMapPropertySource;
+import org.springframework.boot.logging.DeferredLogFactory;
+import org.springframework.boot.origin.OriginTrackedResource;
+import org.springframework.boot.origin.TextResourceOrigin;
+import org.springframework.core.Ordered;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.PropertySource;
+import org.springframework.core.io.FileSystemResource;
+import org.springframework.core.io.FileUrlResource;
+import org.springframework.core.io.Resource;
+
+/**
+ * Limits files with settings to those that the operator names in {@code spring.config.import}.
+ * Spring Boot would read those of the working directory, and settings can name programs to run.
+ */
+final class SettingsFiles implements EnvironmentPostProcessor, Ordered {
+  private static final String LOCATION = "spring.config.location";
+  private static final String IGNORED =
+      "%s in the working directory is ignored. If it is yours, start with"
+          + " --spring.config.import=%<s";
+
+  private final Log log;
+
+  SettingsFiles(DeferredLogFactory logs) {
+    this.log = logs.getLog(SettingsFiles.class);
+  }
+
+  @Override
+  public int getOrder() {
+    return ConfigDataEnvironmentPostProcessor.ORDER - 1;
+  }
+
+  @Override
+  public void postProcessEnvironment(
+      ConfigurableEnvironment environment, SpringApplication application) {
+    String named =
+        Stream.of(LOCATION, "spring.config.import", "spring.config.additional-location")
+            .map(setting -> environment.getProperty(setting, ""))
+            .collect(Collectors.joining(","));
+    Stream.of("application", "config/application")
+        .flatMap(name -> Stream.of(".yaml", ".yml", ".properties").map(name::concat))
+        .filter(name -> new File(name).exists() && !named.contains(name))
+        .map(IGNORED::formatted)
+        .forEach(log::warn);
+    environment
+        .getPropertySources()
+        .addLast(new MapPropertySource("grapevineSettings", Map.of(LOCATION, "classpath:/")));
+  }
+
+  /**
+   * Refuses files of other users before a setting has an effect. Beside a named file, Spring Boot
+   * also reads its variants for profiles, such as settings-default.yaml.
+   */
+  static final class OwnerCheck implements EnvironmentPostProcessor, Ordered {
+    @Override
+    public int getOrder() {
+      return ConfigDataEnvironmentPostProcessor.ORDER + 1;
+    }
+
+    @Override
+    public void postProcessEnvironment(
+        ConfigurableEnvironment environment, SpringApplication application) {
+      for (PropertySource<?> source : environment.getPropertySources()) {
+        if (source instanceof OriginTrackedMapPropertySource file) {
+          for (String name : file.getPropertyNames()) {
+            if (file.getOrigin(name) instanceof TextResourceOrigin text
+                && text.getResource() instanceof OriginTrackedResource tracked) {
+              check(tracked.getResource());
+              break;
+            }
+          }
+        }
+      }
+    }
+
+    private static void check(Resource resource) {
+      try {
+        if (resource instanceof FileSystemResource || resource instanceof FileUrlResource) {
+          PrivateFiles.requireTrusted(resource.getFile().toPath());
+        }
+      } catch (IOException unsafe) {
+        throw new StartupException(String.valueOf(unsafe.getMessage()), unsafe);
+      }
+    }
+  }
+}
