@@ -87,7 +87,7 @@ class ChaosIT {
 
   private static void awaitAcknowledgements(Clients clients) {
     await("acknowledgements")
-        .atMost(Duration.ofSeconds(60))
+        .atMost(HEALING_MAX)
         .until(() -> clients.acknowledged().size() == clients.asked());
   }
 

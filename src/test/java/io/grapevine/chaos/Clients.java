@@ -1,5 +1,6 @@
 package io.grapevine.chaos;
 
+import io.grapevine.limits.Comparables;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -21,8 +22,15 @@ import tools.jackson.databind.json.JsonMapper;
  * it is acknowledged, as a client does that must not lose its job.
  */
 final class Clients implements AutoCloseable {
-  private static final Duration ANSWER_MAX = Duration.ofSeconds(5);
-  private static final Duration PAUSE = Duration.ofMillis(250);
+  private static final Duration ANSWER_MAX = Duration.ofSeconds(30);
+
+  /** Shorter than some faults, so that jobs are sent again whose first request is still open. */
+  private static final Duration ACKNOWLEDGEMENT_MAX = Duration.ofSeconds(5);
+
+  private static final Duration PAUSE_MIN = Duration.ofMillis(250);
+
+  /** Hundreds of clients that retry at once would keep a restarted peer from answering any. */
+  private static final Duration PAUSE_MAX = Duration.ofSeconds(8);
 
   private final ClusterPeer requester;
   private final HttpClient http = HttpClient.newBuilder().connectTimeout(ANSWER_MAX).build();
@@ -96,10 +104,12 @@ final class Clients implements AutoCloseable {
         """
             .formatted(LoggedWork.TYPE, number, millis);
     try {
+      Duration pause = PAUSE_MIN;
       while (!giveUp && !acknowledged.containsKey(number)) {
         acknowledgement(number, body).ifPresent(id -> acknowledged.put(number, id));
         if (!acknowledged.containsKey(number)) {
-          TimeUnit.NANOSECONDS.sleep(PAUSE.toNanos());
+          TimeUnit.NANOSECONDS.sleep(pause.toNanos());
+          pause = Comparables.min(pause.multipliedBy(2), PAUSE_MAX);
         }
       }
     } catch (InterruptedException stopped) {
@@ -111,7 +121,7 @@ final class Clients implements AutoCloseable {
     try {
       HttpRequest request =
           HttpRequest.newBuilder(uri(requester, "/api/v1/jobs"))
-              .timeout(ANSWER_MAX)
+              .timeout(ACKNOWLEDGEMENT_MAX)
               .header("Content-Type", "application/json")
               .header("Idempotency-Key", "chaos-" + number)
               .POST(HttpRequest.BodyPublishers.ofString(body))

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One peer of the cluster: its directory, its relay, and its process while it has one. */
 final class ClusterPeer {
-  /** The fourteen peers of three clusters may start at once, on two processors. */
+  /** Six peers start at once, beside other tests, on two processors. */
   private static final Duration START_MAX = Duration.ofMinutes(3);
 
   /** A peer that dies so often before it serves will not serve. */

@@ -1,13 +1,9 @@
 package io.grapevine.chaos;
 
-import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.File;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,21 +29,18 @@ final class PeerCommand {
 
   private PeerCommand() {}
 
-  /** Renews jar and archive if a class has changed. Tests in other processes wait meanwhile. */
-  static synchronized void prepare() throws IOException {
+  /** Renews jar and archive if a class has changed. For one cluster at a time. */
+  static void prepare() throws IOException {
     Files.createDirectories(FOLDER);
-    try (FileChannel lock = FileChannel.open(FOLDER.resolve("lock"), CREATE, WRITE);
-        FileLock _ = lock.lock()) {
-      Map<String, Path> entries = new TreeMap<>();
-      collect(Path.of("target", "classes"), "", entries);
-      collect(Path.of("target", "test-classes"), "io/grapevine/chaos", entries);
-      // Bean definitions that the build has generated lack the work type of these tests.
-      entries.keySet().removeIf(name -> name.isEmpty() || name.matches(".*__.*[.]class"));
-      long archived = ARCHIVE.toFile().lastModified();
-      if (entries.values().stream().anyMatch(file -> file.toFile().lastModified() > archived)) {
-        pack(entries);
-        archive();
-      }
+    Map<String, Path> entries = new TreeMap<>();
+    collect(Path.of("target", "classes"), "", entries);
+    collect(Path.of("target", "test-classes"), "io/grapevine/chaos", entries);
+    // Bean definitions that the build has generated lack the work type of these tests.
+    entries.keySet().removeIf(name -> name.isEmpty() || name.matches(".*__.*[.]class"));
+    long archived = ARCHIVE.toFile().lastModified();
+    if (entries.values().stream().anyMatch(file -> file.toFile().lastModified() > archived)) {
+      pack(entries);
+      archive();
     }
   }
 

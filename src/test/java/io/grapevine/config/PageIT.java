@@ -23,7 +23,8 @@ import org.openqa.selenium.Keys;
  * -Dscreenshots.renew=true} it makes the pictures of the README anew.
  */
 class PageIT extends PageFixture {
-  private static final int MANY = 10_000;
+  /** With the jobs of the other tests, fewer than the 10 000 that a store in memory keeps. */
+  private static final int MANY = 9_900;
 
   @Test
   void jobOfTheFormShowsItsResult() {
@@ -274,7 +275,9 @@ class PageIT extends PageFixture {
     browser.see(HOSTILE + "=" + HOSTILE);
     browser.open(page("laptop") + "#/jobs/" + job);
     browser.see("<title>taken</title>" + HOSTILE);
-    assertThat(browser.script("return document.title")).isEqualTo("hostile – Grapevine");
+    await()
+        .atMost(PATIENCE)
+        .until(() -> browser.script("return document.title"), "hostile – Grapevine"::equals);
     browser.open(page("laptop") + "api/v1/jobs/" + job + "/result");
     assertThat(browser.script("return document.title")).isNotEqualTo("taken");
   }

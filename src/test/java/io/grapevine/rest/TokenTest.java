@@ -22,11 +22,15 @@ import java.time.Instant;
 import java.util.Date;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 
 /** Tokens of an OIDC issuer, which is down while the peer starts. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TokenTest extends RestTest {
   private static final String ECHO = "{\"type\":\"echo\",\"payload\":1}";
 
@@ -74,7 +78,9 @@ class TokenTest extends RestTest {
     exchange.close();
   }
 
+  /** Comes first, since the peer keeps the issuer's keys once it has them. */
   @Test
+  @Order(1)
   void tokenHasTheRightsOfItsScopes() throws Exception {
     up = false;
     HttpResponse<String> early = with(token(key, "grapevine", "openid submit", 60));
