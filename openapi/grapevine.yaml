@@ -35,7 +35,7 @@ paths:
       operationId: listJobs
       tags: [jobs]
       summary: List the jobs that were submitted to this peer
-      description: The newest first. All filters must match.
+      description: The newest first, and only those that the client may use. All filters must match.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/LabelFilter"
@@ -227,8 +227,9 @@ paths:
       tags: [jobs]
       summary: Show a job
       description: >-
-        Any peer answers. If the requester of the job cannot be reached and the job is over, the answer has only what
-        the outcome told all peers, and outcomeOnly is true.
+        Any peer answers. A job is for its submitter, its readers and the administrators of its peer. For other clients,
+        or if its requester cannot be reached, the answer has only what the outcome told all peers, and outcomeOnly is
+        true.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -305,9 +306,7 @@ paths:
       operationId: getJobPayload
       tags: [jobs]
       summary: Fetch the payload
-      description: >-
-        The bytes as they were submitted. Only the client that submitted the job gets them, and only from the peer that
-        stores the job. No client gets the payload of a live job.
+      description: The bytes as they were submitted.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -418,6 +417,7 @@ paths:
         - $ref: "#/components/parameters/BatchPriority"
         - $ref: "#/components/parameters/BatchRequirements"
         - $ref: "#/components/parameters/BatchWorker"
+        - $ref: "#/components/parameters/BatchReader"
       requestBody:
         content:
           application/json:
@@ -570,6 +570,7 @@ paths:
         - $ref: "#/components/parameters/BatchPriority"
         - $ref: "#/components/parameters/BatchRequirements"
         - $ref: "#/components/parameters/BatchWorker"
+        - $ref: "#/components/parameters/BatchReader"
       requestBody:
         content:
           application/json:
@@ -1039,7 +1040,7 @@ components:
       type: http
       description: >-
         A key of this peer, such as the one in data/access.key, or a token of its OIDC issuer. Each call
-        names the right that it needs: admin includes submit, and submit includes read.
+        names the right that it needs: each of metrics, read, submit and admin includes those before it.
       scheme: bearer
 
   parameters:
@@ -1058,6 +1059,11 @@ components:
       in: query
       description: Priority in the queue of the peer.
       schema: {type: string, enum: [HIGH, NORMAL, LOW]}
+    BatchReader:
+      name: reader
+      in: query
+      description: A further client that may read and cancel it, as for a job; may be repeated.
+      schema: {type: array, items: {type: string}}
     BatchRequirements:
       name: requirements
       in: query
@@ -1172,7 +1178,7 @@ components:
             status: 401
             detail: "Other machines can reach this peer, so calls need a key: Authorization: Bearer KEY."
     Forbidden:
-      description: "The call is not allowed: `right-missing`, `foreign-request`, `payload-private`."
+      description: "The call is not allowed: `right-missing`, `foreign-request`."
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
@@ -1180,7 +1186,7 @@ components:
             type: /problems/right-missing
             title: Right is missing
             status: 403
-            detail: "The key lacks the right that this call needs: read, submit or admin."
+            detail: "The key lacks the right that this call needs."
     BatchNotFound:
       description: "Batch not found: `batch-not-found`."
       content:
@@ -1441,6 +1447,9 @@ components:
         requesterName:
           type: string
           description: Name of the requester; null if unknown.
+        submitter:
+          type: string
+          description: Name of the client that submitted the batch.
         items:
           type: integer
           format: int32
@@ -1730,6 +1739,9 @@ components:
         requesterName:
           type: [string, "null"]
           description: Name of the requester; null if unknown.
+        submitter:
+          type: [string, "null"]
+          description: Name of the client that submitted the job; null if unknown.
         worker:
           type: [string, "null"]
           description: Worker of the latest attempt.
@@ -1760,6 +1772,10 @@ components:
         workers:
           type: array
           description: The only workers that may run it; empty for any.
+          items: {type: string}
+        readers:
+          type: array
+          description: Further clients that may read and cancel it. Those of other peers end in @ and a peer id.
           items: {type: string}
         queuedFor:
           type: [string, "null"]
@@ -1794,12 +1810,12 @@ components:
         outcomeOnly:
           type: boolean
           description: >-
-            True if the requester cannot be reached. Then the answer has only what the outcome told all peers;
-            everything else is null or empty.
+            True if the job is that of another client, or its requester cannot be reached. Then the answer has only what
+            the outcome told all peers; everything else is null or empty.
       required:
         [attemptTimeout, attempts, bids, delivery, failure, finishedAt, hedged, id, labels, maxAttempts, outcomeOnly,
-        policy, priority, progress, queuedFor, refusals, requester, requesterName, requirements, result, status,
-        submittedAt, timeout, type, waitsFor, worker, workerName, workers]
+        policy, priority, progress, queuedFor, readers, refusals, requester, requesterName, requirements, result,
+        status, submittedAt, submitter, timeout, type, waitsFor, worker, workerName, workers]
 
     JobEvent:
       type: object
@@ -1968,6 +1984,15 @@ components:
           items: {type: string, x-errorMessage: "must be a peer id, as in /api/v1/workers"}
           maxItems: 64
           x-errorMessage: {type: must be a list of peer ids, maxItems: must have at most 64 peer ids}
+        readers:
+          type: [array, "null"]
+          description: >-
+            Further clients that may read and cancel the job: the name of a key of this peer, or oidc: and a subject.
+            For a client of another machine add @ and the name or peer id of that machine; after a subject only the id.
+          examples: [[alice, bob@nas]]
+          items: {type: string, x-errorMessage: "must be the name of a client, such as alice or bob@nas"}
+          maxItems: 16
+          x-errorMessage: {type: must be a list of clients, maxItems: must have at most 16 clients}
       required: [payload, type]
       x-errorMessage:
         type: must be an object
@@ -2276,8 +2301,8 @@ components:
           example: admin
         rights:
           type: array
-          description: Any of read, submit and admin.
-          example: [read, submit]
+          description: Any of metrics, read, submit and admin.
+          example: [metrics, read, submit]
           items: {type: string}
       required: [name, rights]
 

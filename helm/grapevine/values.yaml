@@ -68,7 +68,7 @@ storage:
 
 # Name of a secret with three keys:
 #   access-key   full access over HTTP
-#   metrics-key  reading only, for Prometheus
+#   metrics-key  meters only, for Prometheus
 #   swarm.key    the private network of the peers, in libp2p's format; the same for releases that work together
 # Empty: the chart makes the secret. Tools that only render the chart, such as Argo CD, need a name here, or they make new keys each time.
 existingSecret: ""

@@ -10,7 +10,7 @@ metadata:
 data:
   # Full access over HTTP.
   access-key: {{ get $kept "access-key" | default (randAlphaNum 32 | b64enc) }}
-  # Reading only, for Prometheus.
+  # Meters only, for Prometheus.
   metrics-key: {{ get $kept "metrics-key" | default (randAlphaNum 32 | b64enc) }}
   # The private network of the peers, in libp2p's format.
   swarm.key: {{ get $kept "swarm.key" | default (printf "/key/swarm/psk/1.0.0/\n/base16/\n%s\n" (randAlphaNum 64 | sha256sum) | b64enc) }}

@@ -66,6 +66,8 @@ spec:
                 secretKeyRef:
                   name: {{ include "grapevine.secret" . }}
                   key: access-key
+            - name: GRAPEVINE_ACCESS_KEYS_METRICS_RIGHT
+              value: metrics
             - name: GRAPEVINE_ACCESS_KEYS_METRICS_KEY
               valueFrom:
                 secretKeyRef:

@@ -86,7 +86,7 @@ management:
       # Where no key is needed every client may read.
       show-details: when-authorized
       show-components: when-authorized
-      roles: read
+      roles: metrics
       group:
         liveness:
           include: livenessState

@@ -1,4 +1,4 @@
-// Names of jobs. Every reader gets the list of jobs, so the list tells nothing of their payloads. The page asks for the
+// Names of jobs. The list of jobs has no payloads. The page asks for the
 // beginning of each payload that it shows, and gets those of its own client.
 
 import { getText } from './api.js';

@@ -142,7 +142,7 @@ function summary(job) {
       job.status !== 'CANCELLED' && h('span', { class: 'advice' },
         job.failure.retryable ? 'The same job may succeed later.' : 'The same job would fail again.')),
     job.outcomeOnly && h('p', { class: 'note warn' }, machine(job.requester, job.requesterName),
-      ' accepted the job and cannot be reached. The outcome told all machines this much.'),
+      ' accepted the job. It cannot be reached, or the job is that of another client. The outcome told all machines this much.'),
   ];
 }
 
@@ -155,7 +155,7 @@ function withNames(text, job) {
 function settings(job) {
   return facts([
     ['Id', h('code', null, job.id)],
-    ['Submitted', [age(job.submittedAt), ' to ', machine(job.requester, job.requesterName)]],
+    ['Submitted', [age(job.submittedAt), job.submitter ? ` by ${job.submitter}` : '', ' to ', machine(job.requester, job.requesterName)]],
     ['Time limit', job.timeout && span(milliseconds(job.timeout))],
     ['Limit for an attempt', job.attemptTimeout && span(milliseconds(job.attemptTimeout))],
     ['Attempts', job.maxAttempts && `${job.attempts?.length ?? 0} of at most ${job.maxAttempts}`],

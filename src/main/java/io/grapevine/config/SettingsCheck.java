@@ -1,18 +1,19 @@
 package io.grapevine.config;
 
-import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.NetworkRange;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.work.web.AllowedTarget;
+import io.grapevine.worker.AllowedRequester;
 import jakarta.validation.Validation;
 import jakarta.validation.Validator;
 import jakarta.validation.constraints.AssertTrue;
 import jakarta.validation.valueextraction.ExtractedValue;
 import jakarta.validation.valueextraction.UnwrapByDefault;
 import jakarta.validation.valueextraction.ValueExtractor;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -242,6 +243,7 @@ final class SettingsCheck
   private static void addConverters(ConverterRegistry registry) {
     addConverter(registry, Multiaddr.class, Multiaddr::parse);
     addConverter(registry, PeerId.class, PeerId::parse);
+    addConverter(registry, AllowedRequester.class, AllowedRequester::parse);
     addConverter(registry, NetworkRange.class, NetworkRange::parse);
     addConverter(registry, AllowedTarget.class, AllowedTarget::parse);
   }
@@ -254,14 +256,14 @@ final class SettingsCheck
         text -> {
           try {
             return parser.parse(text.strip());
-          } catch (MalformedException malformed) {
+          } catch (IOException malformed) {
             throw new IllegalArgumentException(malformed.getMessage(), malformed);
           }
         });
   }
 
   private interface Parser<T> {
-    T parse(String text) throws MalformedException;
+    T parse(String text) throws IOException;
   }
 
   /** Lets constraints for numbers check a size in bytes. */

@@ -2,8 +2,8 @@ package io.grapevine.config;
 
 import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.runner.Availability;
+import io.grapevine.worker.AllowedRequester;
 import io.grapevine.worker.ResultSpill;
 import io.grapevine.worker.WorkerConfig;
 import jakarta.validation.constraints.Max;
@@ -37,7 +37,8 @@ import org.springframework.util.unit.DataSize;
  *     fetches them
  * @param resultsDiskMax disk space for results that were not fetched; the oldest are removed first;
  *     0 means that they are kept in memory only
- * @param allowedRequesters the only peer ids that may send work here; empty means all
+ * @param allowedRequesters the only peers that may send work here, each as its id, or as {@code
+ *     client@id} for one of its clients; empty means all
  * @param hours time of the day in which this machine accepts jobs, such as 22:00-07:00; without it,
  *     the whole day
  * @param onlyWhenIdle whether this machine accepts jobs only while no other program uses more than
@@ -54,7 +55,7 @@ public record WorkerProperties(
     @DurationMin(millis = 1) @DefaultValue("10m") Duration resultRetention,
     @PositiveOrZero @DefaultValue("256KB") DataSize resultMemoryMax,
     @PositiveOrZero @DefaultValue("1GB") DataSize resultsDiskMax,
-    @DefaultValue Set<PeerId> allowedRequesters,
+    @DefaultValue Set<AllowedRequester> allowedRequesters,
     @Pattern(
             regexp = "|([01]\\d|2[0-3]):[0-5]\\d-(([01]\\d|2[0-3]):[0-5]\\d|24:00)",
             message = "must be a time of the day such as 22:00-07:00")

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param before only jobs older than this one: where the previous page ended
  * @param limit most jobs in the page, 1 to 1 000
  * @param scope which kind of job
+ * @param caller only jobs that this client may use
  */
 public record JobQuery(
     @Nullable JobStatus status,
@@ -29,7 +30,8 @@ public record JobQuery(
     @Nullable Instant submittedBefore,
     @Nullable JobId before,
     int limit,
-    Scope scope) {
+    Scope scope,
+    Caller caller) {
   /** The kind of jobs in a page. */
   public sealed interface Scope {
     /** Single jobs. */
@@ -44,7 +46,8 @@ public record JobQuery(
 
   /** All jobs of one kind that are older than the given one. */
   public static JobQuery of(Scope scope, @Nullable JobId before, int limit) {
-    return new JobQuery(null, null, Map.of(), null, null, null, before, limit, scope);
+    return new JobQuery(
+        null, null, Map.of(), null, null, null, before, limit, scope, Caller.ADMINISTRATOR);
   }
 
   /** Copies the labels. */
@@ -55,6 +58,7 @@ public record JobQuery(
   /** Whether a job meets the conditions. */
   public boolean matches(Job job) {
     return isInScope(job.spec())
+        && caller.mayUse(job.spec())
         && (status == null || status == job.status())
         && (type == null || type.equals(job.spec().type()))
         && (worker == null || Objects.equals(worker, job.worker()))

@@ -1,5 +1,8 @@
 package io.grapevine.coordination;
 
+import static java.util.Objects.requireNonNullElse;
+
+import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JobOptions;
@@ -65,6 +68,9 @@ public record JobRequest(
       out.writeBoolean(options.hedged());
       for (PeerId worker : options.workers()) {
         out.writeUTF(worker.toString());
+      }
+      for (Client reader : requireNonNullElse(options.readers(), List.<Client>of())) {
+        out.writeUTF("reader " + reader);
       }
     } catch (IOException impossible) {
       throw new UncheckedIOException("memory does not fail to be written", impossible);

@@ -10,8 +10,8 @@ import io.grapevine.job.Usage;
 import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -37,14 +37,12 @@ public interface JobRunner extends AutoCloseable {
 
   /**
    * Starts the handler. Exactly one of {@code completed} and {@code failed} follows, on another
-   * thread, and nothing after it.
+   * thread, and nothing after it. After its limit the run fails, and another worker may try. That
+   * failure is reported when the handler has returned or a grace period is over.
    *
-   * @param limit after which the handler is interrupted and the run fails; another worker may try.
-   *     The failure is reported when the handler has returned or a grace period is over
    * @throws IllegalStateException if this assignment runs already
    */
-  void start(
-      Assignment assignment, WorkType type, Content payload, Duration limit, RunListener listener);
+  void start(StartRun run, RunListener listener);
 
   /**
    * Interrupts the handler of a run, if the run is not over. Its progress and result are dropped

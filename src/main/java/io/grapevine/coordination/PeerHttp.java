@@ -1,11 +1,16 @@
 package io.grapevine.coordination;
 
+import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Port: HTTP between peers over their own network, so that any peer can answer for any job. Peers
@@ -14,6 +19,35 @@ import java.util.Map;
 public interface PeerHttp {
   /** Header that names the peer that made a call. The peer that serves the call sets it. */
   String CALLER = "Grapevine-Caller";
+
+  /** Header with the name that the client of a call has at the calling peer. */
+  String CLIENT = "Grapevine-Client";
+
+  /**
+   * Header with proofs that the client has a key of the called peer, separated by commas. The
+   * response has it too if one of them holds.
+   */
+  String PROOF = "Grapevine-Proof";
+
+  /** The headers of a client that reach the called peer. Its key is not among them. */
+  List<String> CLIENT_HEADERS =
+      List.of("Accept", "Range", "If-Range", "If-Match", "If-None-Match", "Last-Event-ID");
+
+  /** The calls that peers serve; the first group is the id. */
+  Pattern CALLS =
+      Pattern.compile(
+          "(?:GET|HEAD|POST(?=.*/cancel$)) /api/v1/(?:jobs|batches)/([0-9A-Fa-f-]{36})"
+              + "(?:/[a-z]+)?");
+
+  /**
+   * The job or batch that a call is about; empty if peers do not serve the call.
+   *
+   * @param path below the context path, without the query
+   */
+  static Optional<JobId> jobOf(String method, String path) {
+    Matcher call = CALLS.matcher(method + " " + path);
+    return call.matches() ? JobId.parse(call.group(1)) : Optional.empty();
+  }
 
   /**
    * Calls the HTTP API of another peer.
@@ -28,7 +62,7 @@ public interface PeerHttp {
 
   /**
    * Lets other peers call the HTTP API of this one from now on. A peer of a network that is open to
-   * all ignores this, since a stranger could read and cancel all jobs.
+   * all ignores this, since strangers are members there.
    *
    * @param socket Unix domain socket where the API listens
    * @param contextPath below which it is; empty for none

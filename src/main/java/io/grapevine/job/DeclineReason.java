@@ -11,5 +11,7 @@ public enum DeclineReason {
   /** The attempt ran here before and its result is gone; it does not run twice. */
   ALREADY_ENDED,
   /** The award does not match the offer, or the payload does not match the award. */
-  INVALID
+  INVALID,
+  /** It does no jobs of this submitter. */
+  NOT_ALLOWED
 }

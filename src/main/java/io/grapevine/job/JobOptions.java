@@ -3,6 +3,7 @@ package io.grapevine.job;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param hedged whether a second attempt may start if the first one takes unusually long; the first
  *     result wins
  * @param workers the only ones that may have the job, in the order of their ids; empty for any
+ * @param readers clients that may use the job besides its submitter; absent for none
  */
 public record JobOptions(
     @Nullable Duration timeout,
@@ -37,7 +39,8 @@ public record JobOptions(
     Priority priority,
     @Nullable Duration attemptTimeout,
     boolean hedged,
-    Set<PeerId> workers) {
+    Set<PeerId> workers,
+    @Nullable List<Client> readers) {
   /** Most workers that can be named. */
   public static final int WORKERS_MAX = 64;
 
@@ -61,6 +64,7 @@ public record JobOptions(
     }
     labels = labels.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(labels));
     workers = workers.isEmpty() ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(workers));
+    readers = readers == null || readers.isEmpty() ? null : readers.stream().distinct().toList();
   }
 
   /** Whether this worker may have the job. */
@@ -85,7 +89,8 @@ public record JobOptions(
         .priority(priority)
         .attemptTimeout(attemptTimeout)
         .hedged(hedged)
-        .workers(workers);
+        .workers(workers)
+        .readers(readers);
   }
 
   /** Sets options by name, so that a caller names only those that it cares about. */
@@ -100,6 +105,7 @@ public record JobOptions(
     private @Nullable Duration attemptTimeout;
     private boolean hedged;
     private Set<PeerId> workers = Set.of();
+    private @Nullable List<Client> readers;
 
     private Builder() {}
 
@@ -153,6 +159,11 @@ public record JobOptions(
       return this;
     }
 
+    public Builder readers(@Nullable List<Client> readers) {
+      this.readers = readers;
+      return this;
+    }
+
     /** The options; throws as their constructor does. */
     public JobOptions build() {
       return new JobOptions(
@@ -165,7 +176,8 @@ public record JobOptions(
           priority,
           attemptTimeout,
           hedged,
-          workers);
+          workers,
+          readers);
     }
   }
 }

@@ -49,14 +49,14 @@ final class HttpTunnel implements PeerHttp {
 
   private static final String END_OF_HEAD = "\r\n\r\n";
 
-  /** The calls about one job or batch that take no body. */
-  private static final Pattern REQUEST =
+  /** Method, path and query. */
+  private static final Pattern REQUEST_LINE =
+      Pattern.compile("([A-Z]+) ([!->@-~]+)((?:\\?[!-~]*)?) HTTP/1\\.1");
+
+  /** No other header is passed on: no key, none that announces a body, none that names a peer. */
+  private static final Pattern HEADER =
       Pattern.compile(
-          "((?:GET|HEAD|POST(?= [^ ?]+/cancel[ ?])) )"
-              + "(/api/v1/(?:jobs|batches)/"
-              + "[0-9A-Fa-f-]{36}(?:/[a-z]+)?(?:\\?[!-~]*)?"
-              + " HTTP/1\\.1\r\n)(.*)",
-          Pattern.DOTALL);
+          "(?i:%s|%s|%s):[ -~]*".formatted(CLIENT, PROOF, String.join("|", CLIENT_HEADERS)));
 
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(5);
 
@@ -176,16 +176,19 @@ final class HttpTunnel implements PeerHttp {
    * @throws MalformedException if the peer may not make this request
    */
   static String admitted(String head, String contextPath, PeerId peer) throws MalformedException {
-    Matcher request = REQUEST.matcher(head);
-    if (!request.matches()) {
+    List<String> lines = List.of(head.split("\r\n", -1));
+    Matcher call = REQUEST_LINE.matcher(lines.getFirst());
+    if (!call.matches() || PeerHttp.jobOf(call.group(1), call.group(2)).isEmpty()) {
       throw new MalformedException("this HTTP request may not be forwarded");
     }
-    // The first header of a name counts, so the peer cannot claim to be another one.
-    return request.group(1)
-        + contextPath
-        + request.group(2)
-        + "%s: %s\r\n".formatted(CALLER, peer)
-        + request.group(3);
+    StringBuilder request =
+        new StringBuilder(call.group(1) + " " + contextPath + call.group(2) + call.group(3))
+            .append(" HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n")
+            .append("%s: %s\r\n".formatted(CALLER, peer));
+    lines.stream()
+        .filter(HEADER.asMatchPredicate())
+        .forEach(header -> request.append(header).append("\r\n"));
+    return request.append("\r\n").toString();
   }
 
   /** Flushes every piece, since events come slowly. */

@@ -10,6 +10,7 @@ import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.network.wire.ReceiptCodec;
+import io.grapevine.network.wire.SignedSubmitter;
 import io.grapevine.network.wire.WireFields;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
@@ -77,6 +78,10 @@ final class IncomingAttempt {
       channel.awaitEnd(WorkChannel.END_LIMIT);
       return null;
     }
+    SignedSubmitter submitter = award.submitter();
+    if (submitter != null) {
+      submitter.check(assignment.requester(), award);
+    }
     report(
         new WorkerEvent.AwardReceived(
             assignment,
@@ -85,7 +90,8 @@ final class IncomingAttempt {
             award.payloadSize(),
             award.payloadDigest(),
             award.timeLeft(),
-            award.lease()));
+            award.lease(),
+            submitter == null ? null : submitter.name()));
     try {
       Duration silenceMax = award.timeLeft().plus(GRACE);
       WorkMessage message = channel.read(silenceMax);

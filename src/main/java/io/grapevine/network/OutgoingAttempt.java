@@ -5,6 +5,7 @@ import static io.grapevine.network.wire.WireFields.require;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Bytes;
+import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JobSpec;
@@ -14,6 +15,7 @@ import io.grapevine.job.Receipt;
 import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.network.wire.ReceiptCodec;
+import io.grapevine.network.wire.SignedSubmitter;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
@@ -82,7 +84,7 @@ final class OutgoingAttempt {
   // From the loop thread
 
   /**
-   * Sends the award on an open channel.
+   * Sends the award on an open channel. Another thread signs it.
    *
    * @return false if the attempt has ended meanwhile
    */
@@ -91,20 +93,29 @@ final class OutgoingAttempt {
       return false;
     }
     channel = open;
-    open.send(
-        new WorkMessage.Award(
-            award.attempt(),
-            award.reservation(),
-            job.type(),
-            job.payload().size(),
-            job.payload().digest(),
-            digestKey,
-            award.timeLeft(),
-            award.lease(),
-            job.isLive(),
-            award.waiting()));
+    open.sendLater(() -> new WorkChannel.Parcel(signedAward(), null, false));
     sendPayload();
     return true;
+  }
+
+  private WorkMessage.Award signedAward() {
+    String client = job.client();
+    Digest payloadDigest = job.payload().digest();
+    return new WorkMessage.Award(
+        award.attempt(),
+        award.reservation(),
+        job.type(),
+        job.payload().size(),
+        payloadDigest,
+        digestKey,
+        award.timeLeft(),
+        award.lease(),
+        job.isLive(),
+        award.waiting(),
+        client == null || !Client.isName(client)
+            ? null
+            : SignedSubmitter.sign(
+                context.host().keyPair(), job.id(), job.type(), payloadDigest, client));
   }
 
   /** Sends the payload after the award. */

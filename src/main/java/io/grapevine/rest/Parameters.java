@@ -3,6 +3,7 @@ package io.grapevine.rest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.Client;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
@@ -51,8 +52,8 @@ public final class Parameters {
     return ProblemException.of(
         type,
         JobId.parse(id).isPresent()
-            ? ("No reachable peer has %s %s. It ended longer ago than jobs are kept, or the peer"
-                    + " that accepted it is off.")
+            ? ("No reachable peer has %s %s for this client. It belongs to another client, it ended"
+                    + " longer ago than jobs are kept, or the peer that accepted it is off.")
                 .formatted(what, id)
             : "The id of a %s is a UUID. Take it from the answer to the submission."
                 .formatted(what));
@@ -174,9 +175,7 @@ public final class Parameters {
   public static String client(HttpServletRequest request, String header) {
     String proven = request.getRemoteUser();
     if (proven != null && !proven.equals(Access.EVERYONE)) {
-      return proven.length() <= CLIENT_LENGTH_MAX
-          ? proven
-          : Digest.of(proven.getBytes(UTF_8)).hex();
+      return Client.isName(proven) ? proven : Digest.of(proven.getBytes(UTF_8)).hex();
     }
     String name = header.isEmpty() ? null : request.getHeader(header);
     return name == null ? request.getRemoteAddr() : printable(header, name, CLIENT_LENGTH_MAX);

@@ -160,7 +160,7 @@ final class ActiveBatch {
                 .maxAttempts(1)
                 .build(),
             id(),
-            null);
+            spec.client());
     open.put(share.id(), new OpenShare(items, now));
     return share;
   }

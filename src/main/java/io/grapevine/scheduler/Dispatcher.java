@@ -236,17 +236,24 @@ final class Dispatcher {
 
   // Questions
 
-  /** Why workers cannot do a job. A bid for smaller payloads counts as a refusal. */
+  /** Why workers cannot do a job. A bid for smaller payloads or other clients is a refusal, too. */
   List<Refusal> refusals(JobSpec job, Instant now) {
     return Stream.concat(
-            present(job, now).filter(one -> !one.accepts(job)).map(one -> tooLarge(job, one)),
+            present(job, now).filter(one -> !one.accepts(job)).map(one -> refusal(job, one)),
             offers.refusals(Kind.of(job)).stream()
                 .filter(one -> job.options().accepts(one.worker())))
         .limit(Job.BIDS_MAX)
         .toList();
   }
 
-  private static Refusal tooLarge(JobSpec job, KnownWorker worker) {
+  private static Refusal refusal(JobSpec job, KnownWorker worker) {
+    if (!worker.isAllowed(job)) {
+      return new Refusal(
+          0,
+          worker.id(),
+          RefusalReason.NOT_ALLOWED,
+          "this client is not allowed to send work here");
+    }
     String detail =
         "the payload has %d bytes, and grapevine.worker.payload-size-max allows %d"
             .formatted(job.payload().size(), worker.payloadSizeMax());
@@ -282,7 +289,8 @@ final class Dispatcher {
     } else if (!queue.mayStart(job.id())) {
       cause = Cause.REQUESTER_FULL;
     } else if (able.isEmpty()) {
-      cause = present(job, now).findAny().isEmpty() ? Cause.NO_WORKER : Cause.TOO_LARGE;
+      cause =
+          present(job, now).anyMatch(one -> one.isAllowed(job)) ? Cause.TOO_LARGE : Cause.NO_WORKER;
     } else if (busy.isEmpty()) {
       cause = Cause.TURN;
     } else {

@@ -451,6 +451,9 @@ final class JobAttempts implements WaitingJob {
       return;
     }
     pool.worker(declined.attempt().worker()).forgetSlots();
+    if (reason == DeclineReason.NOT_ALLOWED) {
+      pool.worker(declined.attempt().worker()).refusedClientOf(spec);
+    }
     boolean isStartPossible =
         switch (declined) {
           case Dialing _ -> reason == DeclineReason.ALREADY_ENDED;

@@ -11,15 +11,18 @@ import io.grapevine.job.Offer;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.ScoredBid;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.BoundedMap;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +56,8 @@ final class KnownWorker {
   /** The part of a job by which a result may be late and still counts as in time. */
   private static final double DOUBT = 0.25;
 
+  private static final int REFUSED_CLIENTS_MAX = 1_000;
+
   private final PeerId id;
   private final Deque<Slot> slots = new ArrayDeque<>();
   private final Map<AttemptId, Run> running = new LinkedHashMap<>();
@@ -61,6 +66,10 @@ final class KnownWorker {
   private final Deque<Run> latest = new ArrayDeque<>();
 
   private final Speed speed = new Speed();
+
+  /** Clients whose jobs it has declined as not allowed. */
+  private final Set<String> refusedClients =
+      Collections.newSetFromMap(new BoundedMap<>(REFUSED_CLIENTS_MAX));
 
   /** Slots that the worker would grant if it were asked, those in use included. */
   private int obtainable;
@@ -103,6 +112,18 @@ final class KnownWorker {
   void absent() {
     heardAt = Instant.MIN;
     forgetSlots();
+    refusedClients.clear(); // It may come back with other settings.
+  }
+
+  /** The worker does no jobs of this job's client. */
+  void refusedClientOf(JobSpec job) {
+    refusedClients.add(Objects.toString(job.client(), ""));
+  }
+
+  /** Whether the job may go to this worker, as far as both sides have said. */
+  boolean isAllowed(JobSpec job) {
+    return job.options().accepts(id)
+        && !refusedClients.contains(Objects.toString(job.client(), ""));
   }
 
   void received(Bid bid, Instant now) {
@@ -143,7 +164,7 @@ final class KnownWorker {
 
   /** The size of a batch does not count, since a worker gets only shares of it. */
   boolean accepts(JobSpec job) {
-    return job.options().accepts(id) && (job.payload().size() <= payloadSizeMax || job.isBatch());
+    return isAllowed(job) && (job.payload().size() <= payloadSizeMax || job.isBatch());
   }
 
   /** Whether it has answered lately or has a job, so that it makes sense to wait for it. */

@@ -578,7 +578,7 @@ public final class Scheduler {
     public boolean mayStartAt(KnownWorker worker, Instant now) {
       return !effects.isBehind()
           && batch.ready() > 0
-          && spec.options().accepts(worker.id())
+          && worker.isAllowed(spec)
           && !(hasTried(worker.id()) && isAnotherPresent(worker, now))
           && !hasDeclined(worker.id());
     }
@@ -598,7 +598,7 @@ public final class Scheduler {
 
     private boolean isAnotherPresent(KnownWorker worker, Instant now) {
       return dispatcher.pool(Kind.of(spec)).workers().stream()
-          .filter(other -> other != worker && spec.options().accepts(other.id()))
+          .filter(other -> other != worker && other.isAllowed(spec))
           .anyMatch(other -> other.isPresent(now) && !other.isResting(now));
     }
 

@@ -1,6 +1,7 @@
 package io.grapevine.work;
 
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.TraceParent;
 import java.io.OutputStream;
@@ -17,6 +18,14 @@ public interface JobContext {
 
   /** The payload as the client sent it. */
   Content payload();
+
+  /**
+   * The client that submitted the job, with the peer that accepted it and signed the name. Decide
+   * by both, since each peer names its own clients. Empty if that peer names none.
+   */
+  default Optional<Client> submitter() {
+    return Optional.empty();
+  }
 
   /** Time until the run is stopped, never negative. */
   Duration timeLeft();

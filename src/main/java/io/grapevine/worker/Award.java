@@ -3,11 +3,13 @@ package io.grapevine.worker;
 import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 
+import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import io.grapevine.job.WorkType;
 import java.time.Duration;
 import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An accepted award, with its durations limited to what is reasonable.
@@ -16,9 +18,15 @@ import java.time.Instant;
  * @param payloadDigest the digest that the payload must have
  * @param lease how long the requester waits for a sign of life
  * @param endsAt the job's deadline
+ * @param submitter absent if the requester names none
  */
 record Award(
-    Reservation bid, long payloadSize, Digest payloadDigest, Duration lease, Instant endsAt) {
+    Reservation bid,
+    long payloadSize,
+    Digest payloadDigest,
+    Duration lease,
+    Instant endsAt,
+    @Nullable Client submitter) {
   /** A shorter lease would need too many heartbeats. */
   static final Duration LEASE_MIN = Duration.ofMillis(100);
 
@@ -36,7 +44,10 @@ record Award(
         event.payloadSize(),
         event.payloadDigest(),
         max(LEASE_MIN, min(event.lease(), LEASE_MAX)),
-        now.plus(max(Duration.ZERO, min(event.timeLeft(), TIME_LEFT_MAX))));
+        now.plus(max(Duration.ZERO, min(event.timeLeft(), TIME_LEFT_MAX))),
+        event.submitter() == null
+            ? null
+            : new Client(event.submitter(), event.assignment().requester()));
   }
 
   WorkType type() {

@@ -173,6 +173,9 @@ public final class Worker {
         || event.payloadSize() > context.config.payloadSizeMax()
         || !event.timeLeft().isPositive()) {
       context.decline(assignment, DeclineReason.INVALID, "the award does not match the bid");
+    } else if (!context.config.allows(assignment.requester(), event.submitter())) {
+      context.decline(
+          assignment, DeclineReason.NOT_ALLOWED, "this client is not allowed to send work here");
     } else if (bidder.award(bid.get(), event.waiting())) {
       accept(assignment, Award.of(event, bid.get(), context.now()));
     } else {
@@ -238,7 +241,8 @@ public final class Worker {
     int items = ShareFormat.isShare(payload) ? ShareFormat.count(payload) : 1;
     live.put(assignment, new Running(award, now, items, true, heartbeatAt, progressAt, null));
     Duration limit = Duration.between(now, award.endsAt());
-    context.emit(new WorkerEffect.StartRun(assignment, award.type(), payload, limit));
+    context.emit(
+        new WorkerEffect.StartRun(assignment, award.type(), payload, limit, award.submitter()));
   }
 
   // Handler

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Settings of a worker.
@@ -18,7 +19,7 @@ import java.util.TreeMap;
  * @param payloadSizeMax largest payload, in bytes
  * @param resultRetention how long a result is kept that is not acknowledged
  * @param resultsMax number of such results; the oldest is removed first
- * @param allowedRequesters the only peers that may send work; empty for all
+ * @param allowedRequesters the only peers and clients that may send work; empty for all
  * @param attributes attributes that clients can require
  * @param spill when such results are moved to disk
  */
@@ -29,7 +30,7 @@ public record WorkerConfig(
     long payloadSizeMax,
     Duration resultRetention,
     int resultsMax,
-    Set<PeerId> allowedRequesters,
+    Set<AllowedRequester> allowedRequesters,
     Attributes attributes,
     ResultSpill spill) {
 
@@ -39,7 +40,16 @@ public record WorkerConfig(
     allowedRequesters = Set.copyOf(allowedRequesters);
   }
 
+  /** Whether any client of this peer may send work. Offers name no client. */
   boolean allowsRequester(PeerId requester) {
-    return allowedRequesters.isEmpty() || allowedRequesters.contains(requester);
+    return allowedRequesters.isEmpty()
+        || allowedRequesters.stream().anyMatch(allowed -> allowed.peer().equals(requester));
+  }
+
+  /** Whether this client may send work; the submitter is absent if the award names none. */
+  boolean allows(PeerId requester, @Nullable String submitter) {
+    return allowedRequesters.isEmpty()
+        || allowedRequesters.contains(new AllowedRequester(requester, null))
+        || allowedRequesters.contains(new AllowedRequester(requester, submitter));
   }
 }

@@ -1,6 +1,7 @@
 package io.grapevine.worker;
 
 import io.grapevine.job.Bid;
+import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Failure;
@@ -35,8 +36,14 @@ public sealed interface WorkerEffect {
    * Start the handler.
    *
    * @param limit longest run time; the handler is interrupted then
+   * @param submitter absent if the requester names none
    */
-  record StartRun(Assignment assignment, WorkType type, Content payload, Duration limit)
+  record StartRun(
+      Assignment assignment,
+      WorkType type,
+      Content payload,
+      Duration limit,
+      @Nullable Client submitter)
       implements WorkerEffect {}
 
   /** Interrupt the handler; its result is ignored. */

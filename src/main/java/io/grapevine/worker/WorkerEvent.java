@@ -12,6 +12,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An event for a {@link Worker}. The identity of a requester is proven by the stream or by the
@@ -38,6 +39,7 @@ public sealed interface WorkerEvent {
    * @param waiting jobs that wait at the requester for further slots of this kind
    * @param timeLeft for the whole job, from receipt
    * @param lease how long the requester waits for a sign of life
+   * @param submitter name of the client, as the requester signed it; absent if it names none
    */
   record AwardReceived(
       Assignment assignment,
@@ -46,7 +48,8 @@ public sealed interface WorkerEvent {
       long payloadSize,
       Digest payloadDigest,
       Duration timeLeft,
-      Duration lease)
+      Duration lease,
+      @Nullable String submitter)
       implements WorkerEvent {}
 
   /** Part of the payload of a confirmed award has come. */

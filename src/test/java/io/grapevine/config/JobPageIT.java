@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import io.grapevine.coordination.PeerHttp;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -207,26 +206,16 @@ class JobPageIT extends PageFixture {
   }
 
   @Test
-  void inputIsHiddenFromOtherMembers() throws IOException {
+  void inputIsShownAtAnotherPeerToo() {
     JobId job = submit("transcribe");
-    browser.open(page("laptop") + "#/jobs/" + job);
-    browser.see("\"file\": \"episode-12.mp3\"");
 
     browser.open(page("studio") + "#/jobs/" + job);
 
-    browser.see("and only at laptop");
-    assertThat(browser.text()).doesNotContain("episode-12", "Run again");
-    Map<String, String> forged = Map.of("X-Client-Id", String.valueOf(shownJob().client()));
-    PeerHttp member = peer("studio").getBean(PeerHttp.class);
-    try (PeerHttp.Response answer =
-        member.call(
-            laptop().peerId(), "GET", "/api/v1/jobs/" + job + "/payload", forged, PATIENCE)) {
-      assertThat(answer.status()).isEqualTo(403);
-    }
+    browser.see("\"file\": \"episode-12.mp3\"");
   }
 
   @Test
-  void modelAnswerIsShownAsItIsWrittenAndItsPromptIsPrivate() {
+  void modelAnswerIsShownAsItIsWritten() {
     gate = new CountDownLatch(1);
     openForm("inference");
 
@@ -238,8 +227,7 @@ class JobPageIT extends PageFixture {
     browser.see("gpu-box wrote");
     browser.see("Prune in winter, not in May.");
     openLiveJob();
-    browser.see("The input of a live job");
-    assertThat(browser.text()).contains("inference: tiny").doesNotContain("Hello!");
+    browser.see("Hello!");
     assertThat(shownJob().payload().bytes().array()).asString(UTF_8).contains("\"stream\":true");
   }
 

@@ -158,9 +158,9 @@ class PageListsIT extends PageFixture {
   }
 
   @Test
-  void searchFindsNamesButNotThePayloadsOfOtherClients() throws Exception {
+  void searchFindsWordsOfThePayload() throws Exception {
     String job = "{'type':'echo','payload':{'file':'M\\u00fcller.mp3'},'labels':{'by':'%s'}}";
-    post("laptop", "jobs", job.formatted("stranger"), "X-Client-Id", "stranger");
+    post("laptop", "jobs", job.formatted("stranger").replace("ller", "nster"));
     post("laptop", "jobs", job.formatted("me"));
     browser.open(page("laptop") + "#/jobs");
     browser.see("by=stranger");

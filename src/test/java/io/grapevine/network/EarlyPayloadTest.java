@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.network.wire.SignedSubmitter;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.worker.Assignment;
@@ -62,6 +64,16 @@ class EarlyPayloadTest {
     attempts.close(System.nanoTime());
     network.close();
     requester.close();
+  }
+
+  @Test
+  void awardWithAForgedSubmitterEndsTheStream() throws Exception {
+    Content payload = Content.of("text/plain", new byte[1]);
+    var forged = new SignedSubmitter("admin", Bytes.wrap(new byte[64]));
+
+    RawPeer.send(stream, RawPeer.award(ATTEMPT, RawPeer.NEVER_BID, 1, payload, forged));
+
+    assertThatThrownBy(() -> served.get(20, TimeUnit.SECONDS)).hasMessageContaining("did not sign");
   }
 
   @Test

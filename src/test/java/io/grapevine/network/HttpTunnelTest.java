@@ -20,9 +20,8 @@ class HttpTunnelTest {
   private static final String END = " HTTP/1.1\r\nHost: localhost\r\n\r\n";
   private static final PeerId PEER = PeerId.ofPublicKey(new byte[] {1, 2, 3});
 
-  /** The peer is named before all headers that it sends. */
   private static final String ADMITTED =
-      " HTTP/1.1\r\nGrapevine-Caller: " + PEER + "\r\nHost: localhost\r\n\r\n";
+      " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nGrapevine-Caller: " + PEER + "\r\n\r\n";
 
   @Test
   void callAboutOneJobReachesTheServerBelowItsContextPath() throws MalformedException {
@@ -35,10 +34,30 @@ class HttpTunnelTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "Grapevine-Caller: another",
+        " continues the header before",
+        "Authorization: Bearer guess",
+        "Content-Length: 9",
+        "Transfer-Encoding: chunked",
+        "X-Forwarded-Prefix: /x",
+        "Accept: a\nGrapevine-Caller: another",
+        "Accept: a\n\nGET /api/v1/jobs HTTP/1.1"
+      })
+  void headerThatCouldPoseOrSmuggleIsDropped(String header) throws MalformedException {
+    assertThat(HttpTunnel.admitted("GET " + JOB + " HTTP/1.1\r\n" + header + "\r\n\r\n", "", PEER))
+        .isEqualTo("GET " + JOB + ADMITTED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
         "GET /api/v1/jobs",
         "GET /actuator/env",
         "GET " + JOB + "/../../network",
         "GET " + JOB + "/%2e%2e",
+        "GET " + JOB + "/result;x",
+        "GET /api/v1/jobs/events",
+        "POST /api/v1/network/invitations",
         "POST /api/v1/jobs",
         "POST " + JOB,
         "POST " + JOB + "?/cancel ",

@@ -21,6 +21,7 @@ import io.grapevine.libp2p.pubsub.PubSubObserver;
 import io.grapevine.network.wire.BidCodec;
 import io.grapevine.network.wire.BidMessage;
 import io.grapevine.network.wire.OfferCodec;
+import io.grapevine.network.wire.SignedSubmitter;
 import io.grapevine.network.wire.WorkCodec;
 import io.grapevine.network.wire.WorkMessage;
 import java.io.IOException;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** A peer that speaks the protocol by hand, well or badly. */
 public final class RawPeer implements AutoCloseable {
@@ -100,6 +102,15 @@ public final class RawPeer implements AutoCloseable {
 
   static WorkMessage.Award award(
       AttemptId attempt, ReservationId reservation, long payloadSize, Content payload) {
+    return award(attempt, reservation, payloadSize, payload, null);
+  }
+
+  static WorkMessage.Award award(
+      AttemptId attempt,
+      ReservationId reservation,
+      long payloadSize,
+      Content payload,
+      @Nullable SignedSubmitter submitter) {
     return new WorkMessage.Award(
         attempt,
         reservation,
@@ -110,7 +121,8 @@ public final class RawPeer implements AutoCloseable {
         Duration.ofSeconds(30),
         Duration.ofSeconds(5),
         false,
-        0);
+        0,
+        submitter);
   }
 
   private void bidFor(byte[] message) {

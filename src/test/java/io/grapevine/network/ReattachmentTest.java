@@ -112,7 +112,8 @@ class ReattachmentTest {
             Duration.ofMinutes(1),
             Duration.ofSeconds(5),
             false,
-            0));
+            0,
+            null));
     return stream;
   }
 }

@@ -7,6 +7,7 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEffect.StartRun;
 import java.time.Duration;
 import java.util.Map;
 import java.util.SortedMap;
@@ -35,8 +36,9 @@ final class ScriptedRunner implements JobRunner {
   }
 
   @Override
-  public void start(
-      Assignment assignment, WorkType type, Content payload, Duration limit, RunListener listener) {
+  public void start(StartRun run, RunListener listener) {
+    Assignment assignment = run.assignment();
+    Content payload = run.payload();
     Thread.startVirtualThread(
         () -> {
           try {

@@ -44,19 +44,6 @@ class AccessTest extends RestTest {
   }
 
   @Test
-  void payloadIsForItsClientAlone() throws Exception {
-    String payload =
-        header(submit(ECHO, "Authorization", "Bearer " + CLIENT_KEY), "Location") + "/payload";
-
-    assertThat(get(payload, "Authorization", "Bearer " + CLIENT_KEY).body()).isEqualTo("1");
-    for (String other : new String[] {READER, OPERATOR}) {
-      HttpResponse<String> answer =
-          get(payload, "Authorization", "Bearer " + other, "X-Client-Id", "client");
-      problem(answer, 403, "payload-private", "Payload is private");
-    }
-  }
-
-  @Test
   void missingRightIsNamed() throws Exception {
     HttpResponse<String> answer = submit(ECHO, "Authorization", "Bearer " + READER);
 

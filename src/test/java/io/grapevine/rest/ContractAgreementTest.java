@@ -28,7 +28,6 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.core.ResolvableType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.util.ClassUtils;
-import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestMethod;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.method.HandlerMethod;
@@ -45,10 +44,10 @@ class ContractAgreementTest extends RestTest {
           "listJobs", "label",
           "followJobs", "label",
           "submitBatch",
-              "type delivery policy timeout label maxAttempts priority requirements worker",
+              "type delivery policy timeout label maxAttempts priority requirements worker reader",
           "submitCrawl",
               "depth maxPages scope sitemap timeout label maxAttempts priority requirements"
-                  + " worker");
+                  + " worker reader");
 
   private static final Map<Class<?>, String> JSON_TYPES =
       Map.of(
@@ -97,8 +96,7 @@ class ContractAgreementTest extends RestTest {
       for (Parameter parameter : route.handler().getMethod().getParameters()) {
         if (parameter.isAnnotationPresent(RequestParam.class)) {
           read.add(parameter.getName());
-        } else if (parameter.getType().isRecord()
-            && !parameter.isAnnotationPresent(RequestBody.class)) {
+        } else if (parameter.getType().isRecord() && parameter.getAnnotations().length == 0) {
           members(parameter.getType()).forEach(member -> read.add(member.getName()));
         }
       }

@@ -32,6 +32,8 @@ import org.yaml.snakeyaml.Yaml;
     properties = {
       "server.address=0.0.0.0",
       "grapevine.access.open=false",
+      "grapevine.access.keys.m.key=" + StrangersTourTest.KEY + "metrics",
+      "grapevine.access.keys.m.right=metrics",
       "grapevine.access.keys.a.key=" + StrangersTourTest.KEY + "read",
       "grapevine.access.keys.b.key=" + StrangersTourTest.KEY + "submit",
       "grapevine.access.keys.b.right=submit",
@@ -41,7 +43,7 @@ import org.yaml.snakeyaml.Yaml;
 class StrangersTourTest extends RestTest {
   static final String KEY = "0123456789abcdef-";
 
-  private static final List<String> RIGHTS = List.of("read", "submit", "admin");
+  private static final List<String> RIGHTS = List.of("metrics", "read", "submit", "admin");
   private static final Set<String> SUBMITTING =
       Set.of(
           "submitJob",
@@ -55,6 +57,9 @@ class StrangersTourTest extends RestTest {
   /** A call of the contract, or another one that this peer answers. */
   record Call(String method, String path, String operation) {
     String needed() {
+      if (path.startsWith("/actuator")) {
+        return "metrics";
+      }
       if (SUBMITTING.contains(operation)) {
         return "submit";
       }

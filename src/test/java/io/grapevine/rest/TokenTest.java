@@ -90,7 +90,7 @@ class TokenTest extends RestTest {
 
     String token = token(key, "grapevine", "openid submit", 60);
     assertThat(with(token).body())
-        .isEqualTo("{\"name\":\"oidc:alice\",\"rights\":[\"read\",\"submit\"]}");
+        .isEqualTo("{\"name\":\"oidc:alice\",\"rights\":[\"metrics\",\"read\",\"submit\"]}");
     assertThat(submit(ECHO, "Authorization", "Bearer " + token).statusCode()).isEqualTo(202);
     assertThat(service.requests().getFirst().client()).isEqualTo("oidc:alice");
     assertThat(with(token(key, "grapevine", "openid", 60)).statusCode()).isEqualTo(403);

@@ -163,7 +163,7 @@ class FairQueueTest {
   }
 
   private static Line line(String type) {
-    return new Line(new Kind(new WorkType(type), List.of()), Set.of(), 1, Set.of());
+    return new Line(new Kind(new WorkType(type), List.of()), Set.of(), null, 1, Set.of());
   }
 
   private void add(Priority priority, String client, int count) {

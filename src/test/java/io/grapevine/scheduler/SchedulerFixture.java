@@ -91,6 +91,7 @@ final class SchedulerFixture {
     final int slots;
     final Duration runTime;
     private int used;
+    private @Nullable String refusedClient;
     private boolean isGone;
     private boolean isStalled;
     private @Nullable Failure failure;
@@ -99,6 +100,11 @@ final class SchedulerFixture {
       this.number = number;
       this.slots = slots;
       this.runTime = runTime;
+    }
+
+    /** The worker declines the awards of this client. */
+    void refusing(String client) {
+      refusedClient = client;
     }
 
     /** The worker fails at once what it gets. */
@@ -189,7 +195,7 @@ final class SchedulerFixture {
             Content.of(ShareFormat.ITEMS_MEDIA_TYPE, lines),
             plain.options().toBuilder().maxAttempts(3).build(),
             plain.id(),
-            null));
+            client));
   }
 
   void news(AttemptEvent event) {
@@ -275,6 +281,11 @@ final class SchedulerFixture {
     Machine machine = machines.get(dial.worker());
     if (machine == null) {
       later(LATENCY, () -> news(new AttemptEvent.DialFailed(dial.attempt(), "refused", false)));
+    } else if (machine.refusedClient != null && machine.refusedClient.equals(dial.job().client())) {
+      later(
+          LATENCY,
+          () ->
+              news(new AttemptEvent.AwardDeclined(dial.attempt(), DeclineReason.NOT_ALLOWED, "")));
     } else if (machine.used >= machine.slots) {
       later(
           LATENCY,

@@ -199,7 +199,8 @@ final class SimulatedRequester {
             job.payload().size(),
             job.payload().digest(),
             dial.timeLeft(),
-            dial.lease());
+            dial.lease(),
+            null);
     WorkStream stream = new WorkStream(award.assignment(), peer, worker);
     streams.put(dial.attempt(), stream);
     present(stream, award);

@@ -249,7 +249,8 @@ final class SpreadWorld {
                   dial.job().payload().size(),
                   dial.job().payload().digest(),
                   dial.timeLeft(),
-                  dial.lease()));
+                  dial.lease(),
+                  null));
           worker.assignments.put(dial.attempt(), assignment);
         }
         case SchedulerEffect.SendPayload(AttemptId attempt, Content payload) -> {

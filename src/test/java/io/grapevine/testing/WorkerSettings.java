@@ -3,12 +3,14 @@ package io.grapevine.testing;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.worker.AllowedRequester;
 import io.grapevine.worker.ResultSpill;
 import io.grapevine.worker.WorkerConfig;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** Settings of a worker, of which a test changes some. */
 public final class WorkerSettings {
@@ -18,7 +20,7 @@ public final class WorkerSettings {
   private long payloadSizeMax = 8L << 20;
   private Duration resultRetention = Duration.ofMinutes(10);
   private int resultsMax = 1_000;
-  private Set<PeerId> requesters = Set.of();
+  private Set<AllowedRequester> requesters = Set.of();
   private Attributes attributes = Attributes.NONE;
   private ResultSpill spill = ResultSpill.NEVER;
 
@@ -52,7 +54,13 @@ public final class WorkerSettings {
   }
 
   public WorkerSettings requesters(Set<PeerId> rules) {
-    requesters = rules;
+    requesters =
+        rules.stream().map(peer -> new AllowedRequester(peer, null)).collect(Collectors.toSet());
+    return this;
+  }
+
+  public WorkerSettings onlyClient(String client, PeerId peer) {
+    requesters = Set.of(new AllowedRequester(peer, client));
     return this;
   }
 

@@ -10,8 +10,12 @@ import static io.grapevine.worker.WorkerFixture.SCRAPE;
 import static io.grapevine.worker.WorkerFixture.TIME_LEFT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.Client;
 import io.grapevine.job.DeclineReason;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.testing.JobSamples;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class WorkerAwardTest {
@@ -92,9 +96,30 @@ class WorkerAwardTest {
     long tooLarge = fixture.config.payloadSizeMax() + 1;
     fixture.send(
         new WorkerEvent.AwardReceived(
-            assignment, ECHO, 0, tooLarge, PAYLOAD.digest(), TIME_LEFT, LEASE));
+            assignment, ECHO, 0, tooLarge, PAYLOAD.digest(), TIME_LEFT, LEASE, null));
     assertThat(fixture.lines()).as("too large").containsExactly("decline #1 INVALID");
     assertThat(fixture.award(1).lines()).containsExactly("confirm #1");
+  }
+
+  @Test
+  void awardOfAClientThatIsNotAllowedIsDeclinedAndLeavesTheSlotToOthers() {
+    PeerId requester = JobSamples.peer(REQUESTER);
+    WorkerFixture fixture =
+        new WorkerFixture(WorkerFixture.settings(1).onlyClient("ada", requester).config()).offer(1);
+
+    assertThat(awardFor("ben", fixture).lines()).containsExactly("decline #1 NOT_ALLOWED");
+    assertThat(awardFor(null, fixture).lines()).containsExactly("decline #1 NOT_ALLOWED");
+    assertThat(awardFor("ada", fixture).lines()).containsExactly("confirm #1");
+    assertThat(fixture.payload(1, 1).only(WorkerEffect.StartRun.class).submitter())
+        .isEqualTo(new Client("ada", requester));
+    assertThat(fixture.offer(WorkerFixture.OTHER, 1).lines()).containsExactly("refuse NOT_ALLOWED");
+  }
+
+  private static WorkerFixture awardFor(@Nullable String client, WorkerFixture fixture) {
+    Assignment assignment = fixture.assign(REQUESTER, 1, 1, ECHO);
+    return fixture.send(
+        new WorkerEvent.AwardReceived(
+            assignment, ECHO, 0, PAYLOAD.size(), PAYLOAD.digest(), TIME_LEFT, LEASE, client));
   }
 
   // Payload

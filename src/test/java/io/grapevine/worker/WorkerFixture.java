@@ -185,7 +185,7 @@ final class WorkerFixture {
   static WorkerEvent.AwardReceived award(
       Assignment assignment, WorkType type, int waiting, Duration timeLeft, Duration lease) {
     return new WorkerEvent.AwardReceived(
-        assignment, type, waiting, PAYLOAD.size(), PAYLOAD.digest(), timeLeft, lease);
+        assignment, type, waiting, PAYLOAD.size(), PAYLOAD.digest(), timeLeft, lease, null);
   }
 
   /** The latest reservation; none if the worker did not bid. */

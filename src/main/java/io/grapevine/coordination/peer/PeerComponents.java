@@ -11,14 +11,12 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.journal.LiveJobJournal;
-import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerConfig;
-import java.time.Duration;
+import io.grapevine.worker.WorkerEffect.StartRun;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
@@ -67,14 +65,10 @@ public record PeerComponents(
 
   private static final class IdleRunner implements JobRunner {
     @Override
-    public void start(
-        Assignment assignment,
-        WorkType type,
-        Content payload,
-        Duration limit,
-        RunListener listener) {
+    public void start(StartRun run, RunListener listener) {
       listener.failed(
-          assignment, Failure.transientFailure(FailureCode.WORK_FAILED, "No work is done here."));
+          run.assignment(),
+          Failure.transientFailure(FailureCode.WORK_FAILED, "No work is done here."));
     }
 
     @Override

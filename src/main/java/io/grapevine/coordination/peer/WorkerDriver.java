@@ -3,11 +3,13 @@ package io.grapevine.coordination.peer;
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.LoadProbe;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.job.Bytes;
+import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -62,6 +64,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   private final PeerId self;
   private final WorkerConfig config;
+  private final PeerNames names;
   private final JobNetwork network;
   private final JobRunner runner;
   private final ResultStore results;
@@ -79,6 +82,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     this.network = components.network();
     this.self = components.network().self();
     this.config = components.worker();
+    this.names = components.names();
     this.runner = components.runner();
     this.results = components.results();
     this.probe = components.probe();
@@ -291,8 +295,15 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   private void start(WorkerEffect.StartRun start) {
     runs.add(start.assignment());
+    Client submitter = start.submitter();
+    LOG.info(
+        "job {} of type {} runs here for {}{}",
+        start.assignment().attempt().job(),
+        start.type(),
+        submitter == null ? "" : submitter.name() + "@",
+        names.label(start.assignment().requester()));
     try {
-      runner.start(start.assignment(), start.type(), start.payload(), start.limit(), this);
+      runner.start(start, this);
     } catch (RuntimeException refused) {
       LOG.error("attempt {} could not be started", start.assignment(), refused);
       failed(start.assignment(), internalFailure());

@@ -4,6 +4,7 @@ import static io.grapevine.network.wire.WireFields.require;
 
 import com.google.protobuf.ByteString;
 import io.grapevine.job.Bytes;
+import io.grapevine.job.Client;
 import io.grapevine.job.Digest;
 import io.grapevine.job.Progress;
 import io.grapevine.job.ReservationId;
@@ -91,6 +92,12 @@ public final class WorkCodec {
             .setLeaseMs(WireFields.millis(award.lease()))
             .setLive(award.live())
             .setWaiting(award.waiting());
+    SignedSubmitter submitter = award.submitter();
+    if (submitter != null) {
+      encoded
+          .setSubmitter(submitter.name())
+          .setSubmitterSignature(ByteString.copyFrom(submitter.signature().array()));
+    }
     return encoded.build();
   }
 
@@ -141,7 +148,15 @@ public final class WorkCodec {
         WireFields.duration(award.getTimeLeftMs()),
         WireFields.duration(award.getLeaseMs()),
         award.getLive(),
-        WireFields.between(award.getWaiting(), 0, io.grapevine.job.Offer.JOBS_MAX, "waiting"));
+        WireFields.between(award.getWaiting(), 0, io.grapevine.job.Offer.JOBS_MAX, "waiting"),
+        award.getSubmitter().isEmpty() ? null : submitter(award));
+  }
+
+  private static SignedSubmitter submitter(Award award) throws MalformedException {
+    ByteString signature = award.getSubmitterSignature();
+    require(Client.isName(award.getSubmitter()), "the submitter is not the name of a client");
+    require(signature.size() <= SignedSubmitter.SIGNATURE_MAX, "the signature is too long");
+    return new SignedSubmitter(award.getSubmitter(), Bytes.wrap(signature.toByteArray()));
   }
 
   /** The work does not depend on the trace, so a malformed one is ignored. */

@@ -18,6 +18,7 @@ public sealed interface WorkMessage {
    * From the requester: it uses a slot of this worker.
    *
    * @param waiting number of jobs that wait for further slots of this kind
+   * @param submitter absent if the requester names none; its signature is not checked yet
    */
   record Award(
       AttemptId attempt,
@@ -29,7 +30,8 @@ public sealed interface WorkMessage {
       Duration timeLeft,
       Duration lease,
       boolean live,
-      int waiting)
+      int waiting,
+      @Nullable SignedSubmitter submitter)
       implements WorkMessage {}
 
   /** From the worker: it accepts the award. */

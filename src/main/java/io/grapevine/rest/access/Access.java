@@ -36,7 +36,7 @@ public final class Access {
   private final boolean areModelsOpen;
   private final List<HashedKey> keys = new ArrayList<>();
 
-  private record HashedKey(String name, Digest digest, Right right) {}
+  record HashedKey(String name, Digest digest, Right right) {}
 
   /**
    * Reads the keys. The own key exists beside all others, so the command line always has one.
@@ -77,8 +77,8 @@ public final class Access {
   }
 
   /**
-   * Whether another peer forwarded the call, after it checked the rights of the client. Such calls
-   * come over a Unix domain socket, whose port is 0.
+   * Whether another peer forwarded the call. Such calls come over a Unix domain socket, whose port
+   * is 0.
    */
   public static boolean isForwarded(ServletRequest request) {
     return request.getLocalPort() == 0;
@@ -87,6 +87,10 @@ public final class Access {
   /** The key that this peer made; null if clients need no key. */
   public @Nullable String ownKey() {
     return ownKey;
+  }
+
+  List<HashedKey> keys() {
+    return keys;
   }
 
   /** Finds the client of a key, in the same time for every wrong key. */

@@ -1,5 +1,6 @@
 package io.grapevine.rest.access;
 
+import io.grapevine.coordination.PeerHttp;
 import java.net.InetAddress;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -54,7 +55,7 @@ class AccessConfiguration {
 
   @Bean
   SecurityFilterChain accessRules(
-      HttpSecurity http, Access access, AuthenticationManager keyCheck) {
+      HttpSecurity http, Access access, AuthenticationManager keyCheck, UnknownKeys unknownKeys) {
     AccessProblems problems = new AccessProblems();
     http
         // Browsers send no key by themselves, and ForeignRequestFilter refuses other sites.
@@ -76,15 +77,21 @@ class AccessConfiguration {
                     .access(
                         (caller, call) -> {
                           Right needed = Right.neededFor(call.getRequest());
+                          // The rule for jobs decides these, by the proofs that they have.
                           boolean isForwarded =
-                              Access.isForwarded(call.getRequest()) && needed != Right.ADMIN;
+                              Access.isForwarded(call.getRequest())
+                                  && PeerHttp.jobOf(
+                                          call.getRequest().getMethod(),
+                                          call.getRequest().getServletPath())
+                                      .isPresent();
                           return needed == null || isForwarded
                               ? new AuthorizationDecision(true)
                               : AuthorityAuthorizationManager.hasAuthority(needed.authority())
                                   .authorize(caller, call);
                         }));
     http.addFilterBefore(
-        new KeyFilter(access, keyCheck, problems), AnonymousAuthenticationFilter.class);
+        new KeyFilter(access, keyCheck, unknownKeys, problems),
+        AnonymousAuthenticationFilter.class);
     return http.build();
   }
 }

@@ -1,5 +1,6 @@
 package io.grapevine.rest.access;
 
+import io.grapevine.job.Client;
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.authentication.AuthenticationManager;
@@ -19,9 +20,6 @@ import org.springframework.security.oauth2.server.resource.authentication.JwtAut
  * The issuer's own keys are fetched when its first token comes.
  */
 final class KeyCheck implements AuthenticationManager {
-  /** Begins the names of the issuer's clients; no key has such a name. */
-  private static final String SUBJECT = "oidc:";
-
   private final Access access;
   private final @Nullable JwtAuthenticationProvider issuer;
 
@@ -36,7 +34,7 @@ final class KeyCheck implements AuthenticationManager {
           token -> {
             Authentication client = scopes.convert(token);
             Collection<GrantedAuthority> rights = Right.among(client.getAuthorities());
-            return new JwtAuthenticationToken(token, rights, SUBJECT + client.getName());
+            return new JwtAuthenticationToken(token, rights, Client.SUBJECT + client.getName());
           });
     }
   }

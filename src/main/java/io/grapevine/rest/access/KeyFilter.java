@@ -40,11 +40,17 @@ final class KeyFilter extends OncePerRequestFilter {
   private final BearerTokenResolver header = new DefaultBearerTokenResolver();
   private final Access access;
   private final AuthenticationManager keyCheck;
+  private final UnknownKeys unknownKeys;
   private final AccessProblems problems;
 
-  KeyFilter(Access access, AuthenticationManager keyCheck, AccessProblems problems) {
+  KeyFilter(
+      Access access,
+      AuthenticationManager keyCheck,
+      UnknownKeys unknownKeys,
+      AccessProblems problems) {
     this.access = access;
     this.keyCheck = keyCheck;
+    this.unknownKeys = unknownKeys;
     this.problems = problems;
   }
 
@@ -59,7 +65,9 @@ final class KeyFilter extends OncePerRequestFilter {
       // OpenAI's clients insist on a key, so their users give them any text.
       client = withoutKey(request);
       if (client == null) {
-        problems.commence(request, response, refused);
+        if (!unknownKeys.forward(request, response)) {
+          problems.commence(request, response, refused);
+        }
         return;
       }
     }

@@ -9,16 +9,19 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.springframework.security.core.Authentication;
 import org.springframework.security.core.GrantedAuthority;
 import org.springframework.security.core.authority.SimpleGrantedAuthority;
 
 /** The rights of clients. Each includes those before it. */
 public enum Right {
-  /** See jobs, results, peers and metrics. */
+  /** See meters and the details of health. */
+  METRICS,
+  /** See machines, work types, outcomes, and the jobs that name the client. */
   READ,
-  /** Submit and cancel jobs, batches and crawls, and use language models. */
+  /** Submit jobs, batches and crawls, cancel the client's own, and use language models. */
   SUBMIT,
-  /** Everything else that changes this peer or shows its secrets. */
+  /** Use the jobs of all clients, change this peer, and see its secrets. */
   ADMIN;
 
   private static final Pattern SUBMISSION =
@@ -53,8 +56,8 @@ public enum Right {
    * @return null if every client may make the call
    */
   public static @Nullable Right neededFor(String method, String path) {
-    if (path.startsWith("/actuator") && !OBSERVATION.matcher(path).matches()) {
-      return ADMIN;
+    if (path.startsWith("/actuator")) {
+      return isReading(method) && OBSERVATION.matcher(path).matches() ? METRICS : ADMIN;
     }
     if (isReading(method)) {
       return READ;
@@ -89,9 +92,14 @@ public enum Right {
 
   /** This right and those that it includes. */
   List<GrantedAuthority> authorities() {
-    return EnumSet.range(READ, this).stream()
+    return EnumSet.range(METRICS, this).stream()
         .<GrantedAuthority>map(right -> new SimpleGrantedAuthority(right.authority()))
         .toList();
+  }
+
+  /** Whether a client has this right. */
+  public boolean isHeldBy(Authentication client) {
+    return client.getAuthorities().stream().anyMatch(one -> authority().equals(one.getAuthority()));
   }
 
   /** The name in settings, scopes and answers. */

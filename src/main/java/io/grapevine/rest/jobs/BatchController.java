@@ -11,7 +11,6 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WaitReason;
-import io.grapevine.job.WorkType;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.BatchView;
 import io.grapevine.rest.model.PageView;
@@ -39,7 +38,7 @@ import org.springframework.web.bind.annotation.RestController;
 /** Batches: submit, look up, list, cancel. Crawls are batches that grow, and share these calls. */
 @RestController
 @RequestMapping(produces = MediaType.APPLICATION_JSON_VALUE)
-public final class BatchController {
+final class BatchController {
   static final String PATH = "/api/v1/batches";
   static final String CRAWLS = "/api/v1/crawls";
 
@@ -106,10 +105,21 @@ public final class BatchController {
   PageView<BatchView> list(
       @RequestParam @Nullable String type,
       @RequestParam @Nullable String limit,
-      @RequestParam @Nullable String cursor) {
+      @RequestParam @Nullable String cursor,
+      HttpServletRequest request) {
     JobPage page =
-        page(
-            Parameters.workType(type), Parameters.jobId("cursor", cursor), Parameters.limit(limit));
+        service.list(
+            new JobQuery(
+                null,
+                Parameters.workType(type),
+                Map.of(),
+                null,
+                null,
+                null,
+                Parameters.jobId("cursor", cursor),
+                Parameters.limit(limit),
+                new JobQuery.Scope.Batches(),
+                Callers.local(request)));
     return new PageView<>(page.jobs().stream().map(this::view).toList(), Views.text(page.next()));
   }
 
@@ -119,25 +129,19 @@ public final class BatchController {
     return view(submissions.cancel(batch(id).id()).orElseThrow(() -> Parameters.batchNotFound(id)));
   }
 
-  /** The newest batches, or those before the given one. */
-  public JobPage page(@Nullable WorkType type, @Nullable JobId before, int limit) {
-    JobQuery.Scope scope = new JobQuery.Scope.Batches();
-    return service.list(new JobQuery(null, type, Map.of(), null, null, null, before, limit, scope));
-  }
-
   /**
    * Finds a batch.
    *
    * @throws ProblemException if there is none with this id
    */
-  public Job batch(String id) {
+  private Job batch(String id) {
     return JobId.parse(id)
         .flatMap(service::find)
         .filter(job -> job.spec().isBatch())
         .orElseThrow(() -> Parameters.batchNotFound(id));
   }
 
-  public BatchView view(Job batch) {
+  private BatchView view(Job batch) {
     Optional<WaitReason> reason =
         batch.status().isFinal() ? Optional.empty() : service.waitReason(batch.id());
     String waitsFor = reason.map(one -> WaitText.of(batch.spec(), one, service)).orElse(null);
@@ -149,7 +153,7 @@ public final class BatchController {
   }
 
   /** A batch that was accepted, before it has any progress. */
-  public BatchView bare(Job batch) {
+  private BatchView bare(Job batch) {
     int items = ShareFormat.items(batch.spec().payload()).size();
     return BatchView.of(
         batch, new BatchProgress(items, 0, 0, 0, 0, 0), null, List.of(), service.names());

@@ -29,7 +29,7 @@ import org.springframework.web.bind.annotation.RestController;
  * read from the journal when the client has the last.
  */
 @RestController
-public final class BatchResultsController {
+final class BatchResultsController {
 
   /** Longest wait for memory that other clients use. */
   private static final Duration WAIT_MAX = Duration.ofSeconds(20);

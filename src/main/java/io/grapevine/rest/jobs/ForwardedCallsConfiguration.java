@@ -3,6 +3,7 @@ package io.grapevine.rest.jobs;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.rest.RestProperties;
+import io.grapevine.rest.access.Access;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -24,18 +25,30 @@ import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 class ForwardedCallsConfiguration {
 
   @Bean
-  WebMvcConfigurer requesterForwarding(
+  Callers callers(Access access, CoordinationService service) {
+    return new Callers(access, service.names().self());
+  }
+
+  @Bean
+  RequesterForwarding requesterForwarding(
+      CoordinationService service, PeerHttp peers, Callers callers, RestProperties properties) {
+    return new RequesterForwarding(service, peers, callers, properties);
+  }
+
+  @Bean
+  WebMvcConfigurer jobGate(
       CoordinationService service,
       PeerHttp peers,
+      Callers callers,
+      RequesterForwarding forwarding,
       ForwardedCallsConnector connector,
-      RestProperties properties,
       @Value("${server.servlet.context-path:}") String contextPath) {
     peers.serve(connector.socket, contextPath.replaceAll("/+$", ""));
     return new WebMvcConfigurer() {
       @Override
       public void addInterceptors(InterceptorRegistry registry) {
         registry
-            .addInterceptor(new RequesterForwarding(service, peers, properties))
+            .addInterceptor(new JobGate(service, callers, forwarding))
             .addPathPatterns(
                 JobController.PATH + "/{id}/**",
                 BatchController.PATH + "/{id}/**",

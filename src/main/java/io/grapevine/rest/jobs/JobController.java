@@ -1,5 +1,6 @@
 package io.grapevine.rest.jobs;
 
+import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
@@ -26,6 +27,7 @@ import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestAttribute;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RequestMapping;
@@ -93,8 +95,7 @@ final class JobController {
             Parameters.jobId("cursor", cursor),
             Parameters.limit(limit),
             shares == null ? new JobQuery.Scope.Jobs() : new JobQuery.Scope.SharesOf(shares));
-    Predicate<Job> isFound =
-        search == null ? _ -> true : new JobSearch(service, submissions.client(request), search);
+    Predicate<Job> isFound = search == null ? _ -> true : new JobSearch(service, search);
     pages.acquireUninterruptibly();
     try {
       JobPage page = service.list(query);
@@ -109,11 +110,13 @@ final class JobController {
     }
   }
 
+  /** Other clients get the outcome, which is public. */
   @GetMapping("/{id}")
-  JobView find(@PathVariable String id) {
+  JobView find(@PathVariable String id, @RequestAttribute(JobGate.CALLER) Caller caller) {
     JobId job = Parameters.jobId(id);
     return service
         .find(job)
+        .filter(found -> caller.mayUse(found.spec()))
         .map(this::view)
         .or(() -> broadcastOutcome(service, job).map(entry -> JobView.of(entry, service.names())))
         .orElseThrow(() -> Parameters.jobNotFound(id));

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** The filters that the list of jobs and the stream of all jobs have in common, as text. */
 record JobFilter(@Nullable String status, @Nullable String type, @Nullable String worker) {
 
-  /** The query for jobs that also have the labels in the request. */
+  /** The query for jobs that also have the labels in the request, and that its client may use. */
   JobQuery toQuery(
       HttpServletRequest request,
       PeerNames names,
@@ -29,6 +29,7 @@ record JobFilter(@Nullable String status, @Nullable String type, @Nullable Strin
         before,
         cursor,
         limit,
-        scope);
+        scope,
+        Callers.local(request));
   }
 }

@@ -4,10 +4,8 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.job.ContentRange;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobSpec;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
-import io.grapevine.rest.access.Access;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
@@ -39,13 +37,10 @@ final class JobResultController {
           "application/json", "text/plain", "image/png", "image/jpeg", "image/gif", "image/webp");
 
   private final CoordinationService service;
-  private final Submissions submissions;
   private final Semaphore readers;
 
-  JobResultController(
-      CoordinationService service, Submissions submissions, RestProperties properties) {
+  JobResultController(CoordinationService service, RestProperties properties) {
     this.service = service;
-    this.submissions = submissions;
     this.readers = new Semaphore(properties.eventStreamsMax(), true);
   }
 
@@ -62,18 +57,6 @@ final class JobResultController {
   ResponseEntity<Resource> payload(
       @PathVariable String id, HttpServletRequest request, HttpServletResponse response) {
     JobId jobId = Parameters.jobId(id);
-    JobSpec job = service.find(jobId).orElseThrow(() -> Parameters.jobNotFound(id)).spec();
-    if (job.isLive()) {
-      throw ProblemException.of(
-          ProblemType.PAYLOAD_PRIVATE, "The input of a live job is not shown.");
-    }
-    // A member that forwards a call could name any client.
-    if (Access.isForwarded(request) || !submissions.client(request).equals(job.client())) {
-      throw ProblemException.of(
-          ProblemType.PAYLOAD_PRIVATE,
-          "Only the client that submitted the job sees its input, and only at %s."
-              .formatted(service.names().label(service.names().self())));
-    }
     ContentRange content =
         service.payload(jobId, 0, 0).orElseThrow(() -> Parameters.jobNotFound(id));
     return send(jobId, content, service::payload, request, response);

@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds jobs that have all words of a text. A match tells the client only what it may read. */
+/** Finds jobs that have all words of a text. */
 final class JobSearch implements Predicate<Job> {
   /** Bytes at the beginning of a payload; the page takes the name of a job from these. */
   private static final int PAYLOAD_SEARCHED = 2_048;
@@ -23,12 +23,10 @@ final class JobSearch implements Predicate<Job> {
   private static final Pattern ESCAPE = Pattern.compile("\\\\(?:u(\\p{XDigit}{4})|([\"/\\\\]))");
 
   private final CoordinationService service;
-  private final String client;
   private final List<String> words;
 
-  JobSearch(CoordinationService service, String client, String text) {
+  JobSearch(CoordinationService service, String text) {
     this.service = service;
-    this.client = client;
     this.words = List.of(text.toLowerCase(Locale.ROOT).split("\\s+", -1));
   }
 
@@ -54,11 +52,9 @@ final class JobSearch implements Predicate<Job> {
     if (outcome != null && outcome.failure() != null) {
       text.add(outcome.failure().detail());
     }
-    if (client.equals(spec.client()) && !spec.isLive()) {
-      service
-          .payload(job.id(), 0, PAYLOAD_SEARCHED)
-          .ifPresent(part -> text.add(unescaped(new String(part.bytes().array(), UTF_8))));
-    }
+    service
+        .payload(job.id(), 0, PAYLOAD_SEARCHED)
+        .ifPresent(part -> text.add(unescaped(new String(part.bytes().array(), UTF_8))));
     return text.toString();
   }
 

@@ -5,7 +5,7 @@ import io.grapevine.coordination.PeerHttp;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.RestProperties;
-import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.UnknownKeys;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
@@ -25,29 +25,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
-import org.springframework.web.servlet.HandlerInterceptor;
-import org.springframework.web.servlet.HandlerMapping;
 
 /**
  * Forwards calls for a job or batch to its requester, which the id tells, so that clients can ask
- * any peer. If this peer's journal has the job, this peer answers, even if another peer accepted
- * the job, since peers may share a database.
+ * any peer. The requester decides what the client may see.
  */
-final class RequesterForwarding implements HandlerInterceptor {
+final class RequesterForwarding implements UnknownKeys {
   private static final Logger LOG = LoggerFactory.getLogger(RequesterForwarding.class);
 
   /** Longest wait for the status and the headers of the requester's response. */
   private static final Duration RESPONSE_LIMIT = Duration.ofSeconds(20);
 
-  /** Headers of the client that are forwarded. */
-  private static final List<String> REQUEST_HEADERS =
-      List.of(
-          HttpHeaders.ACCEPT,
-          HttpHeaders.RANGE,
-          HttpHeaders.IF_RANGE,
-          HttpHeaders.IF_MATCH,
-          HttpHeaders.IF_NONE_MATCH,
-          "Last-Event-ID");
+  /** Calls with unknown keys that may wait for a requester at once. Strangers can send them. */
+  private static final int UNKNOWN_KEYS_MAX = 8;
 
   /** Headers of the requester that the client gets: no cookies, no redirects. */
   private static final Set<String> ANSWER_HEADERS =
@@ -65,83 +55,127 @@ final class RequesterForwarding implements HandlerInterceptor {
 
   private final CoordinationService service;
   private final PeerHttp peers;
+  private final Callers callers;
   private final Semaphore permits;
+  private final Semaphore unknownKeys = new Semaphore(UNKNOWN_KEYS_MAX);
 
-  RequesterForwarding(CoordinationService service, PeerHttp peers, RestProperties properties) {
+  RequesterForwarding(
+      CoordinationService service, PeerHttp peers, Callers callers, RestProperties properties) {
     this.service = service;
     this.peers = peers;
+    this.callers = callers;
     this.permits = new Semaphore(properties.eventStreamsMax());
   }
 
-  @Override
-  public boolean preHandle(HttpServletRequest request, HttpServletResponse response, Object handler)
-      throws IOException {
-    Optional<JobId> id = id(request);
-    if (id.isEmpty()
-        || id.get().mayBelongTo(service.names().self())
-        || Access.isForwarded(request)
-        || service.find(id.get()).isPresent()) {
-      return true;
-    }
-    if (!permits.tryAcquire()) {
-      throw ProblemException.temporary(
-          ProblemType.OVERLOADED, "This peer forwards too many calls. Retry later.");
-    }
-    try {
-      return !isAnswered(id.get(), request, response);
-    } finally {
-      permits.release();
-    }
-  }
-
-  private static Optional<JobId> id(HttpServletRequest request) {
-    return request.getAttribute(HandlerMapping.URI_TEMPLATE_VARIABLES_ATTRIBUTE)
-                instanceof Map<?, ?> variables
-            && variables.get("id") instanceof String text
-        ? JobId.parse(text)
-        : Optional.empty();
-  }
-
-  private boolean isAnswered(JobId id, HttpServletRequest request, HttpServletResponse response)
+  /**
+   * Forwards the call of a client of this peer.
+   *
+   * @param hasFallback whether the public outcome can answer the call
+   * @return false if no requester has the job for this client
+   * @throws ProblemException if the requester cannot be reached, or too many calls are forwarded
+   */
+  boolean forwardKnown(
+      JobId id, boolean hasFallback, HttpServletRequest request, HttpServletResponse response)
       throws IOException {
     PeerId unreachable = null;
-    for (PeerId requester : service.names().peers()) {
-      if (id.mayBelongTo(requester)) {
-        try (PeerHttp.Response answer = call(requester, request)) {
-          if (answer.status() != HttpServletResponse.SC_NOT_FOUND) {
-            relay(answer, response);
-            return true;
-          }
-        } catch (IOException gone) {
-          if (response.isCommitted()) {
-            if (isEventStream(response)) {
-              return true; // The client resumes from the last event that it has.
-            }
-            throw gone;
-          }
-          response.reset(); // It may have headers of the incomplete response.
-          LOG.debug("Requester {} of job {} does not answer", requester, id, gone);
-          unreachable = requester;
+    for (PeerId requester : requesters(id)) {
+      if (!permits.tryAcquire()) {
+        throw ProblemException.temporary(
+            ProblemType.OVERLOADED, "This peer forwards too many calls. Retry later.");
+      }
+      try (PeerHttp.Response answer = call(requester, id, request)) {
+        if (answer.status() != HttpServletResponse.SC_NOT_FOUND) {
+          relay(answer, response);
+          return true;
         }
+      } catch (IOException gone) {
+        if (isOverAfter(gone, response)) {
+          return true;
+        }
+        unreachable = requester;
+      } finally {
+        permits.release();
       }
     }
     if (unreachable != null
-        && !(isAboutJobItself(id, request)
-            && JobController.broadcastOutcome(service, id).isPresent())) {
+        && !(hasFallback && JobController.broadcastOutcome(service, id).isPresent())) {
       throw unreachable(id, unreachable);
     }
     return false;
   }
 
-  private PeerHttp.Response call(PeerId requester, HttpServletRequest request) throws IOException {
-    Map<String, String> headers = new LinkedHashMap<>();
-    for (String name : REQUEST_HEADERS) {
+  /** A stranger gets no word of the requester, and does not learn whether there is one. */
+  @Override
+  public boolean forward(HttpServletRequest request, HttpServletResponse response)
+      throws IOException {
+    Optional<JobId> id = PeerHttp.jobOf(request.getMethod(), path(request));
+    for (PeerId requester : id.map(this::requesters).orElse(List.of())) {
+      if (!permits.tryAcquire()) {
+        return false;
+      }
+      try (PeerHttp.Response answer = callForStranger(requester, id.orElseThrow(), request)) {
+        if (answer.headers().containsKey(PeerHttp.PROOF)) {
+          relay(answer, response);
+          return true;
+        }
+      } catch (IOException gone) {
+        if (isOverAfter(gone, response)) {
+          return true;
+        }
+      } finally {
+        permits.release();
+      }
+    }
+    return false;
+  }
+
+  /** The other peers that may have accepted a job; seldom more than one. */
+  private List<PeerId> requesters(JobId id) {
+    return id.mayBelongTo(service.names().self())
+        ? List.of()
+        : service.names().peers().stream().filter(id::mayBelongTo).toList();
+  }
+
+  /**
+   * Whether the client has all that it can get of a response that broke.
+   *
+   * @throws IOException if it has a part, and must not take that for the whole
+   */
+  private static boolean isOverAfter(IOException gone, HttpServletResponse response)
+      throws IOException {
+    if (response.isCommitted()) {
+      if (isEventStream(response)) {
+        return true; // The client resumes from the last event that it has.
+      }
+      throw gone;
+    }
+    response.reset(); // It may have headers of the incomplete response.
+    LOG.debug("The requester of a job does not answer", gone);
+    return false;
+  }
+
+  private PeerHttp.Response callForStranger(PeerId requester, JobId id, HttpServletRequest request)
+      throws IOException {
+    if (!unknownKeys.tryAcquire()) {
+      throw new IOException("too many calls with unknown keys wait");
+    }
+    try {
+      return call(requester, id, request);
+    } finally {
+      unknownKeys.release();
+    }
+  }
+
+  private PeerHttp.Response call(PeerId requester, JobId id, HttpServletRequest request)
+      throws IOException {
+    Map<String, String> headers = new LinkedHashMap<>(callers.headers(requester, id, request));
+    for (String name : PeerHttp.CLIENT_HEADERS) {
       String value = request.getHeader(name);
       if (value != null) {
         headers.put(name, value);
       }
     }
-    String path = request.getServletPath(); // Decoded, as the other peer expects it.
+    String path = path(request);
     String query = request.getQueryString();
     return peers.call(
         requester,
@@ -149,6 +183,11 @@ final class RequesterForwarding implements HandlerInterceptor {
         query == null ? path : path + "?" + query,
         headers,
         RESPONSE_LIMIT);
+  }
+
+  /** Decoded, as the other peer expects it. Between peers a crawl is a batch. */
+  private static String path(HttpServletRequest request) {
+    return request.getServletPath().replace(BatchController.CRAWLS, BatchController.PATH);
   }
 
   /** Sends the requester's response to the client. */
@@ -182,11 +221,6 @@ final class RequesterForwarding implements HandlerInterceptor {
         out.flush();
       }
     }
-  }
-
-  private static boolean isAboutJobItself(JobId id, HttpServletRequest request) {
-    return request.getMethod().equals("GET")
-        && request.getRequestURI().endsWith(JobController.PATH + "/" + id);
   }
 
   private ProblemException unreachable(JobId id, PeerId requester) {

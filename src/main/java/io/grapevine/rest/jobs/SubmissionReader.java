@@ -2,6 +2,7 @@ package io.grapevine.rest.jobs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.Content;
@@ -51,9 +52,11 @@ final class SubmissionReader {
 
   private final JsonSchema schema = Contract.schema("JobSubmission");
   private final CrawlReader crawls = new CrawlReader();
+  private final CoordinationService service;
 
   /** Reads an example, so that the first client does not wait until the classes are loaded. */
-  SubmissionReader() {
+  SubmissionReader(CoordinationService service) {
+    this.service = service;
     job("{\"type\":\"echo\",\"payload\":{},\"timeout\":\"PT10S\"}".getBytes(UTF_8), "", null);
   }
 
@@ -180,6 +183,8 @@ final class SubmissionReader {
     options.set("labels", JsonBody.VALUES.valueToTree(labels));
     List<String> workers = Parameters.list(query.getParameterValues("worker"));
     options.set("workers", JsonBody.VALUES.valueToTree(workers));
+    List<String> readers = Parameters.list(query.getParameterValues("reader"));
+    options.set("readers", JsonBody.VALUES.valueToTree(readers));
     return options;
   }
 
@@ -216,7 +221,8 @@ final class SubmissionReader {
       options.remove(optionOf(error));
     }
     JsonNode type = options.path("type");
-    JobOptions read = JsonBody.VALUES.treeToValue(options, OptionsView.class).read(errors);
+    JobOptions read =
+        JsonBody.VALUES.treeToValue(options, OptionsView.class).read(service.names(), errors);
     if (!errors.isEmpty()) {
       throw problem.apply(errors);
     }
@@ -235,6 +241,7 @@ final class SubmissionReader {
                     switch (optionOf(error)) {
                       case "labels" -> ValidationError.inParameter("label", error.detail());
                       case "workers" -> ValidationError.inParameter("worker", error.detail());
+                      case "readers" -> ValidationError.inParameter("reader", error.detail());
                       case String name -> ValidationError.inParameter(name, error.detail());
                     })
             .toList());

@@ -35,6 +35,7 @@ public record JobView(
     @Nullable Instant finishedAt,
     String requester,
     @Nullable String requesterName,
+    @Nullable String submitter,
     @Nullable String worker,
     @Nullable String workerName,
     @JsonUnwrapped OptionsView options,
@@ -73,6 +74,7 @@ public record JobView(
         job.finishedAt(),
         job.requester().toString(),
         Views.name(names, job.requester()),
+        spec.client(),
         Views.text(job.worker()),
         Views.name(names, job.worker()),
         OptionsView.of(spec.options()),
@@ -87,7 +89,7 @@ public record JobView(
         false);
   }
 
-  /** The view of a job whose requester cannot be reached: what its outcome told all peers. */
+  /** The view of a job as its outcome told all peers. */
   public static JobView of(LedgerEntry entry, PeerNames names) {
     Outcome outcome = entry.outcome();
     return new JobView(
@@ -98,6 +100,7 @@ public record JobView(
         entry.receivedAt(),
         outcome.requester().toString(),
         Views.name(names, outcome.requester()),
+        null,
         Views.text(outcome.worker()),
         Views.name(names, outcome.worker()),
         OptionsView.UNKNOWN,

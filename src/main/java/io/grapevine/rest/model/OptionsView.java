@@ -1,6 +1,8 @@
 package io.grapevine.rest.model;
 
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.Client;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.DurationText;
 import io.grapevine.job.JobOptions;
@@ -35,13 +37,15 @@ public record OptionsView(
     @Nullable Priority priority,
     @Nullable Boolean hedged,
     @Nullable String attemptTimeout,
-    @Nullable List<String> workers) {
+    @Nullable List<String> workers,
+    @Nullable List<String> readers) {
   /** The options that a batch has in its query as plain text. */
   public static final List<String> IN_QUERY = List.of("timeout", "delivery", "policy", "priority");
 
   /** For a job of which only the outcome is known. */
   static final OptionsView UNKNOWN =
-      new OptionsView(Map.of(), null, null, null, null, null, null, false, null, List.of());
+      new OptionsView(
+          Map.of(), null, null, null, null, null, null, false, null, List.of(), List.of());
 
   static OptionsView of(JobOptions options) {
     return new OptionsView(
@@ -54,20 +58,25 @@ public record OptionsView(
         options.priority(),
         options.hedged(),
         Views.text(options.attemptTimeout()),
-        options.workers().stream().map(PeerId::toString).toList());
+        options.workers().stream().map(PeerId::toString).toList(),
+        options.readers() == null
+            ? List.of()
+            : options.readers().stream().map(Client::toString).toList());
   }
 
   /**
    * Reads options that the schema of submissions has accepted.
    *
+   * @param names resolve the machines of readers
    * @param errors gets what a schema cannot check
    */
-  public JobOptions read(List<PayloadError> errors) {
+  public JobOptions read(PeerNames names, List<PayloadError> errors) {
     JobOptions options =
         JobOptions.builder()
             .timeout(duration("/timeout", timeout, errors))
             .attemptTimeout(duration("/attemptTimeout", attemptTimeout, errors))
             .workers(peers(errors))
+            .readers(readers(names, errors))
             .requirements(requirements(errors))
             .labels(labels(errors))
             .maxAttempts(maxAttempts)
@@ -124,6 +133,19 @@ public record OptionsView(
       }
     }
     return peers;
+  }
+
+  private List<Client> readers(PeerNames names, List<PayloadError> errors) {
+    List<Client> clients = new ArrayList<>();
+    List<String> texts = readers == null ? List.of() : readers;
+    for (int i = 0; i < texts.size(); i++) {
+      try {
+        clients.add(ClientNames.resolve(texts.get(i), names));
+      } catch (IllegalArgumentException unclear) {
+        errors.add(new PayloadError("/readers/" + i, String.valueOf(unclear.getMessage())));
+      }
+    }
+    return clients;
   }
 
   private Requirements requirements(List<PayloadError> errors) {

@@ -31,14 +31,10 @@ public enum ProblemType {
       "Key needed",
       "Calls need a key, also on the peer's own machine: Authorization: Bearer KEY. The peer makes"
           + " one at its first start, in data/access.key. Its operator can make more keys."),
-  PAYLOAD_PRIVATE(
-      403,
-      "Payload is private",
-      "Only the client that submitted a job reads its payload, at the peer that stores the job."),
   RIGHT_MISSING(
       403,
       "Right is missing",
-      "The key lacks the right that this call needs: read, submit or admin. The operator sets the"
+      "The key lacks the right that this call needs. The operator sets the"
           + " rights in grapevine.access.keys."),
   FOREIGN_REQUEST(
       403,
@@ -50,12 +46,16 @@ public enum ProblemType {
       404,
       "Not found",
       "The resource does not exist. The API documentation of this peer lists all calls."),
-  JOB_NOT_FOUND(404, "Job not found", "No reachable peer has a job with this id."),
+  JOB_NOT_FOUND(
+      404, "Job not found", "No reachable peer has a job with this id that this client may use."),
   MODEL_NOT_FOUND(
       404,
       "Model not found",
       "No machine that is on serves this language model. The detail names those that there are."),
-  BATCH_NOT_FOUND(404, "Batch not found", "No reachable peer has a batch with this id."),
+  BATCH_NOT_FOUND(
+      404,
+      "Batch not found",
+      "No reachable peer has a batch with this id that this client may use."),
   METHOD_NOT_ALLOWED(
       405, "Method not allowed", "The resource exists; the header Allow lists its methods."),
   NOT_ACCEPTABLE(

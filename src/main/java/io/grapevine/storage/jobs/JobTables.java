@@ -1,11 +1,13 @@
 package io.grapevine.storage.jobs;
 
+import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQuery.Scope;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Bytes;
+import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.ContentRange;
 import io.grapevine.job.Digest;
@@ -40,6 +42,7 @@ final class JobTables {
       List.of(
           "DELETE FROM jobs WHERE id = ?",
           "DELETE FROM job_labels WHERE job = ?",
+          "DELETE FROM job_readers WHERE job = ?",
           "DELETE FROM job_events WHERE job = ?",
           "DELETE FROM job_contents WHERE job = ?",
           "DELETE FROM job_keys WHERE job = ?");
@@ -68,9 +71,11 @@ final class JobTables {
     }
     Content payload = event.spec().payload();
     JobId parent = event.spec().batch();
+    String submitter = event.spec().client();
     batch.addRequired(
-        "INSERT INTO jobs (id, owner, type, status, submitted_at, content_size, batch)"
-            + " VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT (id) DO UPDATE SET owner = excluded.owner"
+        "INSERT INTO jobs (id, owner, type, status, submitted_at, content_size, batch, client)"
+            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?)"
+            + " ON CONFLICT (id) DO UPDATE SET owner = excluded.owner"
             + " WHERE jobs.owner = excluded.owner AND jobs.submitted_at = excluded.submitted_at",
         () -> new IllegalStateException("job " + event.job() + " is in the journal already"),
         id,
@@ -79,7 +84,16 @@ final class JobTables {
         JobStatus.QUEUED.name(),
         Columns.nanos(event.at()),
         (long) payload.size(),
-        parent == null ? null : Columns.id(parent));
+        parent == null ? null : Columns.id(parent),
+        submitter);
+    for (Client client : Caller.clientsOf(event.spec())) {
+      if (!client.toString().equals(submitter)) {
+        batch.add(
+            "INSERT INTO job_readers (job, client) VALUES (?, ?) ON CONFLICT DO NOTHING",
+            id,
+            client.toString());
+      }
+    }
     for (Map.Entry<String, String> label : event.spec().options().labels().entrySet()) {
       batch.add(
           "INSERT INTO job_labels (name, value, job) VALUES (?, ?, ?) ON CONFLICT DO NOTHING",
@@ -320,7 +334,22 @@ final class JobTables {
                     "id IN (SELECT job FROM job_labels WHERE name = ? AND value = ?)",
                     name,
                     value));
+    if (!query.caller().isAdministrator()) {
+      restrict(where, query.caller());
+    }
     return ids(where, "ORDER BY id DESC LIMIT " + (query.limit() + 1));
+  }
+
+  /** Keeps pages full. {@link JobQuery#matches} decides, also for rows without a client. */
+  private static void restrict(WhereClause where, Caller caller) {
+    StringBuilder any = new StringBuilder("(client IS NULL");
+    List<String> values = new ArrayList<>();
+    for (Client name : caller.names()) {
+      any.append(" OR client = ? OR EXISTS (SELECT 1 FROM job_readers readers")
+          .append(" WHERE readers.job = jobs.id AND readers.client = ?)");
+      values.addAll(List.of(name.toString(), name.toString()));
+    }
+    where.and(any + ")", values.toArray());
   }
 
   private List<JobId> ids(WhereClause where, String order) {

@@ -2,11 +2,13 @@ package io.grapevine.work.runner;
 
 import io.grapevine.coordination.JobRunner.RunListener;
 import io.grapevine.job.Bytes;
+import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Progress;
 import io.grapevine.job.TraceParent;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -32,6 +34,7 @@ final class HandlerRun {
 
   private final Assignment assignment;
   private final Content payload;
+  private final @Nullable Client submitter;
   private final RunListener listener;
   private final ScheduledExecutorService timer;
   private final long progressIntervalNanos;
@@ -50,15 +53,11 @@ final class HandlerRun {
   private long progressNotBefore = startedNanos;
 
   HandlerRun(
-      Assignment assignment,
-      Content payload,
-      Duration limit,
-      RunListener listener,
-      ScheduledExecutorService timer,
-      RunnerConfig config) {
-    this.assignment = assignment;
-    this.payload = payload;
-    this.limitNanos = TimeUnit.NANOSECONDS.convert(limit);
+      StartRun start, RunListener listener, ScheduledExecutorService timer, RunnerConfig config) {
+    this.assignment = start.assignment();
+    this.payload = start.payload();
+    this.submitter = start.submitter();
+    this.limitNanos = TimeUnit.NANOSECONDS.convert(start.limit());
     this.listener = listener;
     this.timer = timer;
     this.progressIntervalNanos = TimeUnit.NANOSECONDS.convert(config.progressInterval());
@@ -70,6 +69,10 @@ final class HandlerRun {
 
   Content payload() {
     return payload;
+  }
+
+  Optional<Client> submitter() {
+    return Optional.ofNullable(submitter);
   }
 
   Duration timeLeft() {

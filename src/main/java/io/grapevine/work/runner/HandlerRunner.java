@@ -16,6 +16,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEffect.StartRun;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -132,14 +133,15 @@ public final class HandlerRunner implements JobRunner {
   }
 
   @Override
-  public void start(
-      Assignment assignment, WorkType type, Content payload, Duration limit, RunListener listener) {
-    HandlerRun run = new HandlerRun(assignment, payload, limit, listener, timer, config);
+  public void start(StartRun start, RunListener listener) {
+    Assignment assignment = start.assignment();
+    Duration limit = start.limit();
+    HandlerRun run = new HandlerRun(start, listener, timer, config);
     if (runs.putIfAbsent(assignment, run) != null) {
       throw new IllegalStateException(assignment + " runs already");
     }
     run.schedule(() -> stop(run, outOfTime(limit)), limit);
-    threads.execute(() -> carryOut(run, type));
+    threads.execute(() -> carryOut(run, start.type()));
   }
 
   private static Failure outOfTime(Duration limit) {

@@ -2,6 +2,7 @@ package io.grapevine.work.runner;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BatchItem;
+import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.TraceParent;
@@ -52,6 +53,11 @@ final class RunContext implements JobContext {
   @Override
   public Content payload() {
     return item == null ? run.payload() : Content.of(Content.JSON, item.payload().array());
+  }
+
+  @Override
+  public Optional<Client> submitter() {
+    return run.submitter();
   }
 
   @Override

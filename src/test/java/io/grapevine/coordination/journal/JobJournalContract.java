@@ -12,18 +12,22 @@ import static io.grapevine.testing.JobSamples.reservation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.ContentRange;
 import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.testing.CoordinationSamples;
 import java.util.ArrayList;
@@ -181,6 +185,36 @@ public abstract class JobJournalContract {
   }
 
   @Test
+  void pageOfAClientIsFullOfItsOwnJobsAndThoseThatNameIt() {
+    journal.admit(submittedBy(1, "ada"), null, false).join();
+    journal.admit(submittedBy(2, "ben", Client.local("ada")), null, false).join();
+    journal.admit(submittedBy(3, "ben", new Client("ada", peer(7))), null, false).join();
+    journal.admit(submittedBy(4, "ben"), null, false).join();
+
+    assertThat(ids(journal.list(ofClient("ada")))).containsExactly(job(2), job(1));
+  }
+
+  @Test
+  void jobWithoutAClientIsListedForAdministratorsOnly() {
+    journal.admit(submitted(1), null, false).join();
+
+    assertThat(ids(journal.list(ofClient("ada")))).isEmpty();
+    assertThat(ids(journal.list(query(Map.of(), null, null, 2)))).containsExactly(job(1));
+  }
+
+  private static JobEvent.Submitted submittedBy(int number, String client, Client... readers) {
+    JobSpec plain = submitted(number).spec();
+    JobOptions options = plain.options().toBuilder().readers(List.of(readers)).build();
+    JobSpec spec = new JobSpec(plain.id(), plain.type(), plain.payload(), options, null, client);
+    return new JobEvent.Submitted(spec.id(), CoordinationSamples.T0, spec, SELF);
+  }
+
+  private static JobQuery ofClient(String name) {
+    JobQuery.Scope jobs = new JobQuery.Scope.Jobs();
+    return new JobQuery(null, null, Map.of(), null, null, null, null, 2, jobs, Caller.local(name));
+  }
+
+  @Test
   void pageHasEitherJobsOrBatchesOrShares() {
     journal.admit(submitted(1), null, false).join();
     journal.admit(CoordinationSamples.submittedIn(2, job(2)), null, false).join();
@@ -206,7 +240,16 @@ public abstract class JobJournalContract {
   static JobQuery query(
       Map<String, String> labels, @Nullable JobStatus status, @Nullable JobId before, int limit) {
     return new JobQuery(
-        status, null, labels, null, null, null, before, limit, new JobQuery.Scope.Jobs());
+        status,
+        null,
+        labels,
+        null,
+        null,
+        null,
+        before,
+        limit,
+        new JobQuery.Scope.Jobs(),
+        Caller.ADMINISTRATOR);
   }
 
   private static JobQuery inScope(JobQuery.Scope scope) {

@@ -2,6 +2,7 @@ package io.grapevine.coordination.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
@@ -27,7 +28,16 @@ class LiveJobJournalTest {
 
   private static JobQuery query(@Nullable JobId before) {
     return new JobQuery(
-        null, null, Map.of(), null, null, null, before, 2, new JobQuery.Scope.Jobs());
+        null,
+        null,
+        Map.of(),
+        null,
+        null,
+        null,
+        before,
+        2,
+        new JobQuery.Scope.Jobs(),
+        Caller.ADMINISTRATOR);
   }
 
   private JobId admit(int number, Delivery delivery) {

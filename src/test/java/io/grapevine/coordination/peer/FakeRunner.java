@@ -6,6 +6,7 @@ import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEffect.StartRun;
 import java.time.Duration;
 import java.util.Map;
 import java.util.SortedMap;
@@ -50,9 +51,8 @@ final class FakeRunner implements JobRunner {
   }
 
   @Override
-  public void start(
-      Assignment assignment, WorkType type, Content payload, Duration limit, RunListener listener) {
-    runs.add(new Run(assignment, payload, listener));
+  public void start(StartRun run, RunListener listener) {
+    runs.add(new Run(run.assignment(), run.payload(), listener));
   }
 
   @Override

@@ -84,6 +84,7 @@ class ProtocolVectorsTest {
     vectors
         .putObject("job")
         .put("id", JOB.value().toString())
+        .put("submitter", "alice")
         .put("payload", new String(PAYLOAD.bytes().array(), UTF_8))
         .put("payloadDigest", HEX.formatHex(PAYLOAD.digest().toBytes()))
         .put("digestKey", HEX.formatHex(DIGEST_KEY.array()))
@@ -182,7 +183,8 @@ class ProtocolVectorsTest {
             Duration.ofMinutes(1),
             Duration.ofSeconds(5),
             false,
-            0);
+            0,
+            SignedSubmitter.sign(requester, JOB, TYPE, PAYLOAD.digest(), "alice"));
     byte[] content = PAYLOAD.bytes().array();
     work("award", award, new byte[0]);
     work("confirmation", new WorkMessage.Confirmation(), new byte[0]);

@@ -239,7 +239,10 @@ public final class RandomValues {
         duration(),
         duration(),
         random.nextBoolean(),
-        random.nextInt(Offer.JOBS_MAX + 1));
+        random.nextInt(Offer.JOBS_MAX + 1),
+        random.nextBoolean()
+            ? null
+            : new SignedSubmitter(ascii(1, 128), Bytes.wrap(Randomised.bytes(random, 64, 64))));
   }
 
   private TraceParent trace() {

@@ -14,8 +14,8 @@ class RightTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"/actuator", "/actuator/prometheus", "/actuator/metrics/jvm.info"})
-  void readersSeeMetrics(String path) {
-    assertThat(Right.neededFor("GET", path)).isEqualTo(Right.READ);
+  void metersNeedOnlyTheRightMetrics(String path) {
+    assertThat(Right.neededFor("GET", path)).isEqualTo(Right.METRICS);
   }
 
   @ParameterizedTest

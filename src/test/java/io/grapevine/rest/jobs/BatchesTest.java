@@ -289,6 +289,7 @@ class BatchesTest extends RestTest {
 
   @Test
   void resultsAreStreamed() throws Exception {
+    service.given(submitted(ID));
     batches.say(new BatchProgress(2, 0, 2, 0, 2, 1), "{\"item\":1}\n", "{\"item\":2}\n");
     for (String query : List.of("", "?follow=true")) {
       HttpResponse<String> answer = get("/api/v1/batches/" + ID + "/results" + query);
@@ -312,6 +313,7 @@ class BatchesTest extends RestTest {
 
   @Test
   void resultsCanBeLimitedToFailures() throws Exception {
+    service.given(submitted(ID));
     String failures =
         """
         {"item":2,"failure":{}}

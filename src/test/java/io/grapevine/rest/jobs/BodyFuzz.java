@@ -8,6 +8,7 @@ import io.grapevine.libp2p.fuzz.Claims;
 import io.grapevine.libp2p.fuzz.DecoderFuzz;
 import io.grapevine.libp2p.fuzz.FuzzTarget;
 import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.testing.FakeCoordinationService;
 import java.util.List;
 
 /** Bodies of requests: each is read, or the answer is a problem that says why not. */
@@ -15,7 +16,8 @@ public final class BodyFuzz {
   /** A parser of JSON for each item, and the shortest item takes two bytes of the longest input. */
   private static final int ALLOWANCE_BYTES = 2048 * 1536;
 
-  private static final SubmissionReader READER = new SubmissionReader();
+  private static final SubmissionReader READER =
+      new SubmissionReader(new FakeCoordinationService());
 
   private BodyFuzz() {}
 

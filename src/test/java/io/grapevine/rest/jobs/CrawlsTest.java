@@ -35,6 +35,10 @@ class CrawlsTest extends RestTest {
   @Autowired private FakeBatchService batches;
 
   private static Submission accepted() {
+    return new Submission.Accepted(Job.submitted(submitted()));
+  }
+
+  private static JobEvent.Submitted submitted() {
     JobSpec spec =
         new JobSpec(
             ID,
@@ -43,8 +47,7 @@ class CrawlsTest extends RestTest {
             JobSamples.OPTIONS,
             ID,
             null);
-    return new Submission.Accepted(
-        Job.submitted(new JobEvent.Submitted(ID, JobSamples.START, spec, JobSamples.peer(1))));
+    return new JobEvent.Submitted(ID, JobSamples.START, spec, JobSamples.peer(1));
   }
 
   private HttpResponse<String> submitLines(String query, String lines) throws Exception {
@@ -186,12 +189,17 @@ class CrawlsTest extends RestTest {
 
   @Test
   void pagesAreStreamed() throws Exception {
+    service.given(submitted());
     batches.say(new BatchProgress(2, 0, 2, 0, 2, 1), "{\"item\":1}\n", "{\"item\":2}\n");
     HttpResponse<String> answer = get(PATH + "/" + ID + "/results?follow=true");
     assertThat(answer.statusCode()).isEqualTo(200);
     assertThat(header(answer, "Content-Type")).startsWith("application/x-ndjson");
     assertThat(answer.body()).isEqualTo("{\"item\":1}\n{\"item\":2}\n");
-    problem(get(PATH + "/" + ID), 404, "batch-not-found", "Batch not found");
-    problem(post(PATH + "/" + ID + "/cancel", ""), 404, "batch-not-found", "Batch not found");
+    problem(get(PATH + "/" + JobSamples.job(8)), 404, "batch-not-found", "Batch not found");
+    problem(
+        post(PATH + "/" + JobSamples.job(8) + "/cancel", ""),
+        404,
+        "batch-not-found",
+        "Batch not found");
   }
 }

@@ -9,8 +9,8 @@ import io.grapevine.coordination.PeerHttp;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.RestProperties;
+import io.grapevine.rest.RestTest;
 import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -20,14 +20,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockHttpServletResponse;
-import org.springframework.web.servlet.HandlerMapping;
 
-class HostileRequesterTest {
+class HostileRequesterTest extends RestTest {
   private static final String PAGE = "<script>fetch('api/v1/jobs')</script>";
+
+  @Autowired private Callers callers;
 
   @Test
   void htmlOfAnotherPeerRunsNoScript() throws Exception {
@@ -82,17 +84,14 @@ class HostileRequesterTest {
   /** Asks a hostile peer for the result of its job. */
   private void pass(Map<String, String> headers, InputStream body, MockHttpServletResponse response)
       throws Exception {
-    FakeCoordinationService service = new FakeCoordinationService();
     PeerId hostile = Peers.numbered(7);
     service.names().heard(hostile, "hostile");
     JobId job = JobId.of(hostile, 1_700_000_000_000L, 1, 1);
     String path = "/api/v1/jobs/" + job + "/result";
     MockHttpServletRequest request = new MockHttpServletRequest("GET", path);
     request.setServletPath(path);
-    request.setAttribute(
-        HandlerMapping.URI_TEMPLATE_VARIABLES_ATTRIBUTE, Map.of("id", job.toString()));
-    new RequesterForwarding(service, new Answering(headers, body), properties())
-        .preHandle(request, response, this);
+    new RequesterForwarding(service, new Answering(headers, body), callers, properties())
+        .forwardKnown(job, false, request, response);
   }
 
   private static RestProperties properties() {

@@ -5,6 +5,7 @@ import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 
+import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
@@ -114,6 +115,7 @@ public final class StoredJobs {
         before == null ? null : START.plusNanos(before),
         null,
         100,
-        new JobQuery.Scope.Jobs());
+        new JobQuery.Scope.Jobs(),
+        Caller.ADMINISTRATOR);
   }
 }

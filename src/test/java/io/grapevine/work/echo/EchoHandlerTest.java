@@ -14,6 +14,7 @@ import io.grapevine.work.Runs;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
 import io.grapevine.work.runner.RunnerConfig;
+import io.grapevine.worker.WorkerEffect.StartRun;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +38,7 @@ class EchoHandlerTest {
   }
 
   private void start(Content payload, Duration limit) {
-    runner.start(Runs.assignment(1), ECHO, payload, limit, heard);
+    runner.start(new StartRun(Runs.assignment(1), ECHO, payload, limit, null), heard);
   }
 
   private Failure failureOf(String payload, Duration limit) throws InterruptedException {

@@ -17,6 +17,7 @@ import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
 import io.grapevine.work.runner.RunnerConfig;
+import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -231,7 +232,9 @@ class HttpForwardHandlerTest {
       try (HandlerRunner runner =
           new HandlerRunner(
               new HandlerCatalog(List.of(handler)), Map.of(TYPE, 1), RunnerConfig.defaults())) {
-        runner.start(Runs.assignment(1), TYPE, Runs.json("1"), Duration.ofMinutes(1), heard);
+        runner.start(
+            new StartRun(Runs.assignment(1), TYPE, Runs.json("1"), Duration.ofMinutes(1), null),
+            heard);
         asked.await();
         runner.stop(Runs.assignment(1));
         assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);

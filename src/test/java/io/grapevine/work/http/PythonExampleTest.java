@@ -11,6 +11,7 @@ import io.grapevine.work.Runs;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
 import io.grapevine.work.runner.RunnerConfig;
+import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -81,7 +82,10 @@ class PythonExampleTest {
 
   private Runs start(int number, WorkType type, String payload) {
     Runs heard = new Runs();
-    runner.start(Runs.assignment(number), type, Runs.json(payload), Duration.ofMinutes(1), heard);
+    runner.start(
+        new StartRun(
+            Runs.assignment(number), type, Runs.json(payload), Duration.ofMinutes(1), null),
+        heard);
     return heard;
   }
 

@@ -21,6 +21,7 @@ import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
 import io.grapevine.work.runner.RunnerConfig;
+import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -337,10 +338,12 @@ class InferenceHandlerTest {
             Map.of(InferenceHandler.TYPE, 1),
             RunnerConfig.defaults())) {
       runner.start(
-          Runs.assignment(1),
-          InferenceHandler.TYPE,
-          streamed().payload(),
-          Duration.ofMinutes(1),
+          new StartRun(
+              Runs.assignment(1),
+              InferenceHandler.TYPE,
+              streamed().payload(),
+              Duration.ofMinutes(1),
+              null),
           heard);
       begun.await();
       runner.stop(Runs.assignment(1));

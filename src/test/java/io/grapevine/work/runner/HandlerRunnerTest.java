@@ -19,6 +19,7 @@ import io.grapevine.work.Runs;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -74,7 +75,7 @@ class HandlerRunnerTest {
   }
 
   private void start(HandlerRunner runner, Assignment assignment, Duration limit) {
-    runner.start(assignment, TestHandler.TYPE, Runs.json("{}"), limit, heard);
+    runner.start(new StartRun(assignment, TestHandler.TYPE, Runs.json("{}"), limit, null), heard);
   }
 
   private Failure failureOf(TestHandler.Work work) throws InterruptedException {
@@ -116,7 +117,7 @@ class HandlerRunnerTest {
   @Test
   void resultIsReportedWithItsUsage() throws Exception {
     HandlerRunner runner = runner(job -> ofSize(3));
-    runner.start(FIRST, TestHandler.TYPE, Runs.json("[12]"), LONG, heard);
+    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("[12]"), LONG, null), heard);
     Runs.Done done = heard.awaitDone();
     assertThat(done.assignment()).isEqualTo(FIRST);
     assertThat(done.result().mediaType()).isEqualTo("text/plain");
@@ -136,7 +137,7 @@ class HandlerRunnerTest {
               write(output, 3);
               return WorkResult.WRITTEN;
             });
-    runner.start(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, heard);
+    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null), heard);
     Runs.Done done = heard.awaitDone();
     assertThat(done.result()).isEqualTo(Content.of("text/plain", new byte[5]));
     assertThat(done.usage().resultSize()).isEqualTo(5);
@@ -152,7 +153,7 @@ class HandlerRunnerTest {
               write(job.output("text/plain"), 3);
               return WorkResult.WRITTEN;
             });
-    runner.start(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, heard);
+    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null), heard);
     assertThat(heard.awaitDone().result().size()).isEqualTo(3);
   }
 
@@ -192,7 +193,7 @@ class HandlerRunnerTest {
               assertThat(job.payloadAs(Numbered.class)).isEqualTo(new Numbered(7));
               return ofSize(1);
             });
-    runner.start(FIRST, TestHandler.TYPE, Runs.json("{\"n\":7}"), LONG, heard);
+    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{\"n\":7}"), LONG, null), heard);
     heard.awaitDone();
     assertThat(context.get().attempt()).isEqualTo(FIRST.attempt());
     assertThat(context.get().isCancelled()).isTrue();
@@ -340,7 +341,7 @@ class HandlerRunnerTest {
             });
     HandlerRunner runner = runner(handler, GRACE);
     for (String payload : List.of("{\"n\": \"x\"}", "{", "", "\u0000")) {
-      runner.start(FIRST, TestHandler.TYPE, Runs.json(payload), LONG, heard);
+      runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json(payload), LONG, null), heard);
       Failure failure = heard.awaitFailure();
       assertThat(failure.code()).isEqualTo(FailureCode.INPUT_REJECTED);
       assertThat(failure.retryable()).isFalse();
@@ -445,7 +446,8 @@ class HandlerRunnerTest {
 
   @Test
   void disabledTypeFails() throws Exception {
-    runner(job -> ofSize(1)).start(FIRST, new WorkType("other"), Runs.json("1"), LONG, heard);
+    runner(job -> ofSize(1))
+        .start(new StartRun(FIRST, new WorkType("other"), Runs.json("1"), LONG, null), heard);
     assertThat(heard.awaitFailure().detail()).contains("other is not done by this worker");
   }
 
@@ -510,7 +512,7 @@ class HandlerRunnerTest {
   @Test
   void exceptionOfTheListenerIsHarmless() throws Exception {
     HandlerRunner runner = runner(job -> ofSize(1));
-    runner.start(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, new Deaf());
+    runner.start(new StartRun(FIRST, TestHandler.TYPE, Runs.json("{}"), LONG, null), new Deaf());
     await().until(() -> runner.running() == 0);
     start(runner, FIRST, LONG);
     heard.awaitDone();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bytes;
+import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -14,6 +15,7 @@ import io.grapevine.work.Runs;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEffect.StartRun;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,7 +66,14 @@ class ShareRunnerTest {
             Map.of(TestHandler.TYPE, 2),
             new RunnerConfig(RESULT_SIZE_MAX, Duration.ofSeconds(2), Duration.ofNanos(1), 2));
     made.set(runner);
-    runner.start(share, TestHandler.TYPE, payload, Duration.ofMinutes(1), heard);
+    runner.start(
+        new StartRun(
+            share,
+            TestHandler.TYPE,
+            payload,
+            Duration.ofMinutes(1),
+            new Client("ada", share.requester())),
+        heard);
     return runner;
   }
 
@@ -105,6 +114,12 @@ class ShareRunnerTest {
     assertThat(lines.get(1)).contains("WORK_FAILED", "\"retryable\":true", "not now");
     assertThat(lines.get(2)).contains("IllegalStateException", "\"retryable\":true");
     assertThat(lines.get(3)).isEqualTo("{\"item\":8,\"result\":\"good\"}");
+  }
+
+  @Test
+  void itemSeesTheSubmitterOfItsShare() throws Exception {
+    start(TestHandler.of(job -> WorkResult.json(job.submitter().orElseThrow().name())), "1");
+    assertThat(lines()).containsExactly("{\"item\":5,\"result\":\"ada\"}");
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.grapevine.work.http.RawServer;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
 import io.grapevine.work.runner.RunnerConfig;
+import io.grapevine.worker.WorkerEffect.StartRun;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -234,7 +235,9 @@ class WebScrapeHandlerTest extends ScrapeFixture {
         new HandlerRunner(
             new HandlerCatalog(List.of(handler())), Map.of(TYPE, 1), RunnerConfig.defaults())) {
       runner.start(
-          Runs.assignment(1), TYPE, Runs.json(payload(server.url("/"))), FETCH_TIMEOUT, heard);
+          new StartRun(
+              Runs.assignment(1), TYPE, Runs.json(payload(server.url("/"))), FETCH_TIMEOUT, null),
+          heard);
       asked.await();
       runner.stop(Runs.assignment(1));
       assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);

@@ -1,0 +1,48 @@
+package io.grapevine.coordination;
+
+import io.grapevine.job.Client;
+import io.grapevine.job.JobSpec;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * The client behind a call, and the rule for jobs: a job or batch is for its submitter, for the
+ * readers that it names, and for the administrators of its peer. The rule covers everything that
+ * the public outcome does not say, and cancelling.
+ *
+ * @param names what the client is known as. A forwarded call can have two: one at the peer that
+ *     forwards it, and one at this peer.
+ * @param isAdministrator of this peer
+ */
+public record Caller(Set<Client> names, boolean isAdministrator) {
+  /** May use every job. */
+  public static final Caller ADMINISTRATOR = new Caller(Set.of(), true);
+
+  /** Copies the names. */
+  public Caller {
+    names = Set.copyOf(names);
+  }
+
+  /** A client of this peer that is no administrator. */
+  public static Caller local(String name) {
+    return new Caller(Set.of(Client.local(name)), false);
+  }
+
+  /** Whether the client may read, follow and cancel the job. */
+  public boolean mayUse(JobSpec job) {
+    return isAdministrator || !Collections.disjoint(names, clientsOf(job));
+  }
+
+  /** The clients that may use a job without being administrators. */
+  public static Set<Client> clientsOf(JobSpec job) {
+    Set<Client> clients = new HashSet<>();
+    if (job.client() != null) {
+      clients.add(Client.local(job.client()));
+    }
+    if (job.options().readers() != null) {
+      clients.addAll(job.options().readers());
+    }
+    return clients;
+  }
+}

@@ -1,0 +1,100 @@
+package io.grapevine.rest.jobs;
+
+import io.grapevine.coordination.Caller;
+import io.grapevine.coordination.PeerHttp;
+import io.grapevine.job.Client;
+import io.grapevine.job.JobId;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.KeyProofs;
+import io.grapevine.rest.access.Right;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.springframework.http.HttpHeaders;
+import org.springframework.security.core.Authentication;
+
+/**
+ * Finds the client behind a call, also across peers. A peer that forwards a call states the name
+ * that the client has there, and proves the client's key. The requester believes the name only as
+ * that of a client of the forwarder, and checks the proof against its own keys.
+ */
+final class Callers {
+  private static final String BEARER = "Bearer ";
+
+  private final Access access;
+  private final PeerId self;
+
+  Callers(Access access, PeerId self) {
+    this.access = access;
+    this.self = self;
+  }
+
+  /** The client that made a call at this peer. */
+  static Caller local(HttpServletRequest request) {
+    if (Access.isForwarded(request) || !(request.getUserPrincipal() instanceof Authentication by)) {
+      return new Caller(Set.of(), false);
+    }
+    return Right.ADMIN.isHeldBy(by) ? Caller.ADMINISTRATOR : Caller.local(name(request));
+  }
+
+  private static String name(HttpServletRequest request) {
+    String proven = request.getRemoteUser();
+    return Access.EVERYONE.equals(proven) ? proven : Parameters.client(request, "");
+  }
+
+  /** The headers that tell a requester of the client. They contain neither its key nor a token. */
+  Map<String, String> headers(PeerId requester, JobId job, HttpServletRequest request) {
+    KeyProofs proofs = new KeyProofs(requester, self, job);
+    Map<String, String> headers = new HashMap<>();
+    String key = Objects.requireNonNullElse(request.getHeader(HttpHeaders.AUTHORIZATION), "");
+    if (key.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
+      headers.put(PeerHttp.PROOF, proofs.ofKey(key.substring(BEARER.length()).strip()));
+    }
+    if (request.getUserPrincipal() instanceof Authentication client) {
+      headers.put(PeerHttp.CLIENT, name(request));
+      if (client.getName().startsWith(Client.SUBJECT)) {
+        String subject = Right.ADMIN.isHeldBy(client) ? "" : name(request);
+        headers.put(PeerHttp.PROOF, String.join(",", proofs.ofAdministrators(access, subject)));
+      }
+    }
+    return headers;
+  }
+
+  /** The client of a call about a job. Tells a forwarder in the response if its proof holds. */
+  Caller of(JobId job, HttpServletRequest request, HttpServletResponse response)
+      throws IOException {
+    if (!Access.isForwarded(request)) {
+      return local(request);
+    }
+    PeerId forwarder = PeerId.parse(request.getHeader(PeerHttp.CALLER));
+    String stated = Objects.requireNonNullElse(request.getHeader(PeerHttp.CLIENT), "");
+    String proofs = Objects.requireNonNullElse(request.getHeader(PeerHttp.PROOF), "");
+    Set<Client> names = new HashSet<>();
+    // A call without a name is that of a stranger to the forwarder.
+    if (Client.isName(stated)) {
+      if (access.isOpen()) {
+        return Caller.ADMINISTRATOR;
+      }
+      names.add(new Client(stated, forwarder));
+    }
+    Right needed = Right.neededFor(request.getMethod(), request.getServletPath());
+    Optional<Authentication> proven =
+        new KeyProofs(self, forwarder, job)
+            .check(access, List.of(proofs.split(",", -1)), stated)
+            .filter(client -> needed != null && needed.isHeldBy(client));
+    if (proven.isPresent()) {
+      response.setHeader(PeerHttp.PROOF, "accepted");
+      names.add(Client.local(proven.get().getName()));
+    }
+    return new Caller(names, proven.filter(Right.ADMIN::isHeldBy).isPresent());
+  }
+}

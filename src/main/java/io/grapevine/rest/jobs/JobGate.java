@@ -1,0 +1,68 @@
+package io.grapevine.rest.jobs;
+
+import io.grapevine.coordination.Caller;
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.Access;
+import io.grapevine.rest.problem.ProblemException;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import org.springframework.web.servlet.HandlerInterceptor;
+import org.springframework.web.servlet.HandlerMapping;
+
+/**
+ * Stands before every call about one job or batch, so that no controller can forget the rule of
+ * {@link Caller}. For a client that may not use a job, the job does not exist. If this peer's
+ * journal has the job, this peer answers, even if another peer accepted the job, since peers may
+ * share a database. Otherwise the requester does.
+ */
+final class JobGate implements HandlerInterceptor {
+  /** The attribute of the request that has the {@link Caller}. */
+  static final String CALLER = "grapevine.caller";
+
+  private final CoordinationService service;
+  private final Callers callers;
+  private final RequesterForwarding forwarding;
+
+  JobGate(CoordinationService service, Callers callers, RequesterForwarding forwarding) {
+    this.service = service;
+    this.callers = callers;
+    this.forwarding = forwarding;
+  }
+
+  @Override
+  public boolean preHandle(HttpServletRequest request, HttpServletResponse response, Object handler)
+      throws IOException {
+    if (!(request.getAttribute(HandlerMapping.URI_TEMPLATE_VARIABLES_ATTRIBUTE)
+            instanceof Map<?, ?> variables
+        && variables.get("id") instanceof String text)) {
+      return true;
+    }
+    JobId id = JobId.parse(text).orElseThrow(() -> notFound(text, request));
+    Caller caller = callers.of(id, request, response);
+    request.setAttribute(CALLER, caller);
+    // That call falls back on the public outcome.
+    boolean hasFallback = request.getServletPath().equals(JobController.PATH + "/" + text);
+    Optional<Job> job = service.find(id);
+    if (job.isEmpty()
+        && !Access.isForwarded(request)
+        && forwarding.forwardKnown(id, hasFallback, request, response)) {
+      return false;
+    }
+    if (hasFallback || job.filter(found -> caller.mayUse(found.spec())).isPresent()) {
+      return true;
+    }
+    throw notFound(text, request);
+  }
+
+  private static ProblemException notFound(String id, HttpServletRequest request) {
+    return request.getServletPath().startsWith(JobController.PATH)
+        ? Parameters.jobNotFound(id)
+        : Parameters.batchNotFound(id);
+  }
+}

@@ -1,0 +1,61 @@
+package io.grapevine.rest.model;
+
+import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.Client;
+import io.grapevine.libp2p.peer.PeerId;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads clients as people write them: {@code alice}, or {@code bob@nas}. */
+final class ClientNames {
+  private ClientNames() {}
+
+  /**
+   * The client that a text names. Any machine can claim any name, so its peer id is what counts
+   * from here on.
+   *
+   * @throws IllegalArgumentException with what the text must be, if it names no single client
+   */
+  static Client resolve(String text, PeerNames names) {
+    int at = text.lastIndexOf('@');
+    String machine = text.substring(at + 1);
+    Optional<PeerId> id = at < 0 ? Optional.empty() : peerId(machine);
+    // A subject may be an e-mail address, and a machine could name itself after the domain.
+    if (at < 0 || (id.isEmpty() && text.startsWith(Client.SUBJECT))) {
+      return Client.local(name(text));
+    }
+    PeerId peer = id.orElseGet(() -> onlyBearer(machine, names));
+    return new Client(name(text.substring(0, at)), peer.equals(names.self()) ? null : peer);
+  }
+
+  private static String name(String text) {
+    if (!Client.isName(text)) {
+      throw new IllegalArgumentException("must be the name of a client, such as alice or bob@nas");
+    }
+    return text;
+  }
+
+  private static Optional<PeerId> peerId(String text) {
+    try {
+      return Optional.of(PeerId.parse(text));
+    } catch (IOException _) {
+      return Optional.empty();
+    }
+  }
+
+  /** Machines that are off count too, so that another one cannot take their name meanwhile. */
+  private static PeerId onlyBearer(String machine, PeerNames names) {
+    List<PeerId> bearers =
+        names.peers().stream()
+            .filter(peer -> names.find(peer).equals(Optional.of(machine)))
+            .limit(2)
+            .toList();
+    if (bearers.size() != 1) {
+      throw new IllegalArgumentException(
+          (bearers.isEmpty() ? "names an unknown machine" : "names several machines")
+              + "; write a peer id from /api/v1/workers behind the @");
+    }
+    return bearers.getFirst();
+  }
+}

@@ -1,0 +1,27 @@
+package io.grapevine.worker;
+
+import io.grapevine.job.Client;
+import io.grapevine.libp2p.peer.PeerId;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A peer that may send work to this one.
+ *
+ * @param client its only client that may; absent for all
+ */
+public record AllowedRequester(PeerId peer, @Nullable String client) {
+  /**
+   * Reads {@code PEER-ID} or {@code client@PEER-ID}. The name of a machine would prove nothing.
+   *
+   * @throws IOException if the text is neither
+   */
+  public static AllowedRequester parse(String text) throws IOException {
+    int at = text.lastIndexOf('@');
+    String client = at < 0 ? null : text.substring(0, at);
+    if (client != null && !Client.isName(client)) {
+      throw new IOException("the name of a client must stand before the @");
+    }
+    return new AllowedRequester(PeerId.parse(text.substring(at + 1)), client);
+  }
+}

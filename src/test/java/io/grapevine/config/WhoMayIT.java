@@ -1,0 +1,476 @@
+package io.grapevine.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.crypto.RSASSASigner;
+import com.nimbusds.jose.jwk.RSAKey;
+import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
+import io.grapevine.GrapevineApplication;
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.PeerHttp;
+import io.grapevine.job.JobId;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.rest.access.KeyProofs;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandler;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Holds the table in the operators' page against two running peers. The table is about the laptop,
+ * where Ada submits jobs. The NAS is another member.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class WhoMayIT {
+  private static final Path PAGE = Path.of("docs/operate/security.md");
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final String JOBS = "/api/v1/jobs";
+  private static final String BATCHES = "/api/v1/batches";
+  private static final String SECRET = "secret";
+  private static final String ECHO = "\"type\":\"echo\",\"labels\":{\"a\":\"secret\"},\"payload\":";
+
+  /** Every column that has a name. A key with the right metrics gains nothing by it. */
+  private static final List<String> NAMED = List.of("prometheus", "rita", "ben", "boss@nas");
+
+  @TempDir private static Path data;
+
+  private final HttpClient http = HttpClient.newHttpClient();
+  private final List<ConfigurableApplicationContext> peers = new ArrayList<>();
+  private RSAKey issuer;
+  private ConfigurableApplicationContext laptop;
+  private ConfigurableApplicationContext nas;
+  private User ada;
+  private Work unnamed;
+  private Work named;
+
+  /** A finished job and a finished batch of Ada. */
+  private record Work(String job, String batch) {}
+
+  @BeforeAll
+  void startTwoPeers() throws IOException, JOSEException {
+    issuer = new RSAKeyGenerator(2048).generate();
+    Files.writeString(
+        data.resolve("issuer.pem"),
+        "-----BEGIN PUBLIC KEY-----\n%s\n-----END PUBLIC KEY-----\n"
+            .formatted(Base64.getEncoder().encodeToString(issuer.toPublicKey().getEncoded())));
+    laptop =
+        start(
+            "laptop",
+            "prometheus:metrics rita:read ben:submit ada:submit root:admin",
+            "--grapevine.roles=requester",
+            "--grapevine.access.open-models=true");
+    String address =
+        laptop.getBean(Peer.class).addresses().getFirst().withPeer(id(laptop).toMultihash()) + "";
+    nas =
+        start(
+            "nas",
+            "boss:admin ben:submit root:admin",
+            "--grapevine.network.bootstrap=" + address,
+            "--grapevine.worker.allowed-requesters=ada@%1$s,oidc:ada@%1$s".formatted(id(laptop)));
+    await().atMost(PATIENCE).until(() -> knows(laptop, nas) && knows(nas, laptop));
+    ada = new User(laptop, key("ada"));
+    unnamed = work(List.of());
+    named = work(NAMED);
+    User root = new User(laptop, key("root"));
+    User boss = new User(nas, key("boss"));
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () ->
+                Stream.of(root, boss)
+                    .allMatch(user -> user.get("/api/v1/outcomes").body().contains(unnamed.job())));
+  }
+
+  @AfterAll
+  void stop() {
+    http.shutdownNow();
+    peers.reversed().forEach(ConfigurableApplicationContext::close);
+  }
+
+  static Stream<Arguments> cells() throws IOException {
+    List<List<String>> table =
+        Files.readAllLines(PAGE).stream()
+            .dropWhile(line -> !line.startsWith("|"))
+            .takeWhile(line -> line.startsWith("|"))
+            .map(line -> Arrays.stream(line.substring(1).split("\\|")).map(String::strip).toList())
+            .toList();
+    List<String> head = table.getFirst();
+    return table.stream()
+        .skip(2)
+        .flatMap(
+            row ->
+                IntStream.range(1, head.size())
+                    .mapToObj(at -> Arguments.of(head.get(at), row.getFirst(), row.get(at))));
+  }
+
+  @ParameterizedTest(name = "{0}: {1}: {2}")
+  @MethodSource("cells")
+  void cellOfTheTableIsTrue(String column, String action, String cell) {
+    assertThat(cell).matches("(yes|no)[¹²]?");
+    assertThat(attempts(action, user(column))).containsOnly(cell.startsWith("yes"));
+  }
+
+  private User user(String column) {
+    return switch (column) {
+      case "Stranger" -> new User(laptop, "", "X-Forwarded-For", "203.0.113.9");
+      case "Local user" -> new User(laptop, "");
+      case "`metrics`" -> new User(laptop, key("prometheus"));
+      case "`read`" -> new User(laptop, key("rita"));
+      case "`submit`" -> new User(laptop, key("ben"));
+      case "Member" -> new User(nas, key("boss"));
+      case "Administrator" -> new User(laptop, key("root"));
+      default -> throw new AssertionError("no test for the column " + column);
+    };
+  }
+
+  /** Whether each way of doing something works. */
+  private List<Boolean> attempts(String action, User user) {
+    return switch (action) {
+      case "see that the peer is alive" -> List.of(user.may("GET", "/actuator/health/liveness"));
+      case "read its meters and health" ->
+          List.of(
+              user.mayAtLaptop("GET", "/actuator/prometheus"),
+              user.mayAtLaptop("GET", "/actuator/health"));
+      case "see machines, work types and outcomes" ->
+          Stream.of("workers", "work-types", "outcomes")
+              .map(path -> user.may("GET", "/api/v1/" + path))
+              .toList();
+      case "use language models" -> List.of(user.may("POST", "/v1/embeddings"));
+      case "submit jobs" ->
+          Stream.of(JOBS, JOBS + "/live", BATCHES, "/api/v1/crawls")
+              .map(path -> user.may("POST", path))
+              .toList();
+      case "read a job that names it" -> reads(user, named);
+      case "cancel a job that names it" -> cancels(user, named);
+      case "read the jobs of others" -> reads(user, unnamed);
+      case "cancel the jobs of others" -> cancels(user, unnamed);
+      case "invite and remove machines" ->
+          List.of(
+              user.mayAtLaptop("POST", "/api/v1/network/invitations"),
+              user.mayAtLaptop("DELETE", "/api/v1/network/members/unknown"));
+      default -> throw new AssertionError("no test for the row " + action);
+    };
+  }
+
+  private static List<Boolean> reads(User user, Work work) {
+    String job = JOBS + "/" + work.job();
+    String batch = BATCHES + "/" + work.batch();
+    return List.of(
+        user.seesSecret(job),
+        user.seesSecret(job + "/payload"),
+        user.seesSecret(job + "/result"),
+        user.get(job + "/events").statusCode() == 200,
+        user.seesSecret(batch),
+        user.seesSecret(batch + "/results"),
+        user.seesSecret(JOBS + "/" + work.batch() + "/payload"),
+        user.seesSecret("/api/v1/crawls/" + work.batch() + "/results"));
+  }
+
+  /** A client that may cancel hears that it is too late. */
+  private static List<Boolean> cancels(User user, Work work) {
+    return Stream.of(JOBS + "/" + work.job(), BATCHES + "/" + work.batch())
+        .map(path -> user.send("POST", path + "/cancel", "").statusCode() == 409)
+        .toList();
+  }
+
+  @Test
+  void listsAndSearchHaveOnlyTheJobsOfTheirClient() {
+    User ben = user("`submit`");
+
+    for (String list : List.of(JOBS, JOBS + "?search=secret", JOBS + "?label=a=secret")) {
+      assertThat(ben.get(list).body()).contains(named.job()).doesNotContain(unnamed.job());
+      assertThat(ada.get(list).body()).contains(named.job(), unnamed.job());
+    }
+    assertThat(ben.get(BATCHES).body()).contains(named.batch()).doesNotContain(unnamed.batch());
+    assertThat(ben.get(JOBS + "?batch=" + named.batch()).body()).contains("\"submitter\":\"ada\"");
+    assertThat(ben.seesSecret(JOBS + "?batch=" + unnamed.batch())).isFalse();
+  }
+
+  @Test
+  void streamOfAllJobsHasOnlyTheJobsOfItsClient() {
+    HttpRequest follow = user("`read`").request("GET", JOBS + "/events", "").build();
+    try (Stream<String> lines = send(follow, BodyHandlers.ofLines()).body()) {
+      Iterator<String> data = lines.filter(line -> line.startsWith("data:")).iterator();
+      assertThat(data.next()).isEqualTo("data: {}");
+
+      job(ada, List.of());
+      String forRita = job(ada, List.of("rita"));
+
+      assertThat(data.next()).contains(forRita);
+    }
+  }
+
+  @Test
+  void otherClientGetsThePublicOutcomeAndNoMore() {
+    for (String column : List.of("`read`", "Member")) {
+      assertThat(user(column).get(JOBS + "/" + unnamed.job()).body())
+          .contains("\"outcomeOnly\":true", "SUCCEEDED")
+          .doesNotContain(SECRET, "\"ada\"");
+    }
+  }
+
+  @Test
+  void keyOfTheRequesterWorksAtAPeerThatDoesNotKnowIt() {
+    assertThat(reads(new User(nas, key("ada")), unnamed)).containsOnly(true);
+    assertThat(cancels(new User(nas, key("ada")), unnamed)).containsOnly(true);
+    assertThat(reads(new User(nas, key("rita")), named)).containsOnly(true);
+    assertThat(cancels(new User(nas, key("rita")), named)).containsOnly(false);
+    assertThat(reads(new User(nas, key("prometheus")), named)).containsOnly(false);
+    assertThat(new User(nas, key("ada")).may("GET", JOBS)).isFalse();
+  }
+
+  @Test
+  void keyThatBothPeersHaveKeepsItsClientAndItsRight() {
+    assertThat(reads(new User(nas, key("root")), unnamed)).containsOnly(true);
+    assertThat(reads(new User(nas, key("ben")), named)).containsOnly(true);
+    assertThat(reads(new User(nas, key("ben")), unnamed)).containsOnly(false);
+  }
+
+  @Test
+  void strangerCannotTellAJobOfAnotherPeerFromNone() {
+    String none = JobId.at(1, 2, 3).toString();
+    User stranger = new User(nas, key("guess"), PeerHttp.CLIENT, "boss");
+
+    HttpResponse<String> answer = stranger.get(JOBS + "/" + named.job());
+
+    assertThat(answer.statusCode()).isEqualTo(401);
+    assertThat(answer.body().replace(named.job(), none))
+        .isEqualTo(stranger.get(JOBS + "/" + none).body());
+  }
+
+  @Test
+  void subjectIsKnownThroughAPeerWithAKeyOfAnAdministrator() throws JOSEException {
+    String result =
+        JOBS + "/" + job(new User(laptop, token("ada", "submit")), List.of()) + "/result";
+
+    assertThat(new User(nas, token("ada", "read")).seesSecret(result)).isTrue();
+    assertThat(new User(nas, token("eve", "submit")).seesSecret(result)).isFalse();
+    assertThat(new User(nas, token("eve", "admin")).seesSecret(result)).isTrue();
+  }
+
+  @Test
+  void memberCannotPoseAsAClientOfTheRequester() {
+    JobId job = JobId.parse(unnamed.job()).orElseThrow();
+    String result = JOBS + "/" + job + "/result";
+    String proof = new KeyProofs(id(laptop), id(nas), job).ofKey(key("ada"));
+    assertThat(tunnel("GET", result, Map.of(PeerHttp.PROOF, proof))).isEqualTo(200);
+
+    for (Map<String, String> forged :
+        List.of(
+            Map.<String, String>of(),
+            Map.of(PeerHttp.CLIENT, "ada"),
+            Map.of(PeerHttp.CLIENT, "root", PeerHttp.CALLER, id(laptop).toString()),
+            Map.of("Authorization", "Bearer " + key("ada")),
+            proofOfAda(id(laptop), id(laptop), job),
+            proofOfAda(id(nas), id(nas), job),
+            proofOfAda(id(laptop), id(nas), JobId.at(1, 2, 3)))) {
+      assertThat(tunnel("GET", result, forged)).as("%s", forged).isEqualTo(404);
+    }
+  }
+
+  private static Map<String, String> proofOfAda(PeerId requester, PeerId forwarder, JobId job) {
+    return Map.of(PeerHttp.PROOF, new KeyProofs(requester, forwarder, job).ofKey(key("ada")));
+  }
+
+  @Test
+  void clientCannotPoseAsAPeerOrAsAnotherClient() {
+    String[] forged = {
+      PeerHttp.CALLER, id(nas).toString(), PeerHttp.CLIENT, "boss", "X-Client-Id", "ada"
+    };
+
+    assertThat(reads(new User(laptop, "", forged), named)).containsOnly(false);
+    assertThat(reads(new User(laptop, key("ben"), forged), unnamed)).containsOnly(false);
+  }
+
+  @Test
+  void workerRefusesAClientThatItDoesNotAllow() {
+    String job = "{" + ECHO + "1,\"timeout\":\"1h\"}";
+    User ben = user("`submit`");
+    String path = JOBS + "/" + idOf(ben.send("POST", JOBS, job));
+
+    await().atMost(PATIENCE).until(() -> ben.get(path).body().contains("DECLINED"));
+
+    assertThat(ben.get(path).body()).contains("this client is not allowed");
+    job(ada, List.of());
+    assertThat(ben.send("POST", path + "/cancel", "").statusCode()).isEqualTo(202);
+  }
+
+  private Work work(List<String> readers) {
+    String query = readers.stream().map("&reader="::concat).reduce("", String::concat);
+    String items = "{\"type\":\"echo\",\"items\":[\"secret\"]}";
+    String batch = idOf(ada.send("POST", BATCHES + "?label=a=secret" + query, items));
+    awaitSuccess(ada, BATCHES + "/" + batch);
+    return new Work(job(ada, readers), batch);
+  }
+
+  private static String job(User submitter, List<String> readers) {
+    String names = JsonMapper.shared().writeValueAsString(readers);
+    String id =
+        idOf(submitter.send("POST", JOBS, "{%s\"secret\",\"readers\":%s}".formatted(ECHO, names)));
+    awaitSuccess(submitter, JOBS + "/" + id);
+    return id;
+  }
+
+  private static void awaitSuccess(User user, String path) {
+    await()
+        .atMost(PATIENCE)
+        .until(() -> user.get(path).body().contains("\"status\":\"SUCCEEDED\""));
+  }
+
+  private static String idOf(HttpResponse<String> answer) {
+    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
+    return JsonMapper.shared().readTree(answer.body()).path("id").asString();
+  }
+
+  /** The status of a call that the NAS sends to the laptop by itself; 0 if it is cut off. */
+  private int tunnel(String method, String path, Map<String, String> headers) {
+    try (PeerHttp.Response answer =
+        nas.getBean(PeerHttp.class).call(id(laptop), method, path, headers, PATIENCE)) {
+      return answer.status();
+    } catch (IOException _) {
+      return 0;
+    }
+  }
+
+  private static String key(String name) {
+    return name + "-0123456789abcdef";
+  }
+
+  private String token(String subject, String scope) throws JOSEException {
+    SignedJWT token =
+        new SignedJWT(
+            new JWSHeader(JWSAlgorithm.RS256),
+            new JWTClaimsSet.Builder().subject(subject).claim("scope", scope).build());
+    token.sign(new RSASSASigner(issuer));
+    return token.serialize();
+  }
+
+  private static PeerId id(ConfigurableApplicationContext peer) {
+    return peer.getBean(Peer.class).peerId();
+  }
+
+  private static boolean knows(
+      ConfigurableApplicationContext peer, ConfigurableApplicationContext other) {
+    return peer.getBean(CoordinationService.class).names().find(id(other)).isPresent();
+  }
+
+  /**
+   * @param keys each as name:right
+   */
+  private ConfigurableApplicationContext start(String name, String keys, String... more) {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                "--server.port=0",
+                "--spring.security.oauth2.resourceserver.jwt.public-key-location="
+                    + data.resolve("issuer.pem").toUri(),
+                "--grapevine.jobs.drain-limit=1s",
+                "--grapevine.name=" + name,
+                "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+                "--grapevine.network.mdns=false",
+                "--grapevine.storage.url=memory",
+                "--grapevine.access.key-file=" + data.resolve(name).resolve("access.key"),
+                "--grapevine.identity.key-file=" + data.resolve(name).resolve("peer.key")));
+    for (String key : keys.split(" ", -1)) {
+      String[] parts = key.split(":", -1);
+      arguments.add("--grapevine.access.keys.%s.key=%s".formatted(parts[0], key(parts[0])));
+      arguments.add("--grapevine.access.keys.%s.right=%s".formatted(parts[0], parts[1]));
+    }
+    arguments.addAll(List.of(more));
+    peers.add(
+        new SpringApplicationBuilder(GrapevineApplication.class)
+            .run(arguments.toArray(String[]::new)));
+    return peers.getLast();
+  }
+
+  private <T> HttpResponse<T> send(HttpRequest request, BodyHandler<T> body) {
+    try {
+      return http.send(request, body);
+    } catch (IOException broken) {
+      throw new UncheckedIOException(broken);
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+      throw new AssertionError(stopped);
+    }
+  }
+
+  /** An HTTP client of one peer. */
+  private final class User {
+    private final ConfigurableApplicationContext peer;
+    private final List<String> headers =
+        new ArrayList<>(List.of("Content-Type", "application/json"));
+
+    /**
+     * @param key empty for none
+     */
+    User(ConfigurableApplicationContext peer, String key, String... more) {
+      this.peer = peer;
+      headers.addAll(key.isEmpty() ? List.of() : List.of("Authorization", "Bearer " + key));
+      headers.addAll(List.of(more));
+    }
+
+    HttpRequest.Builder request(String method, String path, String body) {
+      String port = peer.getEnvironment().getProperty("local.server.port");
+      return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+          .headers(headers.toArray(String[]::new))
+          .method(method, BodyPublishers.ofString(body))
+          .timeout(PATIENCE);
+    }
+
+    HttpResponse<String> send(String method, String path, String body) {
+      return WhoMayIT.this.send(request(method, path, body).build(), BodyHandlers.ofString());
+    }
+
+    HttpResponse<String> get(String path) {
+      return send("GET", path, "");
+    }
+
+    boolean seesSecret(String path) {
+      return get(path).body().contains(SECRET);
+    }
+
+    /** Whether a call is let in. Its body is invalid, so it starts no work. */
+    boolean may(String method, String path) {
+      int status = send(method, path, method.equals("POST") ? "{}" : "").statusCode();
+      return status != 401 && status != 403;
+    }
+
+    /** A member has only its connection to the laptop for that. */
+    boolean mayAtLaptop(String method, String path) {
+      return peer.equals(laptop) ? may(method, path) : tunnel(method, path, Map.of()) != 0;
+    }
+  }
+}
