@@ -774,7 +774,7 @@ paths:
       operationId: inviteMachine
       tags: [network]
       summary: Invite a machine to the network
-      description: The line works for any number of machines until one is removed.
+      description: This peer has to be an administrator, and to run when the new machine joins.
       security: [{key: [admin]}]
       responses:
         "201":
@@ -786,7 +786,7 @@ paths:
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
-        "409": {$ref: "#/components/responses/NetworkKeyFixed"}
+        "409": {$ref: "#/components/responses/MembersFixed"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
@@ -795,7 +795,7 @@ paths:
       operationId: listMembers
       tags: [network]
       summary: List the members of the network
-      description: Includes members that are off, if this peer knows them.
+      description: Includes members that are off. A network without a list of members has those that this peer knows.
       security: [{key: [read]}]
       responses:
         "200":
@@ -816,7 +816,8 @@ paths:
       tags: [network]
       summary: Remove a machine from the network
       description: >-
-        The other members get a new key and disconnect the machine. Members that are off do so when they are back.
+        The other members disconnect the machine; those that are off do so when they are back. This peer has to be an
+        administrator, and senior to the machine if that is one, too.
       security: [{key: [admin]}]
       parameters:
         - name: peerId
@@ -832,7 +833,33 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
-        "409": {$ref: "#/components/responses/NetworkKeyFixed"}
+        "409": {$ref: "#/components/responses/MembersFixed"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/network/administrators/{peerId}:
+    put:
+      operationId: appointAdministrator
+      tags: [network]
+      summary: Make a member an administrator
+      description: >-
+        An administrator can invite and remove machines. Only the first machine of the network can appoint one.
+      security: [{key: [admin]}]
+      parameters:
+        - name: peerId
+          in: path
+          description: Peer id of the machine.
+          required: true
+          schema: {type: string}
+      responses:
+        "204":
+          description: No Content
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/MembersFixed"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
@@ -1253,16 +1280,16 @@ components:
             title: No result
             status: 409
             detail: The job is not over, or it did not succeed.
-    NetworkKeyFixed:
-      description: "Network key cannot be used here: `network-key-fixed`."
+    MembersFixed:
+      description: "Members cannot be changed here: `members-fixed`."
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
           example:
-            type: /problems/network-key-fixed
-            title: Network key cannot be used here
+            type: /problems/members-fixed
+            title: Members cannot be changed here
             status: 409
-            detail: This peer has no private network, or it cannot change the network's key.
+            detail: Only an administrator can invite. Run the command on laptop.
     ContentTooLarge:
       description: "Content too large: `content-too-large`."
       content:
@@ -1700,9 +1727,7 @@ components:
 
     Invitation:
       type: object
-      description: >-
-        A line that lets machines join the network. Keep it as secret as a password. It is valid until a machine is
-        removed.
+      description: A line that lets a machine join the network. Keep it as secret as a password.
       properties:
         line:
           type: string
@@ -1710,10 +1735,15 @@ components:
         command:
           type: string
           description: Command to run on the new machine.
+        singleUse:
+          type: boolean
+          description: >-
+            Whether the line works for one machine and for a day. False if the network's key comes from a file; then
+            the line is that key.
         warning:
           type: [string, "null"]
           description: What to correct first; null if nothing is wrong.
-      required: [command, line, warning]
+      required: [command, line, singleUse, warning]
 
     Job:
       type: object
@@ -2038,6 +2068,9 @@ components:
         self:
           type: boolean
           description: Whether it is the peer that answers.
+        administrator:
+          type: boolean
+          description: Whether it can invite and remove machines.
         connected:
           type: boolean
           description: Whether it is connected with the peer that answers.
@@ -2045,7 +2078,7 @@ components:
           type: [string, "null"]
           format: date-time
           description: Time of its last announcement; null if that was before this peer started.
-      required: [connected, lastSeen, name, peerId, self]
+      required: [administrator, connected, lastSeen, name, peerId, self]
 
     MemberPage:
       type: object

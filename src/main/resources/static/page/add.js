@@ -14,21 +14,27 @@ export async function show({ element, signal, may }) {
   element.append(invitation, members);
 
   const invite = async () => {
-    const { command, line, warning } = await call('POST', 'network/invitations');
+    const { command, line, singleUse, warning } = await call('POST', 'network/invitations');
     render(invitation,
       warning && h('p', { class: 'note warn' }, warning),
       h('p', null, 'Copy the jar to the new machine and run this there:'),
       copyable(command),
       h('details', null, h('summary', null, 'Only the line'), copyable(line)),
-      h('p', { class: 'quiet' }, 'Keep it secret: each machine that has it can join. It works until a machine is removed.'));
+      h('p', { class: 'quiet' }, singleUse
+        ? 'Keep it secret. It works for one machine, for a day, while this peer runs.'
+        : 'Keep it secret: each machine that has it can join.'),
+      singleUse && h('p', { class: 'actions' }, action('Invite another machine', invite, { class: 'button quiet' })));
   };
   const read = async () => {
     try {
       const { items, privateNetwork } = await get('network/members', {}, signal);
+      // A network without a list of members has no administrators.
+      const administrators = items.filter(member => member.administrator);
+      const isHere = !administrators.length || administrators.some(member => member.self);
       if (!invitation.hasChildNodes()) {
-        render(invitation, privateNetwork ? offer() : firstSteps());
+        render(invitation, !privateNetwork ? firstSteps() : isHere ? offer() : elsewhere(administrators));
       }
-      render(members, h('h2', null, 'Members'), table(items, privateNetwork && may('admin'), read));
+      render(members, h('h2', null, 'Members'), table(items, privateNetwork && isHere && may('admin'), read));
     } catch (failure) {
       if (failure.name !== 'AbortError') {
         render(members, problem(failure));
@@ -45,6 +51,11 @@ export async function show({ element, signal, may }) {
   await read();
 }
 
+function elsewhere(administrators) {
+  const names = administrators.map(member => peerName(member.name, member.peerId)).join(' or ');
+  return h('p', { class: 'note' }, `Only an administrator can invite and remove machines. Open this page on ${names}.`);
+}
+
 /** A network without a key has no invitations. */
 function firstSteps() {
   return [
@@ -58,10 +69,11 @@ function firstSteps() {
 
 function table(members, mayRemove, changed) {
   return h('table', { class: 'members' },
-    h('thead', null, h('tr', null, ['Machine', 'State', 'Last seen', ''].map(text => h('th', null, text)))),
+    h('thead', null, h('tr', null, ['Machine', 'State', 'Role', 'Last seen', ''].map(text => h('th', null, text)))),
     h('tbody', null, members.map(member => h('tr', { 'data-key': member.peerId },
       h('td', null, machine(member.peerId, member.name)),
       h('td', null, member.self ? 'this one' : member.connected ? 'connected' : 'not connected'),
+      h('td', null, member.administrator ? 'administrator' : ''),
       h('td', null, member.lastSeen && !member.self ? age(member.lastSeen) : ''),
       h('td', { class: 'end' }, !member.self && mayRemove
         && action('Remove', async () => {

@@ -37,9 +37,10 @@ public final class CommandLine {
       Usage: java -jar grapevine.jar [COMMAND] [--SETTING=VALUE ...]
 
         (no command)  starts a peer
-        invite        prints the line that lets a new machine join
+        invite        prints the line that lets one new machine join
         join          reads that line from standard input, joins its network and starts a peer
         members       lists the machines of the network
+        appoint NAME  makes a machine an administrator, which can invite and remove
         remove NAME   removes a machine from the network
         doctor        finds out what is wrong with the peer, and what to do
         --version     prints the version
@@ -114,6 +115,7 @@ public final class CommandLine {
         case "invite" -> Commands.invite(settings, out);
         case JOIN -> Commands.join(rest, settings, in, out);
         case "members" -> Commands.members(settings, out);
+        case "appoint" -> Commands.appoint(String.join(" ", rest), settings, out);
         case "remove" -> Commands.remove(String.join(" ", rest), settings, out);
         case "doctor" -> Commands.doctor(settings, out);
         default -> {

@@ -2,9 +2,13 @@ package io.grapevine.cli;
 
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.coordination.UnsafeFileException;
+import io.grapevine.libp2p.identity.KeyFile;
+import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.membership.Invitation;
+import io.grapevine.membership.MembershipException;
 import io.grapevine.network.membership.MembershipFile;
+import io.grapevine.network.membership.Newcomer;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
@@ -29,14 +33,17 @@ final class Commands {
     out.println();
     out.println(invitation.path("command").asString());
     out.println();
-    out.println("The line works for any number of machines. Keep it secret: it is the key.");
+    out.println(
+        invitation.path("singleUse").asBoolean()
+            ? "The line works for one machine, for a day, while this peer runs. Keep it secret."
+            : "The line works for any number of machines. Keep it secret: it is the key.");
     if (!invitation.path("warning").isNull()) {
       out.println("Warning: " + invitation.path("warning").asString());
     }
   }
 
   /**
-   * Stores the invitation; the peer starts afterwards.
+   * Redeems the invitation; the peer starts afterwards.
    *
    * @param in has the invitation in its first line. It is no argument, because all users of the
    *     machine can read the arguments of a process.
@@ -58,24 +65,28 @@ final class Commands {
       String line =
           new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8)).readLine();
       Invitation invitation = Invitation.parse(line == null ? "" : line);
-      MembershipFile file =
-          MembershipFile.beside(
-              Path.of(settings.find("grapevine.identity.key-file").orElse("data/peer.key")));
-      PrivateFiles.createDirectoryOf(file.path());
-      file.join(invitation);
-      out.printf(
-          "The invitation is kept in %s. From now on, start this peer without join.%n",
-          file.path());
-    } catch (MalformedException | UnsafeFileException wrong) {
+      Path keyFile = Path.of(settings.find("grapevine.identity.key-file").orElse("data/peer.key"));
+      PrivateFiles.createDirectoryOf(keyFile);
+      Newcomer.join(invitation, KeyFile.loadOrCreate(keyFile), MembershipFile.beside(keyFile));
+      out.println("This machine has joined. From now on, start this peer without join.");
+    } catch (MalformedException
+        | MembershipException
+        | KeyFileException
+        | UnsafeFileException wrong) {
       throw new CommandException(String.valueOf(wrong.getMessage()));
     } catch (IOException unwritable) {
-      throw new CommandException("The invitation cannot be kept: " + unwritable);
+      throw new CommandException(
+          "The network cannot be stored: %s. Correct that, and join again with the same line."
+              .formatted(unwritable));
     }
   }
 
   static void members(Settings settings, PrintStream out) throws CommandException {
     for (JsonNode member : new PeerClient(settings).call("GET", MEMBERS).path("items")) {
-      out.printf("%-24s %-14s %s%n", name(member), state(member), member.path("peerId").asString());
+      String role = member.path("administrator").asBoolean() ? "administrator" : "";
+      out.printf(
+          "%-24s %-14s %-14s %s%n",
+          name(member), state(member), role, member.path("peerId").asString());
     }
   }
 
@@ -90,8 +101,23 @@ final class Commands {
     return member.path("connected").asBoolean() ? "connected" : "not connected";
   }
 
+  static void appoint(String wanted, Settings settings, PrintStream out) throws CommandException {
+    PeerClient peer = new PeerClient(settings);
+    peer.call("PUT", "/api/v1/network/administrators/" + peerId(wanted, peer));
+    out.printf("%s is an administrator: it can invite and remove machines.%n", wanted);
+  }
+
   static void remove(String wanted, Settings settings, PrintStream out) throws CommandException {
     PeerClient peer = new PeerClient(settings);
+    peer.call("DELETE", MEMBERS + "/" + peerId(wanted, peer));
+    out.printf(
+        "%s is removed. The others close their connections with it, and machines that are off do so"
+            + " when they are back.%n",
+        wanted);
+  }
+
+  /** The id of the member with this name or id. */
+  private static String peerId(String wanted, PeerClient peer) throws CommandException {
     List<String> found =
         peer.call("GET", MEMBERS)
             .path("items")
@@ -111,11 +137,7 @@ final class Commands {
           "Several members have the name %s. Give the peer id instead, one of: %s"
               .formatted(wanted, String.join(", ", found)));
     }
-    peer.call("DELETE", MEMBERS + "/" + found.getFirst());
-    out.printf(
-        "%s is removed. The others close their connections with it, and machines that are off do so"
-            + " when they are back.%n",
-        wanted);
+    return found.getFirst();
   }
 
   static void doctor(Settings settings, PrintStream out) throws CommandException {

@@ -2,17 +2,18 @@ package io.grapevine.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.SecretFile;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pnet.PreSharedKey;
-import io.grapevine.membership.KeyHistory;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -31,24 +32,24 @@ final class MembershipLoader {
   /**
    * The network of the peer.
    *
-   * @param identity the peer's key file, beside which it keeps the keys of its network
+   * @param keyFile the file of the identity, beside which the peer keeps its network
    * @throws StartupException if the peer has peers to dial and no key, or a key cannot be read
    */
-  static Membership of(NetworkProperties properties, Path identity) {
+  static Membership of(NetworkProperties properties, KeyPair identity, Path keyFile) {
     try {
-      if (properties.open()) {
-        return Membership.open();
-      }
       Path given = properties.keyFile();
       if (given != null) {
-        return Membership.given(readOrCreate(given), "the file " + given);
+        return Membership.unlisted(identity, Optional.of(readOrCreate(given)));
       }
-      MembershipFile file = MembershipFile.beside(identity);
-      Optional<MembershipFile.Content> kept = file.load();
-      if (kept.isPresent()) {
-        return Membership.kept(file, kept.get());
+      MembershipFile file = MembershipFile.beside(keyFile);
+      boolean isNew = Files.notExists(file.path());
+      if (properties.open() || (isNew && !isReachable(properties.listen()))) {
+        return Membership.unlisted(identity, Optional.empty());
       }
-      return isReachable(properties.listen()) ? found(properties, file) : Membership.open();
+      if (isNew) {
+        found(properties, identity, file);
+      }
+      return Membership.load(identity, file, InstantSource.system());
     } catch (IOException unusable) {
       throw new StartupException(String.valueOf(unusable.getMessage()), unusable);
     }
@@ -59,13 +60,13 @@ final class MembershipLoader {
         .anyMatch(address -> address.ip().map(ip -> !ip.isLoopbackAddress()).orElse(true));
   }
 
-  private static Membership found(NetworkProperties properties, MembershipFile file)
+  private static void found(NetworkProperties properties, KeyPair identity, MembershipFile file)
       throws IOException {
     if (!properties.bootstrap().isEmpty()) {
       throw new StartupException(
           """
           This peer has no key for the network of %s. Do one of these:
-          - Run `java -jar grapevine.jar invite` on a machine of that network, and join here with the line that it prints.
+          - Run `java -jar grapevine.jar invite` on an administrator of that network, and join here with the line that it prints.
           - Set grapevine.network.key-file to a file with the network's key.
           - Set grapevine.network.open=true on all peers, if every peer that reaches them may give work and take it.\
           """
@@ -74,13 +75,9 @@ final class MembershipLoader {
                       .map(Multiaddr::toString)
                       .collect(Collectors.joining(", "))));
     }
-    MembershipFile.Content founded =
-        new MembershipFile.Content(
-            KeyHistory.founded(PreSharedKey.generate(new SecureRandom())), List.of());
-    file.save(founded);
+    Membership.found(identity, file);
     LOG.info(
         "This peer begins a new network. To add a machine, run: java -jar grapevine.jar invite");
-    return Membership.kept(file, founded);
   }
 
   /** Peers that share the file and start together agree on one key. */

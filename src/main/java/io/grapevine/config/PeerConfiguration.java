@@ -25,7 +25,6 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.DependsOn;
 
 /** The peer of this process, and the ones beside it in a local network. */
 @Configuration(proxyBeanMethods = false)
@@ -37,11 +36,9 @@ class PeerConfiguration {
     return KeyFile.loadOrCreate(properties.keyFile());
   }
 
-  /** After the identity, which checks the directory of both. */
   @Bean
-  @DependsOn("identity")
-  Membership membership(NetworkProperties network, IdentityProperties identity) {
-    return MembershipLoader.of(network, identity.keyFile());
+  Membership membership(NetworkProperties network, KeyPair identity, IdentityProperties files) {
+    return MembershipLoader.of(network, identity, files.keyFile());
   }
 
   /** Not named {@code store}, which is the name of its health. */
@@ -77,7 +74,7 @@ class PeerConfiguration {
   }
 
   @Bean
-  Finding.Doctor doctor(Peer peer, IdentityProperties identity) {
+  Finding.Doctor doctor(Peer peer, Membership membership, IdentityProperties identity) {
     Path key = identity.keyFile().toAbsolutePath();
     return new PeerDoctor(
         List.of(
@@ -85,6 +82,7 @@ class PeerConfiguration {
                 peer.coordination(),
                 peer.http(),
                 peer.discovery()::unreached,
+                membership::isRemoved,
                 InstantSource.system()),
             new MachineCheck(
                 peer.journal()::health,

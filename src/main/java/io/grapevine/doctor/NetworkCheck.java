@@ -20,6 +20,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -49,6 +50,7 @@ public final class NetworkCheck implements Supplier<List<Finding>> {
   private final CoordinationService service;
   private final PeerHttp peers;
   private final Supplier<Map<String, String>> unreached;
+  private final BooleanSupplier isRemoved;
   private final InstantSource clock;
 
   /** The answer of a peer, with a failure or a clock difference, or neither if it has no clock. */
@@ -56,12 +58,15 @@ public final class NetworkCheck implements Supplier<List<Finding>> {
 
   /**
    * @param unreached dials configured addresses; those where no peer answers, and why
+   * @param isRemoved whether an administrator removed this peer from the network
    */
   public NetworkCheck(
       CoordinationService service,
       PeerHttp peers,
       Supplier<Map<String, String>> unreached,
+      BooleanSupplier isRemoved,
       InstantSource clock) {
+    this.isRemoved = isRemoved;
     this.service = service;
     this.peers = peers;
     this.unreached = unreached;
@@ -72,6 +77,14 @@ public final class NetworkCheck implements Supplier<List<Finding>> {
   public List<Finding> get() {
     List<Finding> found = new ArrayList<>();
     Map<String, String> failed = unreached.get(); // may connect this peer
+    if (isRemoved.getAsBoolean()) {
+      return List.of(
+          Finding.error(
+              "network",
+              "This machine was removed from its network.",
+              "To bring it back, run `java -jar grapevine.jar invite` on an administrator, and here"
+                  + " the command that it prints."));
+    }
     boolean isAlone = service.network().connections().isEmpty();
     failed.forEach((address, why) -> found.add(bootstrap(address, why, isAlone)));
     List<Answer> answers = askAll();
@@ -161,9 +174,7 @@ public final class NetworkCheck implements Supplier<List<Finding>> {
             "network",
             "No other peer is connected.",
             "To add a machine, run `java -jar grapevine.jar invite` here, and there the command"
-                + " that it prints. If this machine was in a network before, it was removed or its"
-                + " invitation is out of date: run invite at a member, and here the command that it"
-                + " prints.")
+                + " that it prints. If the network has other machines, start one of them.")
         : Finding.ok("network", "%d other peers are connected.".formatted(count));
   }
 

@@ -12,22 +12,40 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * An invitation to the private network, as one line to copy. Every machine with the line can join,
- * so it is as secret as the key.
+ * An invitation to the private network, as one line to copy. It is as secret as a password.
  *
  * @param inviter who is dialled first
  * @param addresses of the inviter, without its id, at most {@value #ADDRESSES_MAX}
+ * @param ticket null if the network has no list of members, so that the key is enough
  */
-public record Invitation(PreSharedKey key, PeerId inviter, List<Multiaddr> addresses) {
+public record Invitation(
+    PreSharedKey key, PeerId inviter, List<Multiaddr> addresses, @Nullable Ticket ticket) {
+
+  /**
+   * What a newcomer redeems at the inviter for a place on the list of members.
+   *
+   * @param network the id of the list
+   * @param secret random bytes
+   */
+  public record Ticket(Digest network, Digest secret) {
+    /** Does not tell the secret. */
+    @Override
+    public String toString() {
+      return "ticket for " + network;
+    }
+  }
+
   /** Most addresses in a line. */
   public static final int ADDRESSES_MAX = 8;
 
   /** How a line begins. */
   public static final String PREFIX = "grapevine-";
 
-  private static final byte VERSION = 1;
+  private static final byte KEY_ONLY = 1;
+  private static final byte WITH_TICKET = 2;
   private static final int CHECKSUM_BYTES = 4;
 
   /** Keeps the first addresses. */
@@ -38,8 +56,12 @@ public record Invitation(PreSharedKey key, PeerId inviter, List<Multiaddr> addre
   /** The line. */
   public String toLine() {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
-    content.write(VERSION);
+    content.write(ticket == null ? KEY_ONLY : WITH_TICKET);
     content.writeBytes(key.toBytes());
+    if (ticket != null) {
+      content.writeBytes(ticket.network().toBytes());
+      content.writeBytes(ticket.secret().toBytes());
+    }
     write(content, inviter.toBytes());
     addresses.forEach(address -> write(content, address.toBytes()));
     byte[] bytes = content.toByteArray();
@@ -89,22 +111,31 @@ public record Invitation(PreSharedKey key, PeerId inviter, List<Multiaddr> addre
   }
 
   private static Invitation read(ByteBuffer content) throws MalformedException {
-    if (content.get() != VERSION) {
+    byte form = content.get();
+    if (form != KEY_ONLY && form != WITH_TICKET) {
       throw new MalformedException(
           "The invitation comes from a newer version of Grapevine. Update this machine first.");
     }
-    byte[] key = new byte[PreSharedKey.BYTES];
-    content.get(key);
+    PreSharedKey key = PreSharedKey.of(next(content, PreSharedKey.BYTES));
+    Ticket ticket = form == KEY_ONLY ? null : new Ticket(digest(content), digest(content));
     PeerId inviter = PeerId.decode(next(content));
     List<Multiaddr> addresses = new ArrayList<>();
     while (content.hasRemaining()) {
       addresses.add(Multiaddr.decode(next(content)));
     }
-    return new Invitation(PreSharedKey.of(key), inviter, addresses);
+    return new Invitation(key, inviter, addresses, ticket);
   }
 
   private static byte[] next(ByteBuffer content) {
-    byte[] bytes = new byte[Short.toUnsignedInt(content.getShort())];
+    return next(content, Short.toUnsignedInt(content.getShort()));
+  }
+
+  private static Digest digest(ByteBuffer content) {
+    return Digest.ofDigest(next(content, Digest.SIZE_BYTES));
+  }
+
+  private static byte[] next(ByteBuffer content, int length) {
+    byte[] bytes = new byte[length];
     content.get(bytes);
     return bytes;
   }

@@ -1,6 +1,7 @@
 package io.grapevine.membership;
 
 import io.grapevine.libp2p.peer.PeerId;
+import java.util.List;
 import java.util.Set;
 
 /** Invites machines to the private network and removes them. */
@@ -8,20 +9,32 @@ public interface NetworkMembers {
   /** Whether this peer has a private network. */
   boolean isPrivate();
 
+  /** The members, also those that are off. Without a list, the peers that this one knows. */
+  Set<PeerId> members();
+
+  /** The administrators by seniority; empty if the network has no list of members. */
+  List<PeerId> administrators();
+
   /**
-   * An invitation for any number of machines, valid until a machine is removed.
+   * An invitation for one machine, valid for a day. In a network whose key comes from a file it
+   * holds only that key, and works for any number of machines.
    *
-   * @throws MembershipException if this peer has no private network
+   * @throws MembershipException if this peer has no private network, or is no administrator
    */
   Invitation invite() throws MembershipException;
 
   /**
-   * Removes a peer: all others get a new key within seconds, or when they are back.
+   * Makes a member an administrator, unless it is one.
    *
-   * @throws MembershipException if the key cannot be changed from here
+   * @throws MembershipException if this peer is not the first administrator
+   */
+  void appoint(PeerId peer) throws MembershipException;
+
+  /**
+   * Removes a member: the others disconnect it within a second, or when they are back.
+   *
+   * @throws MembershipException if this peer is no administrator, or the member is a more senior
+   *     one
    */
   void remove(PeerId peer) throws MembershipException;
-
-  /** Peers that were removed and have not come back by a new invitation. */
-  Set<PeerId> removed();
 }

@@ -1,8 +1,7 @@
 /**
- * Who belongs to the private network, without a leader. Each removal of a machine makes a new key.
- * {@link io.grapevine.membership.KeyChange} is one such change, and {@link
- * io.grapevine.membership.KeyHistory} decides from a set of changes which peers may connect. The
- * set only grows, and peers merge theirs in any order.
+ * Who belongs to the private network, without a machine that has to be on. Administrators sign each
+ * {@link io.grapevine.membership.Statement}, and {@link io.grapevine.membership.MemberList} decides
+ * from a set of them which peers are members.
  */
 @NullMarked
 package io.grapevine.membership;

@@ -162,7 +162,13 @@ class PackageArrowsArchTest {
 
   @ArchTest
   static final ArchRule membershipSeesKeys =
-      only("membership", "job", "libp2p.peer", "libp2p.pnet", "libp2p.multiformats");
+      only(
+          "membership",
+          "job",
+          "libp2p.peer",
+          "libp2p.identity",
+          "libp2p.pnet",
+          "libp2p.multiformats");
 
   @ArchTest
   static final ArchRule interfaceOfWorkTypesSeesJob =

@@ -3,15 +3,18 @@ package io.grapevine.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.Invitation;
+import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -69,8 +72,10 @@ class CommandLineTest {
             .run("join", "--grapevine.identity.key-file=" + keyFile, "--server.port=0");
 
     assertThat(status).as("%s", errors).isEqualTo(CommandLine.START);
-    assertThat(MembershipFile.beside(keyFile).load().orElseThrow().history().keys())
-        .containsExactly(invitation.key());
+    Membership joined =
+        Membership.load(
+            KeyFile.loadOrCreate(keyFile), MembershipFile.beside(keyFile), InstantSource.system());
+    assertThat(joined.keys()).containsExactly(invitation.key());
   }
 
   @Test
@@ -100,6 +105,6 @@ class CommandLineTest {
   private static Invitation invitation() {
     SecureRandom random = new SecureRandom();
     return new Invitation(
-        PreSharedKey.generate(random), KeyPair.generate(random).peerId(), List.of());
+        PreSharedKey.generate(random), KeyPair.generate(random).peerId(), List.of(), null);
   }
 }

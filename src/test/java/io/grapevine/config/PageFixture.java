@@ -12,6 +12,7 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
+import io.grapevine.job.Digest;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
@@ -21,14 +22,16 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.identity.KeyFile;
+import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
-import io.grapevine.membership.KeyHistory;
+import io.grapevine.membership.MemberList;
+import io.grapevine.membership.MembershipException;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.testing.Browser;
 import io.grapevine.testing.JobSamples;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -63,8 +66,7 @@ abstract class PageFixture {
   static final String KEY = "a-key-that-lets-submit";
   static final String HOSTILE = "<img src=x onerror=document.title='taken'>";
 
-  private static final KeyHistory NETWORK =
-      KeyHistory.founded(PreSharedKey.generate(new SecureRandom()));
+  private static final PreSharedKey NETWORK_KEY = PreSharedKey.generate(new SecureRandom());
   static final Map<String, ConfigurableApplicationContext> PEERS = new LinkedHashMap<>();
   @TempDir private static Path data;
   static HttpServer work;
@@ -225,13 +227,15 @@ abstract class PageFixture {
     Path identity = data.resolve(name, "peer.key");
     try {
       MembershipFile file = MembershipFile.beside(identity);
-      if (file.load().isEmpty()) {
-        Files.createDirectories(identity.getParent());
-        file.save(new MembershipFile.Content(NETWORK, List.of()));
+      if (Files.notExists(file.path())) {
+        KeyPair first = KeyFile.loadOrCreate(data.resolve("laptop", "peer.key"));
+        Digest nonce = Digest.of(new byte[0]);
+        PeerId member = KeyFile.loadOrCreate(identity).peerId();
+        file.create(NETWORK_KEY, MemberList.found(first, nonce).admit(first, member, nonce));
       }
       return identity;
-    } catch (IOException broken) {
-      throw new UncheckedIOException(broken);
+    } catch (IOException | MembershipException broken) {
+      throw new AssertionError(broken);
     }
   }
 

@@ -8,6 +8,11 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.membership.Invitation;
+import io.grapevine.membership.NetworkMembers;
+import io.grapevine.network.membership.MembershipFile;
+import io.grapevine.network.membership.Newcomer;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.LocalTime;
@@ -16,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
 /**
@@ -199,9 +205,12 @@ class PageIT extends PageFixture {
   }
 
   @Test
-  void removedMachineIsNoMemberAnyMore() {
+  void removedMachineIsNoMemberAnyMore(@TempDir Path folder) throws Exception {
+    KeyPair phone = KeyPair.generate(new SecureRandom());
+    Invitation invitation = peer("laptop").getBean(NetworkMembers.class).invite();
+    Newcomer.join(invitation, phone, new MembershipFile(folder.resolve("network.keys")));
     PeerNames names = peer("laptop").getBean(PeerNames.class);
-    names.heard(KeyPair.generate(new SecureRandom()).peerId(), "stolen-phone");
+    names.heard(phone.peerId(), "stolen-phone");
     browser.open(page("laptop") + "#/add");
     browser.see("stolen-phone not connected");
 

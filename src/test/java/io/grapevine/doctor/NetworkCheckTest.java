@@ -24,6 +24,7 @@ class NetworkCheckTest {
   private static final PeerId ATTIC = PeerId.ofPublicKey(new byte[] {1, 2, 3});
 
   private final FakeCoordinationService service = new FakeCoordinationService();
+  private boolean isRemoved;
 
   NetworkCheckTest() {
     service.know(
@@ -82,13 +83,23 @@ class NetworkCheckTest {
             });
   }
 
+  @Test
+  void removedMachineIsToldSo() {
+    isRemoved = true;
+
+    assertThat(examine(Map.of("/ip4/10.0.0.5/tcp/4001", "it refuses"), () -> ""))
+        .extracting(Finding::message)
+        .containsExactly("This machine was removed from its network.");
+  }
+
   /** The date that the other peer sends. */
   private interface Date {
     String read() throws IOException;
   }
 
   private List<Finding> examine(Map<String, String> unreached, Date date) {
-    return new NetworkCheck(service, new OnePeer(date), () -> unreached, () -> NOW).get();
+    return new NetworkCheck(service, new OnePeer(date), () -> unreached, () -> isRemoved, () -> NOW)
+        .get();
   }
 
   private record OnePeer(Date date) implements PeerHttp {

@@ -3,6 +3,7 @@ package io.grapevine.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grapevine.job.Digest;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
@@ -19,7 +20,7 @@ class InvitationTest {
     Invitation invitation = invitation();
 
     assertThat(Invitation.parse(invitation.toLine())).isEqualTo(invitation);
-    assertThat(invitation.toLine()).startsWith("grapevine-").hasSizeLessThan(200);
+    assertThat(invitation.toLine()).startsWith("grapevine-").hasSizeLessThan(300);
   }
 
   @Test
@@ -49,6 +50,7 @@ class InvitationTest {
         KeyPair.generate(random).peerId(),
         List.of(
             Multiaddr.parse("/ip4/192.168.1.5/tcp/4001"),
-            Multiaddr.parse("/dns4/home.example.org/tcp/4001")));
+            Multiaddr.parse("/dns4/home.example.org/tcp/4001")),
+        new Invitation.Ticket(Digest.of(new byte[1]), Digest.of(new byte[2])));
   }
 }

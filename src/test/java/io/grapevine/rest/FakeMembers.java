@@ -1,5 +1,6 @@
 package io.grapevine.rest;
 
+import io.grapevine.job.Digest;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
@@ -13,13 +14,17 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 
-/** A network whose members are removed by a note. */
+/** A network of this peer and one other, whose changes are only noted. */
 public final class FakeMembers implements NetworkMembers {
-  private final Set<PeerId> removed = new LinkedHashSet<>();
+  public static final PeerId OTHER = Peers.numbered(1);
+
+  private final Set<PeerId> members = new LinkedHashSet<>(List.of(Peers.SELF, OTHER));
+  private final Set<PeerId> administrators = new LinkedHashSet<>(List.of(Peers.SELF));
   private boolean fixed;
 
   public void reset(boolean isFixed) {
-    removed.clear();
+    members.add(OTHER);
+    administrators.remove(OTHER);
     fixed = isFixed;
   }
 
@@ -35,7 +40,8 @@ public final class FakeMembers implements NetworkMembers {
       return new Invitation(
           PreSharedKey.generate(new Random(1)),
           Peers.SELF,
-          List.of(Multiaddr.parse("/ip4/192.0.2.1/tcp/4001")));
+          List.of(Multiaddr.parse("/ip4/192.0.2.1/tcp/4001")),
+          new Invitation.Ticket(Digest.of(new byte[1]), Digest.of(new byte[2])));
     } catch (MalformedException wrong) {
       throw new AssertionError(wrong);
     }
@@ -44,12 +50,23 @@ public final class FakeMembers implements NetworkMembers {
   @Override
   public void remove(PeerId peer) throws MembershipException {
     requireChangeable();
-    removed.add(peer);
+    members.remove(peer);
   }
 
   @Override
-  public Set<PeerId> removed() {
-    return Set.copyOf(removed);
+  public void appoint(PeerId peer) throws MembershipException {
+    requireChangeable();
+    administrators.add(peer);
+  }
+
+  @Override
+  public List<PeerId> administrators() {
+    return List.copyOf(administrators);
+  }
+
+  @Override
+  public Set<PeerId> members() {
+    return Set.copyOf(members);
   }
 
   private void requireChangeable() throws MembershipException {

@@ -242,7 +242,7 @@ final class DialTable {
 
   /**
    * Records that a peer of another network answered. It may become a member one day; a configured
-   * or announced one probably gets its new key at this moment.
+   * or announced one probably joins at this moment.
    */
   void foreign(DialCandidate candidate, Instant now) {
     switch (candidate.source()) {

@@ -9,6 +9,7 @@ import io.grapevine.libp2p.multiformats.Multihash;
 import io.grapevine.libp2p.noise.Incarnation;
 import io.grapevine.libp2p.noise.NoiseIdentity;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pnet.PrivateNetwork;
 import io.grapevine.libp2p.resources.ByteBudget;
 import io.grapevine.libp2p.resources.ResourceLimits;
 import io.grapevine.libp2p.resources.ResourceSnapshot;
@@ -45,6 +46,7 @@ public final class Host implements Swarm {
   private final List<TcpListener> listeners = new ArrayList<>();
   private final PeerEvents events = new PeerEvents();
   private final OwnAddresses own;
+  private final PrivateNetwork network;
   private final Connector connector;
   private final Dialer dialer;
   private final OutboundStreams streams;
@@ -69,6 +71,7 @@ public final class Host implements Swarm {
             new PeerStore(config.knownPeers(), System::nanoTime, table::isConnected),
             new Protocols());
     listenAddresses = builder.listenAddresses;
+    network = builder.network;
     own = new OwnAddresses(keyPair, InstantSource.system());
     SecureRandom random = new SecureRandom();
     Incarnation incarnation = new Incarnation(System.currentTimeMillis(), random.nextLong());
@@ -77,20 +80,21 @@ public final class Host implements Swarm {
         new Connector(
             host,
             builder.access,
-            builder.network,
+            network,
             new DialPolicy(host.store(), () -> own.published().addresses(), System::nanoTime),
             new Upgrader(
                 NoiseIdentity.create(keyPair, random, incarnation),
                 random,
                 config.times().ofConnections(),
-                host.resources().buffers()),
+                host.resources().buffers(),
+                network.greeting()),
             new InboundStreams(host),
             duplicate);
     dialer = new Dialer(host, connector);
     streams = new OutboundStreams(host, dialer);
     identify = new Identify(host, own, builder.agentVersion, streams);
     trimmer = new Trimmer(config.trimming(), host.refusals());
-    maintenance = new Maintenance(host, builder.network, identify, trimmer);
+    maintenance = new Maintenance(host, network, identify, trimmer);
     duplicate.register();
     identify.register();
     Ping.register(host.protocols());
@@ -249,6 +253,11 @@ public final class Host implements Swarm {
   @Override
   public boolean isConnected(PeerId peer) {
     return host.table().isConnected(peer);
+  }
+
+  /** Whether a peer belongs to the private network; true for all if there is none. */
+  public boolean isMember(PeerId peer) {
+    return network.isMember(peer);
   }
 
   /** Closes all connections with a peer in the background, with a goodbye. */

@@ -2,6 +2,7 @@ package io.grapevine.libp2p.pnet;
 
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The keys and members of a host's private network. It is called on many threads for each
@@ -23,5 +24,15 @@ public interface PrivateNetwork {
    */
   default boolean admits(PeerId peer, PreSharedKey key) {
     return keys().contains(key);
+  }
+
+  /** Whether messages of this author count when other peers pass them on. */
+  default boolean isMember(PeerId peer) {
+    return true;
+  }
+
+  /** The exchange before {@link #admits} is asked; a host reads this once. */
+  default Optional<Greeting> greeting() {
+    return Optional.empty();
   }
 }

@@ -82,7 +82,9 @@ public final class PubSub implements GossipService {
     GossipRouter core = new GossipRouter(host.peerId(), config, random, clock.instant());
     signer = new MessageSigner(host.keyPair());
     router = new RouterLoop(core, clock, config.queues(), this::carryOut, this::heartbeat, name);
-    validation = new ValidationPool(config.queues().validators(), router::post, observer, name);
+    validation =
+        new ValidationPool(
+            config.queues().validators(), host::isMember, router::post, observer, name);
     incoming = new IncomingStreams(config.rpc(), router, observer, host.gossipMemory());
   }
 

@@ -6,6 +6,7 @@ import io.grapevine.libp2p.gossip.GossipMessage;
 import io.grapevine.libp2p.gossip.MessageSigner;
 import io.grapevine.libp2p.gossip.Validity;
 import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.peer.PeerId;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -13,6 +14,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,13 +28,22 @@ final class ValidationPool {
 
   private final Map<String, TopicReader> subscriptions = new ConcurrentHashMap<>();
   private final ExecutorService threads;
+  private final Predicate<PeerId> isMember;
   private final Consumer<Event> results;
   private final PubSubObserver observer;
 
   /**
+   * @param isMember messages of other authors are ignored. Their sender gets no penalty, since it
+   *     may not know of a removal yet
    * @param results gets an {@link Event.MessageValidated} for every message in any case
    */
-  ValidationPool(int threads, Consumer<Event> results, PubSubObserver observer, String name) {
+  ValidationPool(
+      int threads,
+      Predicate<PeerId> isMember,
+      Consumer<Event> results,
+      PubSubObserver observer,
+      String name) {
+    this.isMember = isMember;
     this.results = results;
     this.observer = observer;
     this.threads =
@@ -71,7 +82,7 @@ final class ValidationPool {
     try {
       if (!MessageSigner.verify(message)) {
         validity = Validity.FORGED;
-      } else if (reader != null) {
+      } else if (reader != null && isMember.test(message.author())) {
         delivery = reader.read(message.author(), message.payload());
         validity = Validity.VALID;
       }

@@ -7,8 +7,9 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * A secure channel as a pair of plain streams, for the negotiation of the multiplexer with peers
- * that do not name it in the Noise handshake. Written bytes are sent when a read has to wait.
+ * A secure channel as a pair of plain streams, for a greeting, and for the negotiation of the
+ * multiplexer with peers that do not name it in the Noise handshake. Written bytes are sent when a
+ * read has to wait.
  */
 final class ChannelStreams {
   private final SecureChannel channel;
@@ -29,6 +30,9 @@ final class ChannelStreams {
 
       @Override
       public int read(byte[] target, int offset, int length) throws IOException {
+        if (length == 0) {
+          return 0;
+        }
         receive();
         return received.read(target, offset, length);
       }
@@ -54,10 +58,13 @@ final class ChannelStreams {
   void send() throws IOException {
     byte[] plaintext = unsent.toByteArray();
     unsent.reset();
-    if (plaintext.length > 0) {
-      byte[] buffer = channel.sendBuffer(plaintext.length);
-      System.arraycopy(plaintext, 0, buffer, channel.plaintextStart(), plaintext.length);
-      channel.send(channel.plaintextStart() + plaintext.length);
+    for (int done = 0; done < plaintext.length; ) {
+      byte[] buffer = channel.sendBuffer(plaintext.length - done);
+      int start = channel.plaintextStart();
+      int count = Math.min(plaintext.length - done, channel.plaintextLimit() - start);
+      System.arraycopy(plaintext, done, buffer, start, count);
+      channel.send(start + count);
+      done += count;
     }
   }
 

@@ -6,6 +6,7 @@ import io.grapevine.libp2p.noise.NoiseHandshake;
 import io.grapevine.libp2p.noise.NoiseIdentity;
 import io.grapevine.libp2p.noise.NoiseSession;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pnet.Greeting;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.libp2p.resources.ByteBudget;
 import java.io.BufferedOutputStream;
@@ -28,19 +29,27 @@ import java.util.Optional;
  */
 public final class Upgrader {
   private static final String YAMUX = "/yamux/1.0.0";
-  private static final List<String> MUXERS = List.of(YAMUX);
   private static final List<String> SECURITY = List.of(NoiseHandshake.PROTOCOL_ID);
 
   private final NoiseIdentity identity;
   private final SecureRandom random;
   private final ConnectionTimes times;
   private final ByteBudget memory;
+  private final Optional<Greeting> greeting;
+  private final List<String> muxers;
 
   /**
    * @param memory shared out among the connections
+   * @param greeting runs before Yamux with each peer that offers it, too
    */
   public Upgrader(
-      NoiseIdentity identity, SecureRandom random, ConnectionTimes times, ByteBudget memory) {
+      NoiseIdentity identity,
+      SecureRandom random,
+      ConnectionTimes times,
+      ByteBudget memory,
+      Optional<Greeting> greeting) {
+    this.greeting = greeting;
+    this.muxers = greeting.map(one -> List.of(one.protocol(), YAMUX)).orElse(List.of(YAMUX));
     this.memory = memory;
     this.identity = identity;
     this.random = random;
@@ -75,8 +84,8 @@ public final class Upgrader {
           proposeSecurity(in, out);
           NoiseHandshake handshake =
               expected.isPresent()
-                  ? NoiseHandshake.initiator(identity, expected.get(), MUXERS, random)
-                  : NoiseHandshake.initiator(identity, MUXERS, random);
+                  ? NoiseHandshake.initiator(identity, expected.get(), muxers, random)
+                  : NoiseHandshake.initiator(identity, muxers, random);
           return initiate(handshake, in, out);
         });
   }
@@ -110,7 +119,7 @@ public final class Upgrader {
                 : ProtectedSocket.accepted(socket, keys, limited, random),
         (in, out) -> {
           MultistreamSelect.answer(in, out, SECURITY::contains);
-          NoiseHandshake handshake = NoiseHandshake.responder(identity, MUXERS, random);
+          NoiseHandshake handshake = NoiseHandshake.responder(identity, muxers, random);
           return complete(handshake, in, out);
         });
   }
@@ -147,7 +156,10 @@ public final class Upgrader {
       NoiseSession session = handshake.run(in, out);
       out.flush();
       SecureChannel channel = new SecureChannel(wire, session, in);
-      byte[] early = session.muxer().isPresent() ? new byte[0] : negotiateMuxer(channel, outbound);
+      byte[] early =
+          session.muxer().isPresent()
+              ? greet(channel, outbound)
+              : negotiateMuxer(channel, outbound);
       channel.handshakeOver();
       return new MuxConnection(
           channel, early, outbound, times, listener, memory.open(session.remotePeer()));
@@ -157,13 +169,26 @@ public final class Upgrader {
     }
   }
 
+  /** Runs the greeting if both sides chose it, and returns what was received behind it. */
+  private byte[] greet(SecureChannel channel, boolean outbound) throws IOException {
+    if (greeting.isEmpty() || channel.noise().muxer().equals(Optional.of(YAMUX))) {
+      return new byte[0];
+    }
+    ChannelStreams streams = new ChannelStreams(channel);
+    PeerId peer = channel.noise().remotePeer();
+    PreSharedKey key = channel.networkKey().orElseThrow();
+    greeting.get().exchange(peer, key, outbound, streams.input(), streams.output());
+    streams.send();
+    return streams.unread();
+  }
+
   /** Returns what was received behind the negotiation. */
   private static byte[] negotiateMuxer(SecureChannel channel, boolean outbound) throws IOException {
     ChannelStreams streams = new ChannelStreams(channel);
     if (outbound) {
-      require(MultistreamSelect.propose(streams.input(), streams.output(), MUXERS));
+      require(MultistreamSelect.propose(streams.input(), streams.output(), List.of(YAMUX)));
     } else {
-      MultistreamSelect.answer(streams.input(), streams.output(), MUXERS::contains);
+      MultistreamSelect.answer(streams.input(), streams.output(), YAMUX::equals);
       streams.send();
     }
     return streams.unread();

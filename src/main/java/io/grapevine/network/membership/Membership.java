@@ -1,165 +1,175 @@
 package io.grapevine.network.membership;
 
 import io.grapevine.coordination.PeerNames;
-import io.grapevine.libp2p.host.ConnectionSnapshot;
+import io.grapevine.job.Digest;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.PeerListener;
-import io.grapevine.libp2p.host.ProtocolBinding;
-import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
-import io.grapevine.libp2p.multiformats.Multihash;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pnet.Greeting;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.libp2p.pnet.PrivateNetwork;
 import io.grapevine.membership.Invitation;
-import io.grapevine.membership.KeyChange;
-import io.grapevine.membership.KeyHistory;
+import io.grapevine.membership.MemberList;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.NetworkMembers;
-import io.grapevine.network.membership.MembershipFile.Content;
+import io.grapevine.membership.Statement;
+import io.grapevine.network.wire.MemberVerdict;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.Collection;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
- * The membership of this process's peers in a private network: its keys, invitations and removals.
- * A change of the key is sent to all connected members at once, and to others when they connect.
- * Safe for use by many threads.
+ * The membership of this process in a private network: its key, the list of members, invitations. A
+ * change of the list is stored, and sent to all connected members at once and to others when they
+ * connect. Safe for use by many threads.
  */
 public final class Membership implements PrivateNetwork, NetworkMembers {
   private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
-  private static final int STREAMS_PER_PEER = 2;
-  private static final int PARALLEL = 16;
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+  private static final SecureRandom RANDOM = new SecureRandom();
+  private static final Duration INVITATION_LIFE = Duration.ofDays(1);
 
-  /** Addresses of members for the next start, the latest ones. */
-  private static final int ADDRESSES_MAX = 16;
+  /** A further invitation ends the oldest one. */
+  static final int INVITATIONS_MAX = 100;
 
-  /** Of these for one member, which may have moved. */
-  private static final int ADDRESSES_PER_MEMBER = 4;
+  /** Most members that a network of an earlier version begins its list with. */
+  private static final int TAKEN_OVER_MAX = 256;
 
-  /**
-   * Peers in a row that close a new connection at once, after which the operator gets a warning.
-   */
-  private static final int REFUSALS_MAX = 3;
-
+  private final KeyPair identity;
   private final @Nullable MembershipFile file;
-  private final String whyFixed;
-  private final SecureRandom random = new SecureRandom();
-  private final KeyExchange exchange = new KeyExchange(this::history, this::learn);
-  private final Semaphore streams = new Semaphore(PARALLEL);
-  private final Set<PeerId> met = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger refusals = new AtomicInteger();
-  private final List<Host> hosts = new CopyOnWriteArrayList<>();
-  private final ReentrantLock lock = new ReentrantLock();
+  private final InstantSource clock;
 
-  /** Guarded by the lock for writing. */
-  private volatile Content content;
+  /** One for each peer of this process. */
+  private final List<ListExchange> exchanges = new CopyOnWriteArrayList<>();
+
+  /** Written under the lock of this object. */
+  private volatile NetworkState state;
 
   private volatile @Nullable PeerNames names;
+  private boolean loggedForeign;
 
-  private Membership(Content content, @Nullable MembershipFile file, String whyFixed) {
-    this.content = content;
+  private Membership(
+      KeyPair identity, NetworkState state, @Nullable MembershipFile file, InstantSource clock) {
+    this.identity = identity;
+    this.state = state;
     this.file = file;
-    this.whyFixed = whyFixed;
-  }
-
-  /** No private network: all peers may connect. */
-  public static Membership open() {
-    return new Membership(
-        new Content(KeyHistory.NONE, List.of()),
-        null,
-        "This peer has no private network: it listens on loopback only, or it is set to be open"
-            + " to all. Let it listen at another address without grapevine.network.open.");
+    this.clock = clock;
   }
 
   /**
-   * A network whose key the operator distributes.
+   * A network without a list of members.
    *
-   * @param source of the key, for messages
+   * @param key that the operator distributes; empty if all peers may connect
    */
-  public static Membership given(PreSharedKey key, String source) {
-    return new Membership(
-        new Content(KeyHistory.joined(key), List.of()),
-        null,
-        "The key of this network comes from %s. Put a new key there for all peers but the removed one, and restart them."
-            .formatted(source));
-  }
-
-  /** A network whose keys this peer stores in its own file. */
-  public static Membership kept(MembershipFile file, Content content) {
-    return new Membership(
-        content,
-        file,
-        "This peer has met no member yet that knows the history of the key. Connect it first. If"
-            + " the other peers have their key from a file, change it there.");
+  public static Membership unlisted(KeyPair identity, Optional<PreSharedKey> key) {
+    NetworkState state = NetworkState.of(key.stream().toList());
+    return new Membership(identity, state, null, InstantSource.system());
   }
 
   /**
-   * Exchanges changes with the peers of a host that uses this private network.
+   * The network in a peer's own file.
    *
-   * @param known the known members
+   * @param clock decides when invitations end
+   * @throws IOException if the file cannot be read; the message says what to do
    */
+  public static Membership load(KeyPair identity, MembershipFile file, InstantSource clock)
+      throws IOException {
+    return new Membership(identity, file.load(), file, clock);
+  }
+
+  /** Writes the file of a new network whose first administrator is this peer. */
+  public static void found(KeyPair identity, MembershipFile file) throws IOException {
+    file.create(PreSharedKey.generate(RANDOM), MemberList.found(identity, random()));
+  }
+
+  private static Digest random() {
+    byte[] bytes = new byte[Digest.SIZE_BYTES];
+    RANDOM.nextBytes(bytes);
+    return Digest.ofDigest(bytes);
+  }
+
+  /** Exchanges the list with the peers of a host that uses this network. */
   public void serve(Host host, PeerNames known) {
-    hosts.add(host);
-    if (file == null) {
-      return;
-    }
+    ListExchange exchange = new ListExchange(host, this);
+    exchanges.add(exchange);
     if (names == null) {
       names = known;
+      warnIfRemoved();
     }
-    host.register(new ProtocolBinding(KeyExchange.PROTOCOL, STREAMS_PER_PEER, this::answer));
     host.addListener(
         new PeerListener() {
           @Override
           public void peerIdentified(PeerId peer, Set<String> protocols) {
-            // Writes a file, which a listener may not wait for.
-            Thread.ofVirtual().name("grapevine-members").start(() -> remember(host, peer));
-            if (protocols.contains(KeyExchange.PROTOCOL)) {
-              ask(host, peer);
-            } else {
-              met.add(peer);
-            }
-          }
-
-          @Override
-          public void peerDisconnected(PeerId peer) {
-            if (!met.remove(peer)) {
-              refused(peer);
+            if (file != null && !isOwn(peer)) {
+              exchange.send(peer);
+              // Writes a file, which a listener may not wait for.
+              Thread.ofVirtual().name("grapevine-addresses").start(() -> remember(host, peer));
             }
           }
         });
+    if (state.isListed()) {
+      exchange.register();
+    }
   }
 
-  private KeyHistory history() {
-    return content.history();
+  NetworkState state() {
+    return state;
   }
 
   @Override
   public List<PreSharedKey> keys() {
-    return history().keys();
+    return state.keys();
+  }
+
+  @Override
+  public Optional<Greeting> greeting() {
+    return state.isListed()
+        ? Optional.of(new MemberGreeting(this, identity.peerId()))
+        : Optional.empty();
   }
 
   @Override
   public boolean admits(PeerId peer, PreSharedKey key) {
-    return history().admits(peer, key);
+    return state.admits(peer, key) || isOwn(peer);
+  }
+
+  @Override
+  public boolean isMember(PeerId peer) {
+    MemberList list = state.list();
+    return list == null || list.members().contains(peer) || isOwn(peer);
+  }
+
+  private boolean isOwn(PeerId peer) {
+    return exchanges.stream().anyMatch(exchange -> exchange.host().peerId().equals(peer));
   }
 
   /** Addresses of members to dial at the start. */
   public List<Multiaddr> addresses() {
-    return content.addresses();
+    return state.addresses();
+  }
+
+  /** Whether this peer knows that an administrator removed it. */
+  public boolean isRemoved() {
+    MemberList list = state.list();
+    return list != null && list.isRemoved(identity.peerId());
   }
 
   @Override
@@ -168,176 +178,234 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   }
 
   @Override
-  public Invitation invite() throws MembershipException {
-    if (!isPrivate() || hosts.isEmpty()) {
-      throw new MembershipException(whyFixed);
-    }
-    if (history().openKey().isEmpty()) {
-      change(Set.of());
-    }
-    Host host = hosts.getFirst();
-    PreSharedKey key = history().openKey().orElseThrow();
-    return new Invitation(key, host.peerId(), ReachableAddresses.among(host.addresses()));
+  public Set<PeerId> members() {
+    MemberList list = state.list();
+    return list == null ? known() : list.members();
+  }
+
+  /** The peers that were heard or are connected, the latest ones last. */
+  private SequencedSet<PeerId> known() {
+    PeerNames heard = names;
+    KeyChanges changes = state.changes();
+    SequencedSet<PeerId> known = new LinkedHashSet<>(heard == null ? List.of() : heard.peers());
+    known.removeIf(peer -> changes != null && changes.removed(peer));
+    exchanges.forEach(exchange -> exchange.host().connectedPeers().forEach(known::addLast));
+    known.addLast(identity.peerId());
+    return known;
   }
 
   @Override
-  public void remove(PeerId peer) throws MembershipException {
-    if (file == null || !history().isComplete()) {
-      throw new MembershipException(whyFixed);
-    }
-    change(Set.of(peer));
+  public List<PeerId> administrators() {
+    MemberList list = state.list();
+    return list == null ? List.of() : list.administrators();
   }
 
   @Override
-  public Set<PeerId> removed() {
-    Set<PeerId> removed = new LinkedHashSet<>(history().removed());
-    hosts.forEach(host -> removed.removeAll(host.connectedPeers()));
-    return removed;
+  public synchronized Invitation invite() throws MembershipException {
+    Invitation.Ticket ticket = null;
+    if (state.isListed() || !isPrivate()) {
+      MemberList list = list();
+      requireAmong(list.administrators(), "Only an administrator can invite.");
+      // Fails here, and not at the new machine, if the list has no room.
+      MemberList _ = list.admit(identity, identity.peerId(), random());
+      ticket = new Invitation.Ticket(list.id(), random());
+      Map<Digest, Instant> open = new HashMap<>();
+      state.invitations().entrySet().stream()
+          .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+          .limit(INVITATIONS_MAX - 1)
+          .forEach(invitation -> open.put(invitation.getKey(), invitation.getValue()));
+      open.put(Digest.of(ticket.secret().toBytes()), clock.instant().plus(INVITATION_LIFE));
+      commit(state.withList(list).withInvitations(open));
+    }
+    List<Multiaddr> own = MemberAddresses.reachable(exchanges.getFirst().host().addresses());
+    return new Invitation(keys().getFirst(), identity.peerId(), own, ticket);
   }
 
-  private void change(Set<PeerId> removed) throws MembershipException {
-    if (history().isFull()) {
-      throw new MembershipException(
-          "This network has had %d keys, the limit. Begin a new one: remove %s at one peer, restart it and invite the others."
-              .formatted(KeyHistory.CHANGES_MAX, file == null ? "" : file.path()));
+  /**
+   * Admits the peer that shows an invitation. The list itself records the use, so an invitation
+   * stays used when this peer is restored from a backup and gets the list from the others.
+   *
+   * @param invitation the digest of the secret
+   */
+  synchronized MemberVerdict redeem(PeerId peer, Digest invitation) {
+    MemberList list = state.list();
+    if (list == null || !list.administrators().contains(identity.peerId())) {
+      return MemberVerdict.MEMBER_VERDICT_INVITATION_EXPIRED;
     }
-    LinkedHashSet<PeerId> members = new LinkedHashSet<>();
-    PeerNames known = names;
-    if (known != null) {
-      members.addAll(known.peers());
+    List<PeerId> users = list.admittedWith(invitation);
+    if (!users.isEmpty()) {
+      return users.contains(peer) && list.members().contains(peer)
+          ? MemberVerdict.MEMBER_VERDICT_ADMITTED
+          : MemberVerdict.MEMBER_VERDICT_INVITATION_USED;
     }
-    members.removeAll(removed());
-    for (Host host : hosts) {
-      members.addAll(host.connectedPeers());
-      members.addLast(host.peerId());
+    if (!clock.instant().isBefore(state.invitations().getOrDefault(invitation, Instant.MIN))) {
+      return MemberVerdict.MEMBER_VERDICT_INVITATION_EXPIRED;
     }
-    learn(List.of(history().next(PreSharedKey.generate(random), removed, members)));
-  }
-
-  /** Stores new changes and sends them to the connected members. */
-  private void learn(Collection<KeyChange> changes) {
-    lock.lock();
     try {
-      KeyHistory before = history();
-      KeyHistory after = before.with(changes);
-      if (after == before) {
-        return;
-      }
-      save(new Content(after, content.addresses()));
-      after.removed().stream()
-          .filter(peer -> !before.removed().contains(peer))
-          .forEach(peer -> LOG.info("{} was removed from this network", label(peer)));
-    } finally {
-      lock.unlock();
+      commit(state.withList(list.admit(identity, peer, invitation)));
+      return MemberVerdict.MEMBER_VERDICT_ADMITTED;
+    } catch (MembershipException failed) {
+      LOG.error("The invited peer {} cannot join. {}", peer, failed.getMessage());
+      return MemberVerdict.MEMBER_VERDICT_FAILED;
     }
-    hosts.forEach(host -> host.connectedPeers().forEach(peer -> ask(host, peer)));
+  }
+
+  @Override
+  public synchronized void appoint(PeerId peer) throws MembershipException {
+    MemberList list = list();
+    requireAmong(list.administrators().subList(0, 1), "Only the first machine can appoint.");
+    boolean isOne = list.administrators().contains(peer);
+    commit(state.withList(isOne ? list : list.appoint(identity, peer, random())));
+  }
+
+  @Override
+  public synchronized void remove(PeerId peer) throws MembershipException {
+    MemberList list = list();
+    List<PeerId> administrators = list.administrators();
+    int rank = administrators.indexOf(peer);
+    if (rank == 0) {
+      throw new MembershipException(
+          "The first machine cannot be removed. If it was stolen, begin a new network.");
+    }
+    if (rank > 0) {
+      requireAmong(
+          administrators.subList(0, rank), "Only a more senior administrator can do this.");
+    }
+    requireAmong(administrators, "Only an administrator can remove a machine.");
+    commit(state.withList(list.remove(identity, peer, random())));
+  }
+
+  private void requireAmong(List<PeerId> allowed, String rule) throws MembershipException {
+    if (!allowed.contains(identity.peerId())) {
+      String machines = allowed.stream().map(this::label).collect(Collectors.joining(" or "));
+      throw new MembershipException("%s Run the command on %s.".formatted(rule, machines));
+    }
+  }
+
+  /** The list to change. A network of an earlier version gets a first one from this peer. */
+  private MemberList list() throws MembershipException {
+    MemberList list = state.list();
+    if (list != null) {
+      return list;
+    }
+    if (!state.isListed()) {
+      throw new MembershipException(
+          isPrivate()
+              ? "This network has no list of members: its key comes from"
+                  + " grapevine.network.key-file. To remove a machine, put a new key there for"
+                  + " all others, and restart them."
+              : "This peer has no private network: it listens on loopback only, or it is set to be"
+                  + " open to all. Let it listen at another address without"
+                  + " grapevine.network.open.");
+    }
+    list = MemberList.found(identity, random());
+    for (PeerId peer : known().reversed().stream().skip(1).limit(TAKEN_OVER_MAX).toList()) {
+      list = list.admit(identity, peer, random());
+    }
+    return list;
+  }
+
+  /**
+   * Adds statements that a peer has shown. A network of an earlier version accepts its first list
+   * only from a peer that its keys admit, and then no other one.
+   *
+   * @throws MalformedException if a signature is forged
+   */
+  synchronized void learn(PeerId sender, PreSharedKey key, List<Statement> statements)
+      throws MalformedException {
+    MemberList list = state.list();
+    if (statements.isEmpty() || (list == null && !state.admits(sender, key))) {
+      return;
+    }
+    if (list != null && list.isForeign(statements)) {
+      LOG.atLevel(loggedForeign ? Level.DEBUG : Level.WARN)
+          .log(
+              "{} has the key of this network and another list of members. Run invite on an"
+                  + " administrator of the list that is to stay, and join on the other machines.",
+              label(sender));
+      loggedForeign = true;
+      return;
+    }
+    MemberList merged = list == null ? MemberList.of(statements) : list.with(statements);
+    if (merged != list) {
+      keep(state.withList(merged));
+    }
+  }
+
+  /** Stores the address of a member, so that a restart does not depend on a single one. */
+  private synchronized void remember(Host host, PeerId peer) {
+    List<Multiaddr> addresses = MemberAddresses.with(state.addresses(), host, peer);
+    if (!Set.copyOf(addresses).equals(Set.copyOf(state.addresses()))) {
+      keep(state.withAddresses(addresses));
+    }
+  }
+
+  /** What the others know holds here, too, even if the disk is full. */
+  private void keep(NetworkState next) {
+    try {
+      commit(next);
+    } catch (MembershipException unwritable) {
+      LOG.error("{}", unwritable.getMessage());
+      apply(next);
+    }
+  }
+
+  private void commit(NetworkState next) throws MembershipException {
+    if (file != null) {
+      try {
+        file.save(next);
+      } catch (IOException unwritable) {
+        throw new MembershipException(
+            "The members cannot be written to %s: %s. Check the disk and the rights of the folder."
+                .formatted(file.path(), unwritable));
+      }
+    }
+    apply(next);
+  }
+
+  private void apply(NetworkState next) {
+    MemberList before = state.list();
+    MemberList after = next.list();
+    state = next;
+    if (after != null && after != before) {
+      log(before, after);
+      exchanges.forEach(exchange -> exchange.host().connectedPeers().forEach(exchange::send));
+    }
+  }
+
+  private void log(@Nullable MemberList before, MemberList after) {
+    if (before == null) {
+      PeerId first = after.administrators().getFirst();
+      LOG.info(
+          "This network now has a list of members. Its first administrator is {}, peer {}",
+          label(first),
+          first);
+      return;
+    }
+    after.members().stream()
+        .filter(peer -> !before.members().contains(peer))
+        .forEach(peer -> LOG.info("{} is a member of this network", label(peer)));
+    after.administrators().stream()
+        .filter(peer -> !before.administrators().contains(peer))
+        .forEach(peer -> LOG.info("{} is an administrator of this network", label(peer)));
+    before.members().stream()
+        .filter(peer -> !after.members().contains(peer) && !isOwn(peer))
+        .forEach(peer -> LOG.info("{} was removed from this network", label(peer)));
+    if (!before.isRemoved(identity.peerId())) {
+      warnIfRemoved();
+    }
+  }
+
+  private void warnIfRemoved() {
+    if (isRemoved()) {
+      LOG.warn(
+          "This machine was removed from its network. To bring it back, run invite on an"
+              + " administrator, and here the command that it prints.");
+    }
   }
 
   private String label(PeerId peer) {
     PeerNames known = names;
     return known == null ? peer.toString() : known.label(peer);
-  }
-
-  private void save(Content next) {
-    content = next;
-    if (file != null) {
-      try {
-        file.save(next);
-      } catch (IOException full) {
-        LOG.error(
-            "The keys of this network cannot be written to {}: {}. Correct that, or a restart of"
-                + " this peer loses the last change.",
-            file.path(),
-            full.toString());
-      }
-    }
-  }
-
-  private void answer(Stream stream) throws IOException {
-    stream.readTimeout(LIMIT);
-    exchange.answer(stream);
-    met(stream.remotePeer());
-  }
-
-  private void ask(Host host, PeerId peer) {
-    if (!host.peerStore().protocols(peer).contains(KeyExchange.PROTOCOL)) {
-      return;
-    }
-    Thread.ofVirtual()
-        .name("grapevine-network-keys")
-        .start(
-            () -> {
-              try {
-                streams.acquire();
-                try (Stream stream = host.open(peer, List.of(KeyExchange.PROTOCOL), LIMIT)) {
-                  stream.readTimeout(LIMIT);
-                  exchange.ask(stream);
-                  met(peer);
-                } finally {
-                  streams.release();
-                }
-              } catch (IOException failed) {
-                LOG.debug("The exchange of network keys with {} failed", peer, failed);
-              } catch (InterruptedException stopped) {
-                Thread.currentThread().interrupt();
-              }
-            });
-  }
-
-  private void met(PeerId peer) {
-    met.add(peer);
-    refusals.set(0);
-  }
-
-  /** The other side closed the connection after the handshake, before an exchange of keys. */
-  private void refused(PeerId peer) {
-    if (refusals.incrementAndGet() == REFUSALS_MAX) {
-      LOG.warn(
-          "Other peers, the last one is {}, close the connection at once. This machine was removed"
-              + " from the network, or its invitation is out of date. Run invite at a member and"
-              + " join here with the new line.",
-          label(peer));
-    }
-  }
-
-  /** Stores the address of a member, so that a restart does not depend on a single one. */
-  private void remember(Host host, PeerId peer) {
-    if (hosts.stream().anyMatch(own -> own.peerId().equals(peer))) {
-      return;
-    }
-    Multihash id = peer.toMultihash();
-    List<Multiaddr> places =
-        host.connections().stream()
-            .filter(connection -> connection.peer().equals(peer))
-            .flatMap(connection -> places(host, connection).stream())
-            .map(place -> place.withPeer(id))
-            .toList();
-    lock.lock();
-    try {
-      LinkedHashSet<Multiaddr> all = new LinkedHashSet<>(places);
-      all.addAll(content.addresses());
-      all.removeAll(
-          all.stream()
-              .filter(place -> place.equals(place.withPeer(id)))
-              .skip(ADDRESSES_PER_MEMBER)
-              .toList());
-      List<Multiaddr> kept = all.stream().limit(ADDRESSES_MAX).toList();
-      if (!Set.copyOf(kept).equals(Set.copyOf(content.addresses()))) {
-        save(new Content(history(), kept));
-      }
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** The dialled address, or those that the other peer claims at the IP address that it has. */
-  private static List<Multiaddr> places(Host host, ConnectionSnapshot connection) {
-    if (connection.outbound()) {
-      return List.of(connection.address());
-    }
-    return host.peerStore().addresses(connection.peer()).stream()
-        .filter(claimed -> claimed.ip().isPresent())
-        .filter(claimed -> claimed.ip().equals(connection.address().ip()))
-        .toList();
   }
 }

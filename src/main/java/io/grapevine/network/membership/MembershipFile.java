@@ -1,74 +1,57 @@
 package io.grapevine.network.membership;
 
-import com.google.protobuf.ByteString;
+import static io.grapevine.network.membership.MemberCodec.decode;
+import static io.grapevine.network.membership.MemberCodec.encode;
+
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.grapevine.job.Digest;
 import io.grapevine.libp2p.identity.SecretFile;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pnet.PreSharedKey;
-import io.grapevine.membership.Invitation;
-import io.grapevine.membership.KeyHistory;
-import io.grapevine.network.wire.KeyChangeCodec;
+import io.grapevine.membership.MemberList;
+import io.grapevine.membership.Statement;
 import io.grapevine.network.wire.NetworkFile;
+import io.grapevine.network.wire.WireFields;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
+import java.util.Map;
 
 /**
- * The file beside a peer's private key with the keys of its network and addresses of members. Only
- * the owner can read it.
+ * The file beside a peer's private key with the key of its network, the list of members, open
+ * invitations and addresses. Only the owner can read it.
  */
 public record MembershipFile(Path path) {
-
-  /**
-   * The content of the file.
-   *
-   * @param addresses of members to dial at a start, with their ids
-   */
-  public record Content(KeyHistory history, List<Multiaddr> addresses) {
-    /** Copies. */
-    public Content {
-      addresses = List.copyOf(addresses);
-    }
-  }
 
   /** The file of the peer with this key file. */
   public static MembershipFile beside(Path keyFile) {
     return new MembershipFile(keyFile.resolveSibling("network.keys"));
   }
 
+  /** Replaces the file by that of a network with this key and these members. */
+  public void create(PreSharedKey key, MemberList list) throws IOException {
+    save(NetworkState.of(List.of(key)).withList(list));
+  }
+
   /**
    * Reads the file.
    *
-   * @return empty if there is none
    * @throws IOException if it cannot be read; the message says what to do
    */
-  public Optional<Content> load() throws IOException {
+  NetworkState load() throws IOException {
     try {
-      NetworkFile file = NetworkFile.parseFrom(Files.readAllBytes(path));
-      KeyHistory history =
-          file.getJoinedKey().isEmpty()
-              ? KeyHistory.NONE
-              : KeyHistory.joined(PreSharedKey.of(file.getJoinedKey().toByteArray()));
-      List<Multiaddr> addresses = new ArrayList<>();
-      for (ByteString address : file.getAddressesList()) {
-        addresses.add(Multiaddr.decode(address.toByteArray()));
-      }
-      history = history.with(KeyChangeCodec.decode(file.getChangesList()));
-      if (history.keys().isEmpty()) {
-        throw new MalformedException("it holds no key");
-      }
-      return Optional.of(new Content(history, addresses));
-    } catch (NoSuchFileException none) {
-      return Optional.empty();
-    } catch (InvalidProtocolBufferException | MalformedException broken) {
+      return read(NetworkFile.parseFrom(Files.readAllBytes(path)));
+    } catch (InvalidProtocolBufferException
+        | MalformedException
+        | IllegalArgumentException
+        | DateTimeException broken) {
       throw new IOException(
-          "The file %s is broken (%s). Remove it and join again with a new invitation."
+          "The file %s is broken (%s). Restore it from a backup, or join again with a new invitation."
               .formatted(path, broken.getMessage()),
           broken);
     } catch (IOException unreadable) {
@@ -79,25 +62,36 @@ public record MembershipFile(Path path) {
     }
   }
 
-  /** Replaces the file atomically. */
-  public void save(Content content) throws IOException {
-    NetworkFile.Builder file =
-        NetworkFile.newBuilder()
-            .addAllChanges(KeyChangeCodec.encode(content.history().without(Set.of())));
-    content
-        .history()
-        .joinedKey()
-        .ifPresent(key -> file.setJoinedKey(ByteString.copyFrom(key.toBytes())));
-    content.addresses().forEach(a -> file.addAddresses(ByteString.copyFrom(a.toBytes())));
-    SecretFile.replace(path, file.build().toByteArray());
+  private static NetworkState read(NetworkFile file) throws MalformedException {
+    KeyChanges changes = file.getChangesCount() == 0 ? null : new KeyChanges(file.getChangesList());
+    List<PreSharedKey> keys =
+        changes == null ? decode(file.getKeysList(), PreSharedKey::of) : changes.keys();
+    WireFields.require(!keys.isEmpty(), "it holds no key");
+    List<Statement> statements = decode(file.getStatementsList(), Statement::decode);
+    Map<Digest, Instant> invitations = new HashMap<>();
+    file.getInvitationsMap()
+        .forEach((id, end) -> invitations.put(new Digest(id), Instant.ofEpochSecond(end)));
+    return new NetworkState(
+        keys,
+        statements.isEmpty() ? null : MemberList.of(statements),
+        changes,
+        invitations,
+        decode(file.getAddressesList(), Multiaddr::decode));
   }
 
-  /** Replaces the network of this peer by the one of an invitation. */
-  public void join(Invitation invitation) throws IOException {
-    List<Multiaddr> addresses =
-        invitation.addresses().stream()
-            .map(address -> address.withPeer(invitation.inviter().toMultihash()))
-            .toList();
-    save(new Content(KeyHistory.joined(invitation.key()), addresses));
+  /** Replaces the file atomically. */
+  void save(NetworkState state) throws IOException {
+    NetworkFile.Builder file =
+        NetworkFile.newBuilder().addAllAddresses(encode(state.addresses(), Multiaddr::toBytes));
+    if (state.changes() == null) {
+      file.addAllKeys(encode(state.keys(), PreSharedKey::toBytes));
+    } else {
+      file.addAllChanges(state.changes().encoded());
+    }
+    if (state.list() != null) {
+      file.addAllStatements(encode(state.list().statements(), Statement::toBytes));
+    }
+    state.invitations().forEach((id, end) -> file.putInvitations(id.hex(), end.getEpochSecond()));
+    SecretFile.replace(path, file.build().toByteArray());
   }
 }

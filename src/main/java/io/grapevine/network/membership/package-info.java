@@ -1,6 +1,6 @@
 /**
- * Keeps the keys of the private network in a file and exchanges their changes with other members.
- * The decisions are made in {@link io.grapevine.membership}.
+ * Keeps the key and the list of members in a file, shows and spreads the list's statements, and
+ * redeems invitations. The decisions are made in {@link io.grapevine.membership}.
  */
 @NullMarked
 package io.grapevine.network.membership;

@@ -4,8 +4,9 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.membership.Invitation;
 import org.jspecify.annotations.Nullable;
 
-/** A line that lets machines join. */
-public record InvitationView(String line, String command, @Nullable String warning) {
+/** A line that lets a machine join. */
+public record InvitationView(
+    String line, String command, boolean singleUse, @Nullable String warning) {
 
   public static InvitationView of(Invitation invitation) {
     String line = invitation.toLine();
@@ -13,6 +14,7 @@ public record InvitationView(String line, String command, @Nullable String warni
     return new InvitationView(
         line,
         "echo %s | java -jar grapevine.jar join".formatted(line),
+        invitation.ticket() != null,
         isLocal
             ? "Other machines may not reach this peer. The line has only addresses that belong to"
                 + " one machine or its containers: "

@@ -11,7 +11,6 @@ import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.time.Instant;
 import java.util.Comparator;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -22,6 +21,7 @@ import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
@@ -43,8 +43,8 @@ final class MemberController {
   InvitationView invite() {
     try {
       return InvitationView.of(members.invite());
-    } catch (MembershipException fixed) {
-      throw keyFixed(fixed);
+    } catch (MembershipException refused) {
+      throw fixed(refused);
     }
   }
 
@@ -52,14 +52,16 @@ final class MemberController {
   Members list() {
     PeerId self = service.names().self();
     Set<PeerId> connected = connected();
+    List<PeerId> administrators = members.administrators();
     return new Members(
-        known().stream()
+        members.members().stream()
             .map(
                 peer ->
                     new MemberView(
                         peer.toString(),
                         service.names().find(peer).orElse(null),
                         peer.equals(self),
+                        administrators.contains(peer),
                         connected.contains(peer),
                         service.lastSeen(peer).orElse(null)))
             .sorted(
@@ -75,6 +77,30 @@ final class MemberController {
   @DeleteMapping("/members/{peerId}")
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void remove(@PathVariable("peerId") String peerId) {
+    PeerId peer = member(peerId);
+    if (peer.equals(service.names().self())) {
+      throw ProblemException.of(
+          ProblemType.INVALID_REQUEST,
+          "A peer cannot remove itself. Send the request to an administrator.");
+    }
+    try {
+      members.remove(peer);
+    } catch (MembershipException refused) {
+      throw fixed(refused);
+    }
+  }
+
+  @PutMapping("/administrators/{peerId}")
+  @ResponseStatus(HttpStatus.NO_CONTENT)
+  void appoint(@PathVariable("peerId") String peerId) {
+    try {
+      members.appoint(member(peerId));
+    } catch (MembershipException refused) {
+      throw fixed(refused);
+    }
+  }
+
+  private PeerId member(String peerId) {
     PeerId peer;
     try {
       peer = PeerId.parse(peerId);
@@ -83,28 +109,12 @@ final class MemberController {
           ProblemType.INVALID_REQUEST,
           peerId + " is not a peer id. Take one from the list of members.");
     }
-    if (peer.equals(service.names().self())) {
-      throw ProblemException.of(
-          ProblemType.INVALID_REQUEST,
-          "A peer cannot remove itself. Send the request to another member.");
-    }
-    if (!known().contains(peer)) {
+    if (!members.members().contains(peer)) {
       throw ProblemException.of(
           ProblemType.NOT_FOUND,
           "This peer knows no member " + peerId + ". Take one from the list of members.");
     }
-    try {
-      members.remove(peer);
-    } catch (MembershipException fixed) {
-      throw keyFixed(fixed);
-    }
-  }
-
-  private Set<PeerId> known() {
-    Set<PeerId> all = new LinkedHashSet<>(service.names().peers());
-    all.removeAll(members.removed());
-    all.addAll(connected());
-    return all;
+    return peer;
   }
 
   private Set<PeerId> connected() {
@@ -113,8 +123,8 @@ final class MemberController {
         .collect(Collectors.toSet());
   }
 
-  private static ProblemException keyFixed(MembershipException fixed) {
-    return ProblemException.of(ProblemType.NETWORK_KEY_FIXED, String.valueOf(fixed.getMessage()));
+  private static ProblemException fixed(MembershipException refused) {
+    return ProblemException.of(ProblemType.MEMBERS_FIXED, String.valueOf(refused.getMessage()));
   }
 
   record Members(List<MemberView> items, boolean privateNetwork) {}
@@ -123,6 +133,7 @@ final class MemberController {
       String peerId,
       @Nullable String name,
       boolean self,
+      boolean administrator,
       boolean connected,
       @Nullable Instant lastSeen) {}
 }

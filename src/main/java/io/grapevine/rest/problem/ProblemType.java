@@ -66,11 +66,11 @@ public enum ProblemType {
       409,
       "Idempotency key was used before",
       "The key belongs to a job from a different request. Use a new key."),
-  NETWORK_KEY_FIXED(
+  MEMBERS_FIXED(
       409,
-      "Network key cannot be used here",
-      "This peer has no private network, or it cannot change the network's key. The detail says"
-          + " what to do."),
+      "Members cannot be changed here",
+      "This peer is no administrator, or its network has no list of members. The detail says what"
+          + " to do."),
   CONTENT_TOO_LARGE(413, "Content too large", "The body is too large for this peer."),
   UNSUPPORTED_MEDIA_TYPE(
       415, "Unsupported media type", "This call does not accept the media type of the body."),

@@ -96,7 +96,8 @@ final class BarePeer implements Closeable, ConnectionListener {
             NoiseIdentity.create(keys, random),
             random,
             new ConnectionTimes(LIFE, LIFE.multipliedBy(2), LIFE, Duration.ofMillis(100)),
-            new ByteBudget(BUDGET, BUDGET));
+            new ByteBudget(BUDGET, BUDGET),
+            Optional.empty());
     connection =
         upgrader.dialed(
             Wire.connect(target.socketAddress(), source),

@@ -8,6 +8,7 @@ import io.grapevine.libp2p.noise.NoiseHandshakeFuzz;
 import io.grapevine.libp2p.noise.NoisePayloadFuzz;
 import io.grapevine.libp2p.noise.NoiseTransportFuzz;
 import io.grapevine.network.ledgersync.LedgerFuzz;
+import io.grapevine.network.membership.MemberFuzz;
 import io.grapevine.network.wire.CodecFuzz;
 import io.grapevine.rest.jobs.BodyFuzz;
 import io.grapevine.storage.jobs.EventFuzz;
@@ -48,6 +49,7 @@ final class FuzzTargets {
     targets.addAll(JobFuzz.targets());
     targets.addAll(BodyFuzz.targets());
     targets.add(new EventFuzz());
+    targets.add(MemberFuzz.target());
     return List.copyOf(targets);
   }
 

@@ -299,7 +299,8 @@ class UpgraderTest {
   private Upgrader upgrader(NoiseIdentity identity) {
     ConnectionTimes times =
         new ConnectionTimes(Duration.ofSeconds(5), Duration.ofSeconds(15), SOON, SOON);
-    return new Upgrader(identity, random, times, new ByteBudget(1 << 30, 1 << 30));
+    return new Upgrader(
+        identity, random, times, new ByteBudget(1 << 30, 1 << 30), Optional.empty());
   }
 
   /** Notes what a connection reports. */

@@ -1,25 +1,39 @@
 package io.grapevine.network.membership;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.Digest;
+import io.grapevine.libp2p.gossip.GossipConfig;
 import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
-import io.grapevine.membership.KeyHistory;
-import io.grapevine.network.membership.MembershipFile.Content;
+import io.grapevine.libp2p.pnet.PrivateNetwork;
+import io.grapevine.libp2p.pubsub.PubSub;
+import io.grapevine.libp2p.pubsub.PubSubObserver;
+import io.grapevine.membership.Invitation;
+import io.grapevine.membership.MemberList;
+import io.grapevine.membership.Statement;
 import io.grapevine.testing.NoArchive;
+import io.grapevine.testing.Vectors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,87 +42,285 @@ import org.junit.jupiter.api.io.TempDir;
 /** Hosts with private networks, over TCP. */
 @Tag("slow")
 class MembershipTest {
-  private static final Duration SOON = Duration.ofSeconds(10);
+  private static final Duration SOON = Duration.ofSeconds(30);
 
   @TempDir private Path folder;
+
   private final SecureRandom random = new SecureRandom();
-  private final List<Machine> running = new ArrayList<>();
+  private final List<Host> hosts = new ArrayList<>();
+  private final List<Machine> machines = new ArrayList<>();
+  private volatile Instant now = Instant.parse("2026-03-01T12:00:00Z");
 
   @AfterEach
   void stop() {
-    running.forEach(machine -> machine.host.close());
+    hosts.parallelStream().forEach(Host::close);
   }
 
   @Test
   void invitedMachineJoinsWithTheLineAlone() throws Exception {
-    Machine first = founder();
-    KeyPair keys = KeyPair.generate(random);
-    MembershipFile file = new MembershipFile(folder.resolve("invited"));
-    file.join(first.membership.invite());
+    Machine anna = founder();
+    Machine bert = joined("bert", Invitation.parse(anna.membership.invite().toLine()));
 
-    Machine second = start(keys, file);
-    second.host.connect(second.membership.addresses().getFirst(), SOON);
+    bert.host.connect(bert.membership.addresses().getFirst(), SOON);
 
-    await().atMost(SOON).until(() -> !second.membership.keys().isEmpty() && second.isComplete());
-    assertThat(Files.getPosixFilePermissions(file.path()))
+    assertThat(bert.membership.members()).containsExactly(anna.id(), bert.id());
+    assertThat(Files.getPosixFilePermissions(bert.file.path()))
         .isEqualTo(PosixFilePermissions.fromString("rw-------"));
   }
 
   @Test
-  void removedMachineLosesItsConnectionsEverywhereAndStaysOut() throws Exception {
-    Machine anna = founder();
-    Machine bert = invited(anna);
-    Machine carl = invited(anna);
-    carl.host.connect(bert.address(), SOON);
-    await().atMost(SOON).until(() -> anna.host.connectedPeers().size() == 2);
-
-    anna.membership.remove(carl.host.peerId());
-
-    await().atMost(SOON).until(() -> carl.host.connectedPeers().isEmpty());
-    await().atMost(SOON).until(() -> bert.membership.keys().size() == 2);
-    assertThat(bert.host.isConnected(anna.host.peerId())).isTrue();
-    assertThat(bert.membership.removed()).containsExactly(carl.host.peerId());
-    assertThat(carl.membership.keys()).hasSize(1);
-    carl.host.close();
-    Machine renamed = start(KeyPair.generate(random), carl.file);
-    for (Machine member : List.of(anna, bert)) {
-      try {
-        renamed.host.connect(member.address(), SOON);
-      } catch (IOException refused) {
-        continue; // Or the connection ends right after the handshake.
-      }
-      await().atMost(SOON).until(() -> !renamed.host.isConnected(member.host.peerId()));
+  void newcomerGetsAListThatIsLongerThanAMessageOfNoise() throws Exception {
+    KeyPair keys = KeyPair.generate(random);
+    MemberList list = MemberList.found(keys, Digest.of(new byte[0]));
+    // Each admission names all removals before it, so few statements make a long list.
+    PeerId restless = KeyPair.generate(random).peerId();
+    while (list.statements().stream().mapToInt(Statement::size).sum() < 60_000) {
+      list = list.remove(keys, restless, list.id()).admit(keys, restless, list.id());
     }
-    assertThat(renamed.membership.keys()).hasSize(1);
+    KeyPair other = KeyPair.generate(random);
+    list = list.appoint(keys, other.peerId(), list.id());
+    for (int more = 0; more < 5; more++) {
+      list = list.admit(other, restless, list.id());
+    }
+    file("anna").create(PreSharedKey.generate(random), list);
+    Machine anna = start("anna", keys, file("anna"));
+
+    assertThat(invited("bert", anna).membership.members()).contains(restless);
   }
 
   @Test
-  void machineThatWasOffGetsTheNewKeyFromAnyMember() throws Exception {
+  void invitationWorksForOneIdentityUntilThatIsRemoved() throws Exception {
     Machine anna = founder();
-    Machine bert = invited(anna);
-    Machine carl = invited(anna);
-    bert.host.connect(carl.address(), SOON);
+    Invitation invitation = anna.membership.invite();
+    Machine bert = joined("bert", invitation);
+
+    Newcomer.join(invitation, bert.keys, bert.file);
+    assertThatThrownBy(() -> joined("second", invitation)).hasMessageContaining("used already");
+    assertThat(file("second").path()).doesNotExist();
+
+    anna.membership.remove(bert.id());
+    assertThatThrownBy(() -> Newcomer.join(invitation, bert.keys, bert.file))
+        .hasMessageContaining("used already");
+    assertThat(anna.membership.members()).containsExactly(anna.id());
+  }
+
+  @Test
+  void invitationSurvivesARestartAndEndsAfterADay() throws Exception {
+    Machine anna = founder();
+    Invitation early = anna.membership.invite();
+    now = now.plus(Duration.ofHours(1));
+    Invitation late = anna.membership.invite();
+    anna.host.close();
+    assertThatThrownBy(() -> joined("bert", late)).hasMessageContaining("does not answer");
+
+    Machine back = restart(anna);
+    now = now.plus(Duration.ofHours(23));
+
+    assertThatThrownBy(() -> joined("bert", at(back, early))).hasMessageContaining("for a day");
+    assertThat(joined("bert", at(back, late)).membership.members()).hasSize(2);
+  }
+
+  @Test
+  void invitationStaysUsedAfterTheInviterIsRestored() throws Exception {
+    Machine anna = founder();
+    Invitation invitation = anna.membership.invite();
+    byte[] backup = Files.readAllBytes(anna.file.path());
+    Machine bert = joined("bert", invitation);
+    anna.host.close();
+    Files.write(anna.file.path(), backup);
+
+    Machine restored = restart(anna);
+    bert.connect(restored);
+
+    assertThatThrownBy(() -> joined("carl", at(restored, invitation)))
+        .hasMessageContaining("used already");
+  }
+
+  @Test
+  void memberThatWasOffAdmitsANewcomerWithoutAnAdministrator() throws Exception {
+    Machine anna = founder();
+    Machine bert = invited("bert", anna);
+    Machine carl = invited("carl", anna);
+    Machine dora = invited("dora", anna);
+    anna.host.close();
+
+    bert.connect(carl);
+    dora.connect(bert);
+
+    await().atMost(SOON).until(() -> carl.membership.members().contains(dora.id()));
+  }
+
+  @Test
+  void removedMachineLosesItsConnectionsEverywhereAndLearnsWhy() throws Exception {
+    Machine anna = founder();
+    Machine bert = invited("bert", anna);
+    Machine carl = invited("carl", anna);
+    Machine dora = invited("dora", anna);
+    bert.connect(anna);
+    carl.connect(bert);
+
+    anna.membership.remove(carl.id());
+    anna.membership.remove(dora.id());
+
+    await().atMost(SOON).until(() -> carl.host.connectedPeers().isEmpty());
+    assertThat(bert.host.isConnected(anna.id())).isTrue();
+    assertThatThrownBy(() -> dora.connect(anna)).hasMessageContaining("needs an invitation");
+    assertThat(dora.membership.isRemoved()).isTrue();
+    assertThatThrownBy(() -> anna.connect(carl)).hasMessageContaining("no member");
+  }
+
+  @Test
+  void removedMachineComesBackByANewInvitation() throws Exception {
+    Machine anna = founder();
+    Machine bert = invited("bert", anna);
+    anna.membership.remove(bert.id());
+    Machine carl = invited("carl", anna);
     bert.host.close();
-    await().atMost(SOON).until(() -> anna.host.connectedPeers().size() == 1);
 
-    anna.membership.remove(carl.host.peerId());
-    Machine back = start(bert.keys, bert.file);
-    anna.host.connect(back.address(), SOON);
+    Newcomer.join(anna.membership.invite(), bert.keys, bert.file);
 
-    await().atMost(SOON).until(() -> back.membership.keys().size() == 2);
-    assertThat(back.host.isConnected(anna.host.peerId())).isTrue();
+    carl.connect(restart(bert));
+  }
+
+  @Test
+  void secondIdentityWithTheKeyGetsNothing() throws Exception {
+    Machine anna = founder();
+    Machine bert = invited("bert", anna);
+    MembershipFile own = file("second");
+    KeyPair keys = KeyPair.generate(random);
+    MemberList invented = MemberList.found(keys, Digest.of(new byte[0]));
+    own.create(bert.membership.keys().getFirst(), invented);
+    Machine second = start("second", keys, own);
+    Host silent = host(KeyPair.generate(random), keyOnly(bert));
+
+    assertThatThrownBy(() -> second.connect(anna)).hasMessageContaining("needs an invitation");
+    assertThatThrownBy(() -> anna.connect(second)).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> anna.host.connect(address(silent), SOON))
+        .hasMessageContaining("no member");
+    assertThatThrownBy(
+            () -> {
+              silent.connect(anna.address(), SOON);
+              try (Stream stream = silent.open(anna.id(), List.of("/ipfs/id/1.0.0"), SOON)) {
+                var _ = stream.input().read();
+              }
+            })
+        .isInstanceOf(IOException.class);
+
+    assertThat(anna.membership.members()).containsExactly(anna.id(), bert.id());
+    assertThat(silent.peerStore().protocols(anna.id())).isEmpty();
+  }
+
+  @Test
+  void gossipOfARemovedMachineIsDroppedWhenAMemberPassesItOn() throws Exception {
+    Machine anna = founder();
+    Machine bert = invited("bert", anna);
+    Machine carl = invited("carl", anna);
+    anna.membership.remove(carl.id());
+    // Bert never learns of the removal, since it does not speak of members.
+    Host relay = host(bert.keys, keyOnly(bert));
+    List<String> heard = new CopyOnWriteArrayList<>();
+    List<String> relayed = new CopyOnWriteArrayList<>();
+    try (PubSub atAnna = subscribe(anna.host, heard);
+        PubSub atRelay = subscribe(relay, relayed);
+        PubSub atCarl = subscribe(carl.host, new ArrayList<>())) {
+      relay.connect(anna.address(), SOON);
+      relay.connect(carl.address(), SOON);
+      await().atMost(SOON).until(() -> atRelay.mesh("news").size() == 2);
+      await().atMost(SOON).until(() -> atCarl.publish("news", "removed".getBytes(UTF_8)) == 1);
+      await().atMost(SOON).until(() -> !relayed.isEmpty());
+
+      await()
+          .atMost(SOON)
+          .until(() -> atRelay.publish("news", new byte[0]) > 0 && heard.size() > 2);
+
+      assertThat(heard).doesNotContain("removed");
+      assertThat(atAnna.mesh("news")).containsExactly(bert.id());
+    }
+  }
+
+  @Test
+  void removedAdministratorCannotDivideTheNetworkByAMemberThatWasOff() throws Exception {
+    Machine anna = founder();
+    Machine evil = invited("evil", anna);
+    anna.membership.appoint(evil.id());
+    Machine off = invited("off", anna);
+    Machine carl = invited("carl", anna);
+    evil.connect(carl);
+    await().atMost(SOON).until(() -> evil.membership.administrators().contains(evil.id()));
+    carl.host.close();
+    anna.membership.remove(evil.id());
+    evil.membership.remove(carl.id());
+    evil.connect(off);
+    await().atMost(SOON).until(() -> evil.membership.members().equals(off.membership.members()));
+    Machine back = restart(carl);
+    back.connect(anna);
+    await().atMost(SOON).until(() -> !back.membership.members().contains(evil.id()));
+
+    back.connect(off);
+
+    await().atMost(SOON).until(() -> !off.host.isConnected(evil.id()));
+    assertThat(off.membership.members()).containsExactlyInAnyOrder(anna.id(), off.id(), carl.id());
+  }
+
+  @Test
+  void refusalNamesTheMachinesThatMay() throws Exception {
+    Machine anna = founder();
+    Machine bert = invited("bert", anna);
+    anna.membership.appoint(bert.id());
+    Machine carl = invited("carl", anna);
+    bert.connect(carl);
+    await().atMost(SOON).until(() -> bert.membership.administrators().size() == 2);
+
+    assertThatThrownBy(carl.membership::invite).hasMessageEndingWith("on anna or bert.");
+    assertThatThrownBy(() -> carl.membership.remove(bert.id())).hasMessageEndingWith("on anna.");
+    assertThatThrownBy(() -> bert.membership.appoint(carl.id())).hasMessageEndingWith("on anna.");
+    assertThatThrownBy(() -> bert.membership.remove(anna.id())).hasMessageContaining("new network");
+    assertThat(invited("dora", bert).membership.members()).hasSize(4);
+  }
+
+  @Test
+  void oldNetworkKeepsItsRemovalsAndAcceptsNoListFromARemovedMachine() throws Exception {
+    Machine anna = old("anna", "after");
+    Machine bert = old("bert", "before");
+    Machine carl = old("carl", "before");
+    var _ = carl.membership.invite();
+
+    bert.connect(anna);
+
+    assertThatThrownBy(() -> carl.connect(anna)).hasMessageContaining("needs an invitation");
+    assertThat(anna.membership.administrators()).isEmpty();
+    assertThat(anna.membership.members()).containsExactlyInAnyOrder(anna.id(), bert.id());
+  }
+
+  @Test
+  void oldNetworkIsTakenOverByTheFirstInvitation() throws Exception {
+    Machine anna = old("anna", "after");
+    Machine off = old("bert", "before");
+    Machine carl = old("carl", "before");
+
+    Machine dora = invited("dora", anna);
+    dora.connect(off);
+
+    await().atMost(SOON).until(() -> off.membership.members().equals(dora.membership.members()));
+    Machine bert = restart(off);
+    assertThat(bert.membership.administrators()).containsExactly(anna.id());
+    assertThat(bert.membership.members()).containsOnly(anna.id(), bert.id(), dora.id());
+    var _ = carl.membership.invite();
+    assertThatThrownBy(() -> carl.connect(bert)).hasMessageContaining("needs an invitation");
+    bert.connect(anna);
   }
 
   @Test
   void machineThatMovesDoesNotDisplaceTheAddressesOfOthers() throws Exception {
     Machine anna = founder();
-    Machine carl = invited(anna);
+    Machine carl = invited("carl", anna);
+    carl.connect(anna);
     await().atMost(SOON).until(() -> anna.membership.addresses().contains(carl.address()));
-    Machine bert = invited(anna);
+    Machine bert = invited("bert", anna);
+
     for (int move = 0; move < 16; move++) {
-      bert.host.close();
-      bert = start(bert.keys, bert.file);
-      bert.host.connect(anna.address(), SOON);
+      bert = restart(bert);
+      bert.connect(anna);
       Multiaddr latest = bert.address();
       await().atMost(SOON).until(() -> anna.membership.addresses().contains(latest));
     }
@@ -117,11 +329,12 @@ class MembershipTest {
   }
 
   @Test
-  void peersOfTheSameProcessAreNotDialledAtTheNextStart() throws Exception {
+  void peersOfTheSameProcessAreAdmittedAndNotDialledAtTheNextStart() throws Exception {
     Machine anna = founder();
-    Machine worker = start(KeyPair.generate(random), anna.file, anna.membership);
-    worker.host.connect(anna.address(), SOON);
-    Machine bert = invited(anna);
+    start("worker", KeyPair.generate(random), anna.file, anna.membership).connect(anna);
+    Machine bert = invited("bert", anna);
+    bert.connect(anna);
+
     await().atMost(SOON).until(() -> anna.membership.addresses().contains(bert.address()));
 
     assertThat(anna.membership.addresses()).containsExactly(bert.address());
@@ -135,82 +348,119 @@ class MembershipTest {
   }
 
   @Test
-  void networkWithAGivenKeyInvitesAndCannotRemove() throws Exception {
-    PreSharedKey key = PreSharedKey.generate(random);
-    Machine given =
-        start(
-            KeyPair.generate(random),
-            new MembershipFile(folder.resolve("unused")),
-            Membership.given(key, "the file swarm.key"));
+  void networkWithAGivenKeyInvitesWithThatKeyAndCannotRemove() throws Exception {
+    KeyPair keys = KeyPair.generate(random);
+    Membership given = Membership.unlisted(keys, Optional.of(PreSharedKey.generate(random)));
+    Machine anna = start("anna", keys, file("unused"), given);
+    Machine bert = invited("bert", anna);
 
-    assertThat(given.membership.invite().key()).isEqualTo(key);
-    assertThatThrownBy(() -> given.membership.remove(KeyPair.generate(random).peerId()))
-        .hasMessageContaining("the file swarm.key");
+    bert.connect(anna);
+
+    assertThat(bert.membership.invite().ticket()).isNull();
+    assertThatThrownBy(() -> given.remove(bert.id())).hasMessageContaining("key-file");
   }
 
-  @Test
-  void networkWithAGivenKeyInvitesWithThatKey() throws Exception {
-    PreSharedKey key = PreSharedKey.generate(random);
+  /** A peer that has the key, and neither greets nor exchanges lists. */
+  private static PrivateNetwork keyOnly(Machine source) {
+    List<PreSharedKey> keys = source.membership.keys();
+    return () -> keys;
+  }
 
-    Machine machine =
-        start(
-            KeyPair.generate(random),
-            new MembershipFile(folder.resolve("none")),
-            Membership.given(key, "the file swarm.key"));
+  private static PubSub subscribe(Host host, List<String> heard) {
+    PubSub gossip = PubSub.start(host, GossipConfig.DEFAULT, PubSubObserver.NOOP);
+    gossip.subscribe("news", (_, message) -> () -> heard.add(new String(message, UTF_8)));
+    return gossip;
+  }
 
-    assertThat(machine.membership.invite().key()).isEqualTo(key);
+  private MembershipFile file(String name) {
+    return new MembershipFile(folder.resolve(name));
   }
 
   private Machine founder() throws Exception {
-    MembershipFile file = new MembershipFile(folder.resolve("founder"));
-    file.save(new Content(KeyHistory.founded(PreSharedKey.generate(random)), List.of()));
-    return start(KeyPair.generate(random), file);
+    KeyPair keys = KeyPair.generate(random);
+    Membership.found(keys, file("anna"));
+    return start("anna", keys, file("anna"));
   }
 
-  private Machine invited(Machine by) throws Exception {
-    MembershipFile file = new MembershipFile(folder.resolve("machine-" + running.size()));
-    file.join(by.membership.invite());
-    Machine machine = start(KeyPair.generate(random), file);
-    machine.host.connect(by.address(), SOON);
-    await().atMost(SOON).until(machine::isComplete);
-    return machine;
+  /** A machine with a file that an earlier version wrote, before or after Carl's removal. */
+  private Machine old(String name, String when) throws Exception {
+    Files.write(file(name).path(), earlier(when));
+    return start(name, KeyPair.decodePrivateKey(earlier(name)), file(name));
   }
 
-  private Machine start(KeyPair keys, MembershipFile file) throws Exception {
-    return start(keys, file, Membership.kept(file, file.load().orElseThrow()));
+  private static byte[] earlier(String name) {
+    return Vectors.rows(MembershipTest.class, "earlier-version.txt").stream()
+        .filter(row -> row[0].equals(name))
+        .map(row -> HexFormat.of().parseHex(row[1]))
+        .findFirst()
+        .orElseThrow();
   }
 
-  private Machine start(KeyPair keys, MembershipFile file, Membership membership) throws Exception {
+  private Machine invited(String name, Machine by) throws Exception {
+    return joined(name, by.membership.invite());
+  }
+
+  private Machine joined(String name, Invitation invitation) throws Exception {
+    KeyPair keys = KeyPair.generate(random);
+    Newcomer.join(invitation, keys, file(name));
+    return start(name, keys, file(name));
+  }
+
+  /** A restarted machine has another port here. */
+  private static Invitation at(Machine inviter, Invitation old) {
+    return new Invitation(old.key(), old.inviter(), inviter.host.addresses(), old.ticket());
+  }
+
+  private Machine restart(Machine machine) throws Exception {
+    machine.host.close();
+    return start(machine.names.own(), machine.keys, machine.file);
+  }
+
+  private Machine start(String name, KeyPair keys, MembershipFile file) throws Exception {
+    return start(name, keys, file, Membership.load(keys, file, () -> now));
+  }
+
+  private Machine start(String name, KeyPair keys, MembershipFile file, Membership membership)
+      throws Exception {
+    Host host = host(keys, membership);
+    PeerNames names = new PeerNames(host.peerId(), name, new NoArchive());
+    for (Machine other : machines) {
+      names.heard(other.id(), other.names.own());
+      other.names.heard(host.peerId(), name);
+    }
+    membership.serve(host, names);
+    machines.add(new Machine(host, keys, membership, file, names));
+    return machines.getLast();
+  }
+
+  private Host host(KeyPair keys, PrivateNetwork network) throws IOException {
     Host host =
         Host.builder()
             .keyPair(keys)
             .listenAddresses(List.of(Multiaddr.parse("/ip4/127.0.0.1/tcp/0")))
-            .network(membership)
+            .network(network)
             .build();
+    hosts.add(host);
     host.start();
-    PeerNames names = new PeerNames(host.peerId(), "machine-" + running.size(), new NoArchive());
-    for (Machine other : running) {
-      names.heard(other.host.peerId(), other.names.own());
-      other.names.heard(host.peerId(), names.own());
-    }
-    membership.serve(host, names);
-    Machine machine = new Machine(host, keys, membership, file, names);
-    running.add(machine);
-    return machine;
+    return host;
+  }
+
+  private static Multiaddr address(Host host) {
+    return host.addresses().getFirst().withPeer(host.peerId().toMultihash());
   }
 
   private record Machine(
       Host host, KeyPair keys, Membership membership, MembershipFile file, PeerNames names) {
-    Multiaddr address() {
-      return host.addresses().getFirst().withPeer(host.peerId().toMultihash());
+    PeerId id() {
+      return host.peerId();
     }
 
-    boolean isComplete() {
-      try {
-        return file.load().orElseThrow().history().isComplete();
-      } catch (IOException unreadable) {
-        throw new AssertionError(unreadable);
-      }
+    Multiaddr address() {
+      return MembershipTest.address(host);
+    }
+
+    void connect(Machine other) throws IOException {
+      host.connect(other.address(), SOON);
     }
   }
 }

@@ -26,6 +26,9 @@ import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.MemberList;
+import io.grapevine.membership.MembershipException;
 import io.grapevine.network.Topics;
 import io.grapevine.testing.JobSamples;
 import java.io.ByteArrayOutputStream;
@@ -78,7 +81,7 @@ class ProtocolVectorsTest {
   private final ObjectNode vectors = JSON.createObjectNode();
 
   @Test
-  void vectorsAreWhatTheCodecsWrite() throws IOException {
+  void vectorsAreWhatTheCodecsWrite() throws IOException, MembershipException {
     KeyPair requester = key("requester", REQUESTER_KEY);
     KeyPair worker = key("worker", WORKER_KEY);
     vectors
@@ -93,6 +96,7 @@ class ProtocolVectorsTest {
     gossip("offer", requester, Topics.offers(TYPE), offer(requester));
     streams(requester, worker);
     outcome(requester, worker);
+    members(requester, worker.peerId());
 
     String renewed = JSON.writerWithDefaultPrettyPrinter().writeValueAsString(vectors) + "\n";
     if (Boolean.getBoolean("docs.renew")) {
@@ -135,6 +139,18 @@ class ProtocolVectorsTest {
         .put("peerId", key.peerId().toString())
         .put("peerIdBytes", HEX.formatHex(key.peerId().toBytes()));
     return key;
+  }
+
+  private void members(KeyPair first, PeerId other) throws MembershipException {
+    Digest nonce = Digest.ofDigest(DIGEST_KEY.array());
+    MemberList list =
+        MemberList.found(first, nonce)
+            .admit(first, other, nonce)
+            .remove(first, other, nonce)
+            .appoint(first, other, nonce);
+    var statements =
+        vectors.putObject("members").put("network", list.id().hex()).putArray("statements");
+    list.statements().forEach(statement -> statements.add(HEX.formatHex(statement.toBytes())));
   }
 
   private void sampling(KeyPair worker) {

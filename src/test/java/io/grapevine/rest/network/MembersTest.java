@@ -7,6 +7,7 @@ import io.grapevine.membership.Invitation;
 import io.grapevine.rest.FakeMembers;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService.Peers;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,12 +32,13 @@ class MembersTest extends RestTest {
     assertThat(Invitation.parse(line).inviter()).isEqualTo(Peers.SELF);
     assertThat(invitation.path("command").asString())
         .isEqualTo("echo " + line + " | java -jar grapevine.jar join");
+    assertThat(invitation.path("singleUse").asBoolean()).isTrue();
     assertThat(invitation.path("warning").isNull()).isTrue();
   }
 
   @Test
   void removedMemberIsNotListed() throws Exception {
-    PeerId laptop = Peers.numbered(1);
+    PeerId laptop = FakeMembers.OTHER;
     service.names().heard(laptop, "laptop");
     assertThat(names()).contains("me", "laptop");
 
@@ -47,21 +49,30 @@ class MembersTest extends RestTest {
   }
 
   @Test
+  void appointedMemberIsListedAsAnAdministrator() throws Exception {
+    assertThat(appoint(FakeMembers.OTHER).statusCode()).isEqualTo(204);
+    assertThat(appoint(Peers.numbered(2)).statusCode()).isEqualTo(404);
+
+    assertThat(json(get("/api/v1/network/members")).findValuesAsString("administrator"))
+        .containsExactly("true", "true");
+  }
+
+  @Test
   void peerCannotRemoveItself() throws Exception {
     problem(delete(Peers.SELF.toString()), 400, "invalid-request", "Invalid request");
     problem(delete("laptop"), 400, "invalid-request", "Invalid request");
   }
 
   @Test
-  void fixedNetworkKeyIsAConflict() throws Exception {
+  void refusedChangeIsAConflict() throws Exception {
     members.reset(true);
 
     JsonNode body =
         problem(
             post("/api/v1/network/invitations", ""),
             409,
-            "network-key-fixed",
-            "Network key cannot be used here");
+            "members-fixed",
+            "Members cannot be changed here");
     assertThat(body.path("detail").asString()).isEqualTo("The key comes from a file.");
   }
 
@@ -71,6 +82,10 @@ class MembersTest extends RestTest {
         .valueStream()
         .map(member -> member.path("name").asString("?"))
         .toList();
+  }
+
+  private HttpResponse<String> appoint(PeerId peer) throws Exception {
+    return send(to("/api/v1/network/administrators/" + peer).PUT(BodyPublishers.noBody()));
   }
 
   private HttpResponse<String> delete(String peerId) throws Exception {

@@ -1,0 +1,283 @@
+package io.grapevine.membership;
+
+import io.grapevine.job.Digest;
+import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.Statement.Kind;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * The members of a network, decided from signed statements whatever their order. Immutable.
+ *
+ * <p>The founding and each appointment begin a <em>term</em> of an administrator. Terms are read by
+ * seniority: first the founder's, then the others in the order of their appointment. So what is
+ * valid in a term depends on more senior ones only.
+ *
+ * <ul>
+ *   <li>Only the founder appoints. An administrator cannot remove a more senior one, or itself.
+ *   <li>A removal ends each admission and appointment of its subject that does not name it. So it
+ *       wins against what happens at the same time, and a later invitation wins against it.
+ *   <li>The removal of an administrator names those of its statements that stay valid, so that it
+ *       cannot add any with an earlier date.
+ *   <li>Each term has its own room. A statement that is not valid or does not fit is dropped. If a
+ *       later statement makes it valid, it comes again with the list of a peer that has it.
+ * </ul>
+ */
+public final class MemberList {
+  /** Most terms in the life of a network, with the founder's. */
+  public static final int TERMS_MAX = 16;
+
+  /** Room of one term in bytes. Half is reserved for removals; the rest holds 380 admissions. */
+  public static final int TERM_BYTES_MAX = 128 << 10;
+
+  private static final Digest NO_TERM = Digest.ofDigest(new byte[Digest.SIZE_BYTES]);
+  private static final Comparator<Statement> OLDEST_FIRST =
+      Comparator.<Statement>comparingInt(statement -> statement.number)
+          .thenComparing(statement -> statement.id.hex());
+
+  /** The valid statements by their ids. */
+  private final Map<Digest, Statement> valid = new LinkedHashMap<>();
+
+  /** The founding and the appointments, by seniority. */
+  private final List<Statement> terms = new ArrayList<>();
+
+  private final Map<PeerId, List<Statement>> removals = new LinkedHashMap<>();
+
+  /** The administrators with their terms, by seniority. */
+  private final Map<PeerId, Statement> administrators = new LinkedHashMap<>();
+
+  /** The members, each with a statement that makes it one. */
+  private final Map<PeerId, Statement> members = new LinkedHashMap<>();
+
+  /**
+   * @param checked statements whose signatures were checked before
+   */
+  private MemberList(Statement founding, Map<Digest, Statement> checked, Collection<Statement> more)
+      throws MalformedException {
+    Map<Digest, Set<Statement>> byTerm = new LinkedHashMap<>();
+    for (Collection<Statement> some : List.of(checked.values(), more)) {
+      some.forEach(s -> byTerm.computeIfAbsent(s.term, _ -> new TreeSet<>(OLDEST_FIRST)).add(s));
+    }
+    add(founding);
+    for (int rank = 0; rank < terms.size(); rank++) {
+      Statement term = terms.get(rank);
+      List<Statement> ends = ends(term);
+      if (ends.isEmpty()) {
+        administrators.putIfAbsent(term.subject, term);
+      }
+      int room = TERM_BYTES_MAX;
+      for (Statement statement : byTerm.getOrDefault(term.id, Set.of())) {
+        if (statement.size() <= room
+            && isAllowed(statement)
+            && ends.stream().allMatch(removal -> removal.seen.contains(statement.id))) {
+          if (!checked.containsKey(statement.id)) {
+            statement.requireSignatureOf(term.subject);
+          }
+          room -= statement.size();
+          add(statement);
+        }
+      }
+    }
+    valid.values().stream()
+        .filter(statement -> statement.kind != Kind.REMOVE && ends(statement).isEmpty())
+        .forEach(statement -> members.putIfAbsent(statement.subject, statement));
+  }
+
+  /** While a term is read, the administrators are its own and the more senior ones. */
+  private boolean isAllowed(Statement statement) {
+    return switch (statement.kind) {
+      case FOUND -> false;
+      case ADMIT -> true;
+      case APPOINT -> statement.term.equals(id()) && terms.size() < TERMS_MAX;
+      case REMOVE -> !administrators.containsKey(statement.subject);
+    };
+  }
+
+  private void add(Statement statement) {
+    valid.put(statement.id, statement);
+    if (statement.kind == Kind.REMOVE) {
+      removals.computeIfAbsent(statement.subject, _ -> new ArrayList<>()).add(statement);
+    } else if (statement.kind != Kind.ADMIT) {
+      terms.add(statement);
+    }
+  }
+
+  /** The removals that end an admission or an appointment. */
+  private List<Statement> ends(Statement statement) {
+    return removalsOf(statement.subject).filter(end -> !statement.seen.contains(end.id)).toList();
+  }
+
+  private Stream<Statement> removalsOf(PeerId peer) {
+    return removals.getOrDefault(peer, List.of()).stream();
+  }
+
+  /**
+   * The list of a new network.
+   *
+   * @param nonce random; tells two networks of one founder apart
+   */
+  public static MemberList found(KeyPair founder, Digest nonce) {
+    try {
+      return of(
+          List.of(
+              Statement.sign(founder, Kind.FOUND, NO_TERM, 0, nonce, founder.peerId(), Set.of())));
+    } catch (MalformedException impossible) {
+      throw new IllegalStateException("a peer's own signature is valid", impossible);
+    }
+  }
+
+  /**
+   * The list of the network whose founding comes first among the statements.
+   *
+   * @throws MalformedException if there is no founding, or a signature is forged
+   */
+  public static MemberList of(Collection<Statement> statements) throws MalformedException {
+    for (Statement statement : statements) {
+      if (statement.kind == Kind.FOUND && statement.seen.isEmpty()) {
+        statement.requireSignatureOf(statement.subject);
+        return new MemberList(statement, Map.of(), statements);
+      }
+    }
+    throw new MalformedException("a list of members lacks its first statement");
+  }
+
+  /**
+   * This list with further statements; the same object if they change nothing.
+   *
+   * @throws MalformedException if a statement that would be valid has a forged signature
+   */
+  public MemberList with(Collection<Statement> more) throws MalformedException {
+    MemberList merged = new MemberList(terms.getFirst(), valid, more);
+    return merged.valid.keySet().equals(valid.keySet()) ? this : merged;
+  }
+
+  /**
+   * This list with a further member.
+   *
+   * @param nonce unpredictable; {@link #admittedWith} finds the member by it
+   * @throws MembershipException if the author may not do this, or has no room left
+   */
+  public MemberList admit(KeyPair author, PeerId peer, Digest nonce) throws MembershipException {
+    return sign(author, Kind.ADMIT, peer, nonce, removalsOf(peer));
+  }
+
+  /** This list with a further administrator, the most junior one. Fails like {@link #admit}. */
+  public MemberList appoint(KeyPair founder, PeerId peer, Digest nonce) throws MembershipException {
+    return sign(founder, Kind.APPOINT, peer, nonce, removalsOf(peer));
+  }
+
+  /** This list without a member. Fails like {@link #admit}. */
+  public MemberList remove(KeyPair author, PeerId peer, Digest nonce) throws MembershipException {
+    Stream<Statement> stay =
+        terms.stream().filter(term -> term.subject.equals(peer)).flatMap(this::signedIn);
+    return sign(author, Kind.REMOVE, peer, nonce, stay);
+  }
+
+  private MemberList sign(
+      KeyPair author, Kind kind, PeerId subject, Digest nonce, Stream<Statement> seen)
+      throws MembershipException {
+    Statement term = administrators.get(author.peerId());
+    if (term == null) {
+      throw new MembershipException("This machine is no administrator. Ask one.");
+    }
+    List<Statement> earlier = signedIn(term).toList();
+    List<Digest> ids = seen.map(statement -> statement.id).toList();
+    Statement next = Statement.sign(author, kind, term.id, earlier.size(), nonce, subject, ids);
+    int bytes = earlier.stream().mapToInt(Statement::size).sum() + next.size();
+    if (bytes > (kind == Kind.REMOVE ? TERM_BYTES_MAX : TERM_BYTES_MAX / 2)
+        || (kind == Kind.APPOINT && terms.size() == TERMS_MAX)) {
+      throw new MembershipException(
+          "The list of members has no room for this change by this machine. Use another"
+              + " administrator, or begin a new network.");
+    }
+    try {
+      MemberList changed = with(List.of(next));
+      if (!changed.valid.containsKey(next.id)) {
+        throw new MembershipException("This machine may not do this. Ask the first machine.");
+      }
+      return changed;
+    } catch (MalformedException impossible) {
+      throw new IllegalStateException("a peer's own signature is valid", impossible);
+    }
+  }
+
+  private Stream<Statement> signedIn(Statement term) {
+    return valid.values().stream().filter(statement -> statement.term.equals(term.id));
+  }
+
+  /** The id of the network, which is that of its founding. */
+  public Digest id() {
+    return terms.getFirst().id;
+  }
+
+  /** Whether the statements have the founding of another network. */
+  public boolean isForeign(Collection<Statement> statements) {
+    return statements.stream().anyMatch(s -> s.kind == Kind.FOUND && !s.id.equals(id()));
+  }
+
+  /** All members, with the administrators. */
+  public Set<PeerId> members() {
+    return Collections.unmodifiableSet(members.keySet());
+  }
+
+  /** The administrators by seniority. The founder is the first, and cannot be removed. */
+  public List<PeerId> administrators() {
+    return List.copyOf(administrators.keySet());
+  }
+
+  /** Whether a peer was removed and not admitted again. */
+  public boolean isRemoved(PeerId peer) {
+    return removals.containsKey(peer) && !members.containsKey(peer);
+  }
+
+  /** The peers that were admitted with a nonce, also those that were removed since. */
+  public List<PeerId> admittedWith(Digest nonce) {
+    return valid.values().stream()
+        .filter(statement -> statement.kind == Kind.ADMIT && statement.nonce.equals(nonce))
+        .map(statement -> statement.subject)
+        .toList();
+  }
+
+  /** The valid statements, the founding first. Equal lists give them in the same order. */
+  public List<Statement> statements() {
+    return List.copyOf(valid.values());
+  }
+
+  /** The statements that show to any peer of this network that a peer is a member; may be none. */
+  public List<Statement> proofOf(PeerId member) {
+    return withTerms(Stream.ofNullable(members.get(member)));
+  }
+
+  /**
+   * The statements that a peer needs before it connects. A removed one learns of its removal. A
+   * member learns which administrators were removed, since one of them may have deceived it.
+   */
+  public List<Statement> newsFor(PeerId peer) {
+    return withTerms(
+        members.containsKey(peer)
+            ? terms.stream().flatMap(term -> ends(term).stream())
+            : removalsOf(peer));
+  }
+
+  private List<Statement> withTerms(Stream<Statement> statements) {
+    Set<Statement> all = new LinkedHashSet<>();
+    statements.forEach(
+        statement -> {
+          all.add(terms.getFirst());
+          all.add(valid.getOrDefault(statement.term, statement));
+          all.add(statement);
+        });
+    return List.copyOf(all);
+  }
+}

@@ -1,0 +1,109 @@
+package io.grapevine.network.membership;
+
+import static io.grapevine.network.membership.MemberCodec.LIST_BYTES_MAX;
+
+import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.host.ProtocolBinding;
+import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pnet.PreSharedKey;
+import io.grapevine.membership.MemberList;
+import io.grapevine.membership.Statement;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Exchanges whole lists of members with the connected peers of one host. */
+final class ListExchange {
+  static final String PROTOCOL = "/grapevine/1/members";
+
+  private static final Logger LOG = LoggerFactory.getLogger(ListExchange.class);
+  private static final int STREAMS_PER_PEER = 2;
+  private static final Duration LIMIT = Duration.ofSeconds(10);
+  private static final Duration PAUSE = Duration.ofSeconds(2);
+
+  private final Host host;
+  private final Membership membership;
+
+  /** The peers with which an exchange runs, and whether another one has to follow. */
+  private final Map<PeerId, Boolean> running = new ConcurrentHashMap<>();
+
+  ListExchange(Host host, Membership membership) {
+    this.host = host;
+    this.membership = membership;
+  }
+
+  Host host() {
+    return host;
+  }
+
+  void register() {
+    host.register(new ProtocolBinding(PROTOCOL, STREAMS_PER_PEER, this::answer));
+  }
+
+  /** Sends the list in the background, until the peer has it or is not connected any more. */
+  void send(PeerId peer) {
+    if (running.put(peer, true) == null) {
+      Thread.ofVirtual().name("grapevine-members").start(() -> repeat(peer));
+    }
+  }
+
+  private void repeat(PeerId peer) {
+    try {
+      do {
+        running.put(peer, false);
+        while (host.isConnected(peer)
+            && host.peerStore().protocols(peer).contains(PROTOCOL)
+            && !ask(peer)) {
+          Thread.sleep(PAUSE);
+        }
+      } while (!running.remove(peer, false));
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private boolean ask(PeerId peer) {
+    try (Stream stream = host.openConnected(peer, List.of(PROTOCOL), LIMIT)) {
+      MemberCodec.write(stream.output(), MemberCodec.message(listFor(stream)));
+      receive(stream);
+      return true;
+    } catch (IOException failed) {
+      LOG.debug("The exchange of members with {} failed", peer, failed);
+      return false;
+    }
+  }
+
+  private void answer(Stream stream) throws IOException {
+    List<Statement> theirs = receive(stream);
+    List<Statement> own = listFor(stream);
+    MemberCodec.write(stream.output(), MemberCodec.message(own.equals(theirs) ? List.of() : own));
+    stream.closeWrite();
+  }
+
+  private List<Statement> receive(Stream stream) throws IOException {
+    stream.readTimeout(LIMIT);
+    List<Statement> theirs =
+        MemberCodec.statements(MemberCodec.read(stream.input(), LIST_BYTES_MAX));
+    membership.learn(stream.remotePeer(), key(stream), theirs);
+    return theirs;
+  }
+
+  /** The connection of a peer that was just removed stays for a moment. */
+  private List<Statement> listFor(Stream stream) {
+    MemberList list = membership.state().list();
+    if (list == null) {
+      return List.of();
+    }
+    PeerId peer = stream.remotePeer();
+    return list.members().contains(peer) ? list.statements() : list.newsFor(peer);
+  }
+
+  private static PreSharedKey key(Stream stream) throws IOException {
+    return stream.networkKey().orElseThrow(() -> new IOException("the connection has no key"));
+  }
+}

@@ -1,0 +1,76 @@
+package io.grapevine.network.membership;
+
+import io.grapevine.libp2p.host.ConnectionSnapshot;
+import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.multiformats.Multihash;
+import io.grapevine.libp2p.peer.PeerId;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** Selects addresses: those of this peer for an invitation, and those of members to store. */
+final class MemberAddresses {
+  /** Bridges to containers have the same address on each machine. */
+  private static final Pattern BRIDGE =
+      Pattern.compile("(docker|br-|veth|virbr|podman|cni|lxc|lxd|flannel).*");
+
+  /** Addresses of members for the next start, the latest ones. */
+  private static final int STORED_MAX = 16;
+
+  /** Of these for one member, which may have moved. */
+  private static final int STORED_PER_MEMBER = 4;
+
+  private MemberAddresses() {}
+
+  /** The stored addresses, with those of a connected member first. */
+  static List<Multiaddr> with(List<Multiaddr> stored, Host host, PeerId peer) {
+    Multihash id = peer.toMultihash();
+    Set<Multiaddr> all = new LinkedHashSet<>();
+    host.connections().stream()
+        .filter(connection -> connection.peer().equals(peer))
+        .flatMap(connection -> places(host, connection).stream())
+        .forEach(place -> all.add(place.withPeer(id)));
+    all.addAll(stored);
+    all.stream()
+        .filter(place -> place.equals(place.withPeer(id)))
+        .skip(STORED_PER_MEMBER)
+        .toList()
+        .forEach(all::remove);
+    return all.stream().limit(STORED_MAX).toList();
+  }
+
+  /** The dialled address, or those that the other peer claims at the IP address that it has. */
+  private static List<Multiaddr> places(Host host, ConnectionSnapshot connection) {
+    if (connection.outbound()) {
+      return List.of(connection.address());
+    }
+    return host.peerStore().addresses(connection.peer()).stream()
+        .filter(claimed -> claimed.ip().isPresent())
+        .filter(claimed -> claimed.ip().equals(connection.address().ip()))
+        .toList();
+  }
+
+  /** The addresses that other machines may reach; all of them if there is none. */
+  static List<Multiaddr> reachable(List<Multiaddr> own) {
+    List<Multiaddr> reachable = own.stream().filter(MemberAddresses::isReachable).toList();
+    return reachable.isEmpty() ? own : reachable;
+  }
+
+  private static boolean isReachable(Multiaddr address) {
+    return address.ip().map(ip -> !ip.isLoopbackAddress() && !isOfBridge(ip)).orElse(true);
+  }
+
+  private static boolean isOfBridge(InetAddress ip) {
+    try {
+      NetworkInterface link = NetworkInterface.getByInetAddress(ip);
+      return link != null && BRIDGE.matcher(link.getName()).matches();
+    } catch (SocketException unknown) {
+      return false; // Better one address too many.
+    }
+  }
+}

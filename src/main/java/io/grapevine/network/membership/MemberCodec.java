@@ -1,0 +1,60 @@
+package io.grapevine.network.membership;
+
+import com.google.protobuf.ByteString;
+import io.grapevine.libp2p.multiformats.LengthPrefixed;
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.membership.MemberList;
+import io.grapevine.membership.Statement;
+import io.grapevine.network.wire.MemberMessage;
+import io.grapevine.network.wire.WireFields;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/** Reads and writes the messages about members, and their lists of values. */
+final class MemberCodec {
+  /** Longest message of a peer that is not admitted yet. */
+  static final int GREETING_BYTES_MAX = 64 << 10;
+
+  /** Longest message with a whole list: all terms, and room for the fields around them. */
+  static final int LIST_BYTES_MAX = (MemberList.TERMS_MAX + 1) * MemberList.TERM_BYTES_MAX;
+
+  private MemberCodec() {}
+
+  @FunctionalInterface
+  interface Decoder<T> {
+    T decode(byte[] encoded) throws MalformedException;
+  }
+
+  static <T> List<T> decode(List<ByteString> values, Decoder<T> decoder) throws MalformedException {
+    List<T> decoded = new ArrayList<>();
+    for (ByteString value : values) {
+      decoded.add(decoder.decode(value.toByteArray()));
+    }
+    return List.copyOf(decoded);
+  }
+
+  static <T> List<ByteString> encode(List<T> values, Function<T, byte[]> encoder) {
+    return values.stream().map(encoder).map(ByteString::copyFrom).toList();
+  }
+
+  static List<Statement> statements(MemberMessage message) throws MalformedException {
+    return decode(message.getStatementsList(), Statement::decode);
+  }
+
+  static MemberMessage.Builder message(List<Statement> statements) {
+    return MemberMessage.newBuilder().addAllStatements(encode(statements, Statement::toBytes));
+  }
+
+  static MemberMessage read(InputStream in, int bytesMax) throws IOException {
+    return WireFields.parse(MemberMessage.parser(), LengthPrefixed.read(in, bytesMax));
+  }
+
+  static void write(OutputStream out, MemberMessage.Builder message) throws IOException {
+    out.write(LengthPrefixed.frame(message.build().toByteArray()));
+    out.flush();
+  }
+}

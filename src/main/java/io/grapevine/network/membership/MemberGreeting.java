@@ -1,0 +1,92 @@
+package io.grapevine.network.membership;
+
+import static io.grapevine.network.membership.MemberCodec.GREETING_BYTES_MAX;
+import static io.grapevine.network.wire.MemberVerdict.MEMBER_VERDICT_ADMITTED;
+import static io.grapevine.network.wire.MemberVerdict.MEMBER_VERDICT_NO_MEMBER;
+
+import io.grapevine.job.Digest;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pnet.Greeting;
+import io.grapevine.libp2p.pnet.PreSharedKey;
+import io.grapevine.membership.MemberList;
+import io.grapevine.membership.Statement;
+import io.grapevine.network.wire.MemberMessage;
+import io.grapevine.network.wire.MemberVerdict;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The one message in each direction before a connection is admitted. Each side shows the statements
+ * that make it a member, so that neither needs a third machine. A newcomer shows its invitation.
+ */
+final class MemberGreeting implements Greeting {
+  static final String PROTOCOL = "/grapevine/1/greeting";
+
+  private final Membership membership;
+  private final PeerId self;
+
+  MemberGreeting(Membership membership, PeerId self) {
+    this.membership = membership;
+    this.self = self;
+  }
+
+  @Override
+  public String protocol() {
+    return PROTOCOL;
+  }
+
+  @Override
+  public void exchange(
+      PeerId peer, PreSharedKey key, boolean outbound, InputStream in, OutputStream out)
+      throws IOException {
+    if (outbound) {
+      MemberCodec.write(out, statementsFor(peer, true));
+    }
+    MemberMessage theirs = MemberCodec.read(in, GREETING_BYTES_MAX);
+    if (!outbound && !theirs.getSecret().isEmpty()) {
+      MemberCodec.write(out, redeem(peer, Digest.of(theirs.getSecret().toByteArray())));
+      return;
+    }
+    membership.learn(peer, key, MemberCodec.statements(theirs));
+    if (!outbound) {
+      boolean admits = membership.admits(peer, key);
+      MemberVerdict verdict = admits ? MEMBER_VERDICT_ADMITTED : MEMBER_VERDICT_NO_MEMBER;
+      MemberCodec.write(out, statementsFor(peer, admits).setVerdict(verdict));
+    } else if (theirs.getVerdict() != MEMBER_VERDICT_ADMITTED) {
+      throw new IOException("this machine is not on its list of members, and needs an invitation");
+    }
+  }
+
+  private MemberMessage.Builder statementsFor(PeerId peer, boolean withProof) {
+    MemberList list = membership.state().list();
+    List<Statement> shown = new ArrayList<>();
+    if (list != null) {
+      shown.addAll(withProof ? list.proofOf(self) : List.of());
+      shown.addAll(list.newsFor(peer));
+    }
+    // What does not fit comes with the whole list. The margin is for the fields around the bytes.
+    int room = GREETING_BYTES_MAX - GREETING_BYTES_MAX / 16;
+    List<Statement> fitting = new ArrayList<>();
+    for (Statement statement : shown.stream().distinct().toList()) {
+      if (statement.size() <= room) {
+        room -= statement.size();
+        fitting.add(statement);
+      }
+    }
+    return MemberCodec.message(fitting);
+  }
+
+  private MemberMessage.Builder redeem(PeerId peer, Digest invitation) {
+    MemberVerdict verdict = membership.redeem(peer, invitation);
+    NetworkState state = membership.state();
+    if (verdict != MEMBER_VERDICT_ADMITTED || state.list() == null) {
+      return MemberMessage.newBuilder().setVerdict(verdict);
+    }
+    return MemberCodec.message(state.list().statements())
+        .addAllKeys(MemberCodec.encode(state.keys(), PreSharedKey::toBytes))
+        .setVerdict(verdict);
+  }
+}

@@ -1,0 +1,146 @@
+package io.grapevine.network.membership;
+
+import com.google.protobuf.ByteString;
+import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pnet.Greeting;
+import io.grapevine.libp2p.pnet.PreSharedKey;
+import io.grapevine.libp2p.pnet.PrivateNetwork;
+import io.grapevine.membership.Invitation;
+import io.grapevine.membership.MemberList;
+import io.grapevine.membership.MembershipException;
+import io.grapevine.network.wire.MemberMessage;
+import io.grapevine.network.wire.WireFields;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Redeems an invitation at the machine that made it, before the peer of this machine starts. */
+public final class Newcomer {
+  private static final Duration LIMIT = Duration.ofSeconds(20);
+
+  private Newcomer() {}
+
+  /**
+   * Replaces the network in a file by that of an invitation. The file stays as it is on a failure.
+   *
+   * @throws MembershipException if the inviter refuses or is not reached within 20 seconds
+   * @throws IOException if the file cannot be written
+   */
+  public static void join(Invitation invitation, KeyPair identity, MembershipFile file)
+      throws MembershipException, IOException {
+    Invitation.Ticket ticket = invitation.ticket();
+    NetworkState state =
+        ticket == null
+            ? NetworkState.of(List.of(invitation.key()))
+            : accepted(ask(invitation, ticket, identity), ticket, identity.peerId());
+    List<Multiaddr> addresses =
+        invitation.addresses().stream()
+            .map(address -> address.withPeer(invitation.inviter().toMultihash()))
+            .toList();
+    file.save(state.withAddresses(addresses));
+  }
+
+  private static MemberMessage ask(
+      Invitation invitation, Invitation.Ticket ticket, KeyPair identity)
+      throws MembershipException {
+    if (invitation.inviter().equals(identity.peerId())) {
+      throw new MembershipException(
+          "This machine made the invitation, or has a copy of its data. Run join on the new"
+              + " machine, in a folder of its own.");
+    }
+    Request request = new Request(invitation.key(), ticket);
+    String failure = "it takes no invitations";
+    try (Host host = Host.builder().keyPair(identity).network(request).build()) {
+      host.start();
+      host.connect(invitation.inviter(), invitation.addresses(), LIMIT);
+    } catch (IOException failed) {
+      failure = failed.getMessage();
+    }
+    MemberMessage answer = request.answer;
+    if (answer == null) {
+      throw new MembershipException(
+          ("The inviting machine does not answer at %s (%s). Start it, open its port in the"
+                  + " firewall, and join again with the same line.")
+              .formatted(invitation.addresses(), failure));
+    }
+    return answer;
+  }
+
+  private static NetworkState accepted(MemberMessage answer, Invitation.Ticket ticket, PeerId self)
+      throws MembershipException {
+    String refusal =
+        switch (answer.getVerdict()) {
+          case MEMBER_VERDICT_ADMITTED -> null;
+          case MEMBER_VERDICT_INVITATION_USED ->
+              "The invitation was used already. Run invite again: each machine needs its own line."
+                  + " If you did not use it, run members there and remove the stranger.";
+          case MEMBER_VERDICT_INVITATION_EXPIRED ->
+              "The invitation is not valid any more; it works for a day. Run invite again.";
+          default -> "The inviting machine cannot store a further member. Its log says why.";
+        };
+    if (refusal != null) {
+      throw new MembershipException(refusal);
+    }
+    try {
+      MemberList list = MemberList.of(MemberCodec.statements(answer));
+      List<PreSharedKey> keys = MemberCodec.decode(answer.getKeysList(), PreSharedKey::of);
+      WireFields.require(
+          list.id().equals(ticket.network()) && list.members().contains(self) && !keys.isEmpty(),
+          "it does not admit this machine to the network of the invitation");
+      return NetworkState.of(keys).withList(list);
+    } catch (MalformedException wrong) {
+      throw new MembershipException(
+          "The answer of the inviting machine is wrong: %s. Run invite again."
+              .formatted(wrong.getMessage()));
+    }
+  }
+
+  /** A network in which each connection ends after the greeting, which shows the secret. */
+  private static final class Request implements PrivateNetwork, Greeting {
+    private final PreSharedKey key;
+    private final Invitation.Ticket ticket;
+    private volatile @Nullable MemberMessage answer;
+
+    Request(PreSharedKey key, Invitation.Ticket ticket) {
+      this.key = key;
+      this.ticket = ticket;
+    }
+
+    @Override
+    public List<PreSharedKey> keys() {
+      return List.of(key);
+    }
+
+    @Override
+    public Optional<Greeting> greeting() {
+      return Optional.of(this);
+    }
+
+    @Override
+    public boolean admits(PeerId peer, PreSharedKey used) {
+      return false;
+    }
+
+    @Override
+    public String protocol() {
+      return MemberGreeting.PROTOCOL;
+    }
+
+    @Override
+    public void exchange(
+        PeerId peer, PreSharedKey used, boolean outbound, InputStream in, OutputStream out)
+        throws IOException {
+      ByteString secret = ByteString.copyFrom(ticket.secret().toBytes());
+      MemberCodec.write(out, MemberMessage.newBuilder().setSecret(secret));
+      answer = MemberCodec.read(in, MemberCodec.LIST_BYTES_MAX);
+    }
+  }
+}

@@ -1,0 +1,40 @@
+package io.grapevine.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.network.membership.Membership;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class MembershipLoaderTest {
+  private final KeyPair identity = KeyPair.generate(new SecureRandom());
+
+  @TempDir private Path data;
+
+  @Test
+  void reachablePeerBeginsANetworkAsItsAdministratorAndKeepsIt() throws Exception {
+    Membership first = load("/ip4/0.0.0.0/tcp/0");
+
+    assertThat(first.administrators()).containsExactly(identity.peerId());
+    assertThat(load("/ip4/127.0.0.1/tcp/0").keys()).hasSize(1).isEqualTo(first.keys());
+  }
+
+  @Test
+  void peerOnLoopbackBeginsNoNetwork() throws Exception {
+    assertThat(load("/ip4/127.0.0.1/tcp/0").isPrivate()).isFalse();
+    assertThat(data).isEmptyDirectory();
+  }
+
+  private Membership load(String listen) throws MalformedException {
+    NetworkProperties properties =
+        new NetworkProperties(
+            List.of(Multiaddr.parse(listen)), List.of(), List.of(), false, null, false, null);
+    return MembershipLoader.of(properties, identity, data.resolve("peer.key"));
+  }
+}
