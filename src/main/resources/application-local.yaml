@@ -3,6 +3,7 @@ grapevine:
   roles: requester
   access:
     open: true
+    key-file: data/local/access.key
   # Every local user is its administrator, so it must not have the keys and jobs of a real peer in data/.
   identity:
     key-file: data/local/peer.key

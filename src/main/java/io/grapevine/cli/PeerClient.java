@@ -31,7 +31,10 @@ final class PeerClient {
   private final URI service;
   private final @Nullable String key;
 
-  /** Only the peer that runs with the key gets it. Any other address is called without one. */
+  /** Whether this directory has a peer that is off. What has its port could forge answers. */
+  private final boolean isOff;
+
+  /** Only the peer that runs with the key gets it. Without a key file, calls have no key. */
   PeerClient(Settings settings) throws CommandException {
     Path keyFile = Path.of(settings.find("grapevine.access.key-file").orElse("data/access.key"));
     Optional<String> port = settings.find("server.port");
@@ -42,6 +45,7 @@ final class PeerClient {
               .filter(url -> port.isEmpty() || port.get().equals(String.valueOf(url.getPort())));
       service = own.isPresent() ? own.get() : configured(settings);
       key = own.isPresent() ? Files.readString(keyFile).strip() : null;
+      isOff = own.isEmpty() && Files.exists(keyFile);
     } catch (UnsafeFileException unsafe) {
       throw new CommandException(String.valueOf(unsafe.getMessage()));
     } catch (IOException unreadable) {
@@ -88,6 +92,11 @@ final class PeerClient {
    * @throws CommandException if no peer answers, or if it refuses
    */
   JsonNode call(String method, String path) throws CommandException {
+    if (isOff) {
+      throw new CommandException(
+          "The peer of this directory does not run, or not at that port. Start it with: java -jar"
+              + " grapevine.jar");
+    }
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create(service + path))
             .method(method, BodyPublishers.noBody())

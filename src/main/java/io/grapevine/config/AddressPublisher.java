@@ -4,6 +4,7 @@ import io.grapevine.cli.AddressFile;
 import io.grapevine.rest.access.Access;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.web.server.context.WebServerInitializedEvent;
@@ -26,8 +27,9 @@ final class AddressPublisher {
   @EventListener
   void publish(WebServerInitializedEvent listening) {
     var context = listening.getApplicationContext();
-    // The management port has a namespace.
-    if (access.isOpen() || context.getServerNamespace() != null) {
+    // Commands call an open peer without the file, unless it has a key from an earlier start. The
+    // management port has a namespace.
+    if (!Files.exists(access.keyFile()) || context.getServerNamespace() != null) {
       return;
     }
     String port = String.valueOf(listening.getWebServer().getPort());

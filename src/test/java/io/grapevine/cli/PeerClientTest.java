@@ -60,12 +60,14 @@ class PeerClientTest {
       new PeerClient(withPort).call("GET", "/");
     }
     // The peer is off, and then at another port. Another program has the old one.
-    new PeerClient(withPort).call("GET", "/");
+    assertThatThrownBy(() -> new PeerClient(withPort).call("GET", "/"))
+        .hasMessageContaining("does not run");
     try (var _ = AddressFile.publish(file, "http://127.0.0.1:1")) {
-      new PeerClient(withPort).call("GET", "/");
+      assertThatThrownBy(() -> new PeerClient(withPort).call("GET", "/"))
+          .hasMessageContaining("does not run");
     }
 
-    assertThat(seen).containsExactly("Bearer secret", "Bearer secret", "null", "null");
+    assertThat(seen).containsExactly("Bearer secret", "Bearer secret");
   }
 
   @Test
@@ -100,7 +102,8 @@ class PeerClientTest {
   private PeerClient client() throws CommandException {
     return new PeerClient(
         new Settings(
-            List.of(), Map.of("SERVER_PORT", String.valueOf(peer.getAddress().getPort()))));
+            List.of("--grapevine.access.key-file=target/no-peer/access.key"),
+            Map.of("SERVER_PORT", String.valueOf(peer.getAddress().getPort()))));
   }
 
   private void answer(String path, int status, String body) {

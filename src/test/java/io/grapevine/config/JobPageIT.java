@@ -206,6 +206,25 @@ class JobPageIT extends PageFixture {
   }
 
   @Test
+  void downloadSendsTheKey() {
+    browser.open(page("garage-pc") + "#key=" + KEY);
+    browser.click("New job");
+    browser.fill("More", "{\"text\":\"to be saved\"}");
+    browser.click("Submit");
+    browser.see("Succeeded after");
+    browser.script(
+        """
+        HTMLAnchorElement.prototype.click = () => {};
+        window.saved = new Promise(resolve => (URL.createObjectURL = resolve));\
+        """);
+
+    browser.click("Download");
+
+    assertThat(browser.script("return saved.then(blob => blob.text())")).contains("to be saved");
+    browser.reload();
+  }
+
+  @Test
   void inputIsShownAtAnotherPeerToo() {
     JobId job = submit("transcribe");
 
