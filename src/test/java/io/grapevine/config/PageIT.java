@@ -286,7 +286,7 @@ class PageIT extends PageFixture {
     browser.see("<title>taken</title>" + HOSTILE);
     await()
         .atMost(PATIENCE)
-        .until(() -> browser.script("return document.title"), "hostile – Grapevine"::equals);
+        .until(() -> browser.script("return document.title"), "hostile: 1 – Grapevine"::equals);
     browser.open(page("laptop") + "api/v1/jobs/" + job + "/result");
     assertThat(browser.script("return document.title")).isNotEqualTo("taken");
   }
