@@ -8,7 +8,9 @@ import io.grapevine.libp2p.gossip.Validity;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -25,6 +27,16 @@ import org.slf4j.LoggerFactory;
 final class ValidationPool {
 
   private static final Logger LOG = LoggerFactory.getLogger(ValidationPool.class);
+
+  /** From this size on, a needless copy of a message costs more than a pause. */
+  private static final int LARGE_BYTES = 8 << 10;
+
+  /**
+   * A large message is forwarded a moment later. Mesh members that got it from its author, too,
+   * have sent IDONTWANT by then, and get no second copy. The delivery does not wait.
+   */
+  private static final Executor LATER =
+      CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
 
   private final Map<String, TopicReader> subscriptions = new ConcurrentHashMap<>();
   private final ExecutorService threads;
@@ -92,7 +104,12 @@ final class ValidationPool {
       callbackFailed("reader", message.topic(), e);
     }
     // The router comes first, so that forwarding does not wait for the delivery.
-    results.accept(new Event.MessageValidated(message, validity));
+    Event validated = new Event.MessageValidated(message, validity);
+    if (validity == Validity.VALID && message.size() >= LARGE_BYTES) {
+      LATER.execute(() -> results.accept(validated));
+    } else {
+      results.accept(validated);
+    }
     try {
       delivery.run();
     } catch (RuntimeException e) {

@@ -68,6 +68,15 @@ class PubSubTest {
   }
 
   @Test
+  void largeMessageIsForwardedAfterItsPause() throws IOException {
+    List<TestPeer> chain = chainOfThree();
+    String large = "x".repeat(64 << 10);
+    chain.getFirst().publish(large);
+
+    eventually(() -> assertThat(chain.getLast().texts()).containsExactly(large));
+  }
+
+  @Test
   void messageReachesAPeerConnectedAMomentAgo() throws IOException {
     for (int i = 0; i < 20; i++) {
       TestPeer publisher = peers.start();
