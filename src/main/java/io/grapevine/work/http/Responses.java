@@ -62,7 +62,8 @@ public final class Responses {
     if (SECONDS.matcher(value).matches()) {
       return Optional.of(Duration.ofSeconds(Long.parseLong(value)));
     }
-    Instant until = DateUtils.parseStandardDate(value);
+    // Most responses have no such header, and the parser would try three formats.
+    Instant until = value.isEmpty() ? null : DateUtils.parseStandardDate(value);
     if (until == null) {
       return Optional.empty();
     }
