@@ -15,9 +15,9 @@ import java.util.stream.Collectors;
  * The service as a user meets it: fresh processes from the built jar, with their store, and 1 KiB
  * {@code echo} jobs over HTTP with {@code Prefer: wait}. Run with {@code ./mvnw -q -Pbenchmark}.
  *
- * <p>{@code -Dbenchmark.options} takes {@code rounds=}, {@code seconds=} of load, {@code workers=},
- * {@code processes=one,each} (one for all peers, one for each), and any number of variants that
- * take turns, as {@code NAME=[JAR][,JVM OPTION…]}; see {@link ServiceVariant}.
+ * <p>{@code -Dbenchmark.options} takes {@code rounds=}, {@code seconds=} of load, {@code
+ * workers=4,16}, {@code processes=one,each} (one for all peers, one for each), and any number of
+ * variants that take turns, as {@code NAME=[JAR][,JVM OPTION…]}; see {@link ServiceVariant}.
  */
 final class ServiceBenchmark {
   private static final Map<String, String> DEFAULTS =
@@ -49,12 +49,15 @@ final class ServiceBenchmark {
       for (String processes : options.list("processes", it -> it)) {
         for (ServiceVariant variant : variants) {
           String scenario = processes.equals("one") ? "one process" : "a process each";
-          measure(
-              variant,
-              processes.equals("one"),
-              options.integer("workers"),
-              load,
-              figure -> table.add(scenario, variant.name(), figure));
+          for (int workers : options.list("workers", Integer::parseInt)) {
+            String row = scenario + ", " + workers + " workers";
+            measure(
+                variant,
+                processes.equals("one"),
+                workers,
+                load,
+                figure -> table.add(row, variant.name(), figure));
+          }
         }
       }
     }
