@@ -18,7 +18,7 @@ peer:
   processors: null
   # Work types that the workers do. Empty: all that they know.
   workTypes: []
-  # Peer ids that may send work to these workers. Empty: all.
+  # Peer ids, or client@id, that may send work to these workers. Empty: all.
   allowedRequesters: []
   # Addresses of peers of another release to join, such as /dns4/OTHER-grapevine-peers.NAMESPACE.svc/tcp/4001.
   bootstrap: []

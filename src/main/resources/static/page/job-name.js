@@ -1,5 +1,4 @@
-// Names of jobs. The list of jobs has no payloads. The page asks for the
-// beginning of each payload that it shows, and gets those of its own client.
+// Names of jobs. The list of jobs has no payloads, so the page asks for the beginning of each payload that it shows.
 
 import { getText } from './api.js';
 import { h } from './dom.js';

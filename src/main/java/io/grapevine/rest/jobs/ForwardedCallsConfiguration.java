@@ -64,7 +64,7 @@ class ForwardedCallsConfiguration {
   @Component
   static final class ForwardedCallsConnector
       implements WebServerFactoryCustomizer<TomcatServletWebServerFactory> {
-    private final Path socket;
+    final Path socket;
 
     ForwardedCallsConnector() {
       try {
