@@ -14,8 +14,17 @@ import com.nimbusds.jwt.SignedJWT;
 import io.grapevine.GrapevineApplication;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerHttp;
+import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.job.JobId;
+import io.grapevine.libp2p.identity.KeyFile;
+import io.grapevine.libp2p.identity.KeyFileException;
+import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.Invitation;
+import io.grapevine.membership.NetworkMembers;
+import io.grapevine.network.membership.Membership;
+import io.grapevine.network.membership.MembershipFile;
+import io.grapevine.network.membership.Newcomer;
 import io.grapevine.rest.access.KeyProofs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -51,7 +60,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Holds the table in the operators' page against two running peers. The table is about the laptop,
- * where Ada submits jobs. The NAS is another member.
+ * where Ada submits jobs. It began the network, and the NAS has joined.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class WhoMayIT {
@@ -59,6 +68,7 @@ class WhoMayIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String JOBS = "/api/v1/jobs";
   private static final String BATCHES = "/api/v1/batches";
+  private static final String INVITATIONS = "/api/v1/network/invitations";
   private static final String SECRET = "secret";
   private static final String ECHO = "\"type\":\"echo\",\"labels\":{\"a\":\"secret\"},\"payload\":";
 
@@ -80,25 +90,25 @@ class WhoMayIT {
   private record Work(String job, String batch) {}
 
   @BeforeAll
-  void startTwoPeers() throws IOException, JOSEException {
+  void startTwoPeers() throws Exception {
     issuer = new RSAKeyGenerator(2048).generate();
     Files.writeString(
         data.resolve("issuer.pem"),
         "-----BEGIN PUBLIC KEY-----\n%s\n-----END PUBLIC KEY-----\n"
             .formatted(Base64.getEncoder().encodeToString(issuer.toPublicKey().getEncoded())));
+    Membership.found(identity("laptop"), MembershipFile.beside(keyFile("laptop")));
     laptop =
         start(
             "laptop",
             "prometheus:metrics rita:read ben:submit ada:submit root:admin",
             "--grapevine.roles=requester",
             "--grapevine.access.open-models=true");
-    String address =
-        laptop.getBean(Peer.class).addresses().getFirst().withPeer(id(laptop).toMultihash()) + "";
+    Invitation invitation = laptop.getBean(NetworkMembers.class).invite();
+    Newcomer.join(invitation, identity("nas"), MembershipFile.beside(keyFile("nas")));
     nas =
         start(
             "nas",
             "boss:admin ben:submit root:admin",
-            "--grapevine.network.bootstrap=" + address,
             "--grapevine.worker.allowed-requesters=ada@%1$s,oidc:ada@%1$s".formatted(id(laptop)));
     await().atMost(PATIENCE).until(() -> knows(laptop, nas) && knows(nas, laptop));
     ada = new User(laptop, key("ada"));
@@ -177,10 +187,10 @@ class WhoMayIT {
       case "cancel a job that names it" -> cancels(user, named);
       case "read the jobs of others" -> reads(user, unnamed);
       case "cancel the jobs of others" -> cancels(user, unnamed);
-      case "invite and remove machines" ->
+      case "invite machines" ->
           List.of(
-              user.mayAtLaptop("POST", "/api/v1/network/invitations"),
-              user.mayAtLaptop("DELETE", "/api/v1/network/members/unknown"));
+              user.send("POST", INVITATIONS, "").statusCode() == 201,
+              user.mayAtLaptop("POST", INVITATIONS));
       default -> throw new AssertionError("no test for the row " + action);
     };
   }
@@ -378,6 +388,15 @@ class WhoMayIT {
     return token.serialize();
   }
 
+  private static Path keyFile(String machine) {
+    return data.resolve(machine).resolve("peer.key");
+  }
+
+  private static KeyPair identity(String machine) throws IOException, KeyFileException {
+    PrivateFiles.createDirectoryOf(keyFile(machine));
+    return KeyFile.loadOrCreate(keyFile(machine));
+  }
+
   private static PeerId id(ConfigurableApplicationContext peer) {
     return peer.getBean(Peer.class).peerId();
   }
@@ -403,7 +422,7 @@ class WhoMayIT {
                 "--grapevine.network.mdns=false",
                 "--grapevine.storage.url=memory",
                 "--grapevine.access.key-file=" + data.resolve(name).resolve("access.key"),
-                "--grapevine.identity.key-file=" + data.resolve(name).resolve("peer.key")));
+                "--grapevine.identity.key-file=" + keyFile(name)));
     for (String key : keys.split(" ", -1)) {
       String[] parts = key.split(":", -1);
       arguments.add("--grapevine.access.keys.%s.key=%s".formatted(parts[0], key(parts[0])));

@@ -202,14 +202,14 @@ public abstract class JobJournalContract {
     assertThat(ids(journal.list(query(Map.of(), null, null, 2)))).containsExactly(job(1));
   }
 
-  private static JobEvent.Submitted submittedBy(int number, String client, Client... readers) {
+  protected static JobEvent.Submitted submittedBy(int number, String client, Client... readers) {
     JobSpec plain = submitted(number).spec();
     JobOptions options = plain.options().toBuilder().readers(List.of(readers)).build();
     JobSpec spec = new JobSpec(plain.id(), plain.type(), plain.payload(), options, null, client);
     return new JobEvent.Submitted(spec.id(), CoordinationSamples.T0, spec, SELF);
   }
 
-  private static JobQuery ofClient(String name) {
+  protected static JobQuery ofClient(String name) {
     JobQuery.Scope jobs = new JobQuery.Scope.Jobs();
     return new JobQuery(null, null, Map.of(), null, null, null, null, 2, jobs, Caller.local(name));
   }

@@ -200,6 +200,18 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   }
 
   @Test
+  void jobFromBeforeTheColumnOfClientsKeepsItsOwner() {
+    SqlJobJournal journal = reopened();
+    journal.admit(submittedBy(1, "ada"), null, false).join();
+    journal.admit(submittedBy(2, "ben"), null, false).join();
+    change("UPDATE jobs SET client = NULL WHERE owner = ?", StoredJobs.SELF.toString());
+
+    assertThat(reopened().list(ofClient("ada")).jobs())
+        .extracting(job -> job.spec().client())
+        .containsExactly("ada");
+  }
+
+  @Test
   void eventsOfANewerVersionAreRefused() {
     SqlJobJournal journal = reopened();
     journal.admit(submitted(1), null, false).join();
