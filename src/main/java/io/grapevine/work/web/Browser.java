@@ -3,7 +3,6 @@ package io.grapevine.work.web;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Failure;
 import io.grapevine.work.WorkException;
-import io.grapevine.work.http.HttpUrl;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,7 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the scripts of a page in Chromium, which reaches the network only through a {@link
- * BrowserProxy}. Each page has a process and a profile of its own.
+ * BrowserProxy}. Each page has a process and a profile of its own. The sandbox of Chromium is
+ * always on, and Chromium does not start as root with it.
  */
 final class Browser {
   private static final Logger LOG = LoggerFactory.getLogger(Browser.class);
@@ -45,17 +45,44 @@ final class Browser {
   /** A browser needs a few hundred megabytes. */
   private static final int PROCESSES_MAX = 2;
 
+  private static final String AS_ROOT =
+      "this worker runs as root, and Chromium has no sandbox as root. Run the peer as another"
+          + " user, or set grapevine.web-scrape.browser to a script that starts Chromium as one";
+
   private final Optional<Path> program;
   private final TargetAddresses addresses;
   private final Semaphore processes = new Semaphore(PROCESSES_MAX);
 
+  /** Why this worker cannot render; empty if it can. */
+  private final Optional<String> obstacle;
+
   /**
-   * @param program empty to search the {@code PATH}
+   * @param program empty to search the {@code PATH}. Under root it is tried once, since only a
+   *     script that changes the user can work
    */
   Browser(String program, TargetAddresses addresses) {
     this.program =
         program.isEmpty() ? onPath() : Optional.of(Path.of(program)).filter(Files::isExecutable);
     this.addresses = addresses;
+    if (this.program.isEmpty()) {
+      obstacle = Optional.of("this worker has no Chromium, which render needs");
+    } else if ("root".equals(System.getProperty("user.name")) && (program.isEmpty() || !starts())) {
+      LOG.info("web-scrape does not offer render: {}", AS_ROOT);
+      obstacle = Optional.of(AS_ROOT);
+    } else {
+      obstacle = Optional.empty();
+    }
+  }
+
+  private boolean starts() {
+    try {
+      return run("about:blank", "Grapevine", 1).length > 0;
+    } catch (IOException | WorkException failed) {
+      LOG.debug("The browser did not start", failed);
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+    }
+    return false;
   }
 
   private static Optional<Path> onPath() {
@@ -67,22 +94,22 @@ final class Browser {
         .findFirst();
   }
 
-  boolean isInstalled() {
-    return program.isPresent();
+  boolean isUsable() {
+    return obstacle.isEmpty();
   }
 
   /**
    * Checks whether the browser can fetch what a client asks for.
    *
-   * @throws WorkException if this worker has no browser, or the browser cannot send the headers
+   * @throws WorkException if this worker has no usable browser, or the browser cannot send the
+   *     headers
    */
   void checkFor(PageRequest request) throws WorkException {
     if (request.headers() != null && !request.headers().isEmpty()) {
       throw WorkException.badInput("headers: cannot be sent with render");
     }
-    if (program.isEmpty()) {
-      throw WorkException.unreachable("this worker has no Chromium, which render needs")
-          .after(Failure.RETRY_AFTER_MAX);
+    if (obstacle.isPresent()) {
+      throw WorkException.unreachable(obstacle.get()).after(Failure.RETRY_AFTER_MAX);
     }
   }
 
@@ -96,7 +123,7 @@ final class Browser {
       throws WorkException, InterruptedException {
     processes.acquire();
     try {
-      byte[] html = run(program.orElseThrow(), page.address(), userAgent, sizeMax);
+      byte[] html = run(page.address().toString(), userAgent, sizeMax);
       return new FetchedPage(
           page.address(),
           page.statusCode(),
@@ -110,8 +137,9 @@ final class Browser {
     }
   }
 
-  private byte[] run(Path browser, HttpUrl url, String userAgent, int sizeMax)
+  private byte[] run(String url, String userAgent, int sizeMax)
       throws IOException, WorkException, InterruptedException {
+    Path browser = program.orElseThrow();
     long deadline = System.nanoTime() + LIMIT.toNanos();
     Path profile = Files.createTempDirectory("grapevine-browser");
     try (BrowserProxy proxy = new BrowserProxy(addresses, TRAFFIC_MAX, deadline)) {
@@ -127,7 +155,9 @@ final class Browser {
       try {
         byte[] html = output.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
         if (html.length == 0) {
-          throw new IOException("it printed no page; try it by hand: " + browser);
+          throw new IOException(
+              "it printed no page. Run %s --headless --dump-dom about:blank as the user of the worker to see why. In a container it needs user namespaces for its sandbox"
+                  .formatted(browser));
         }
         return html;
       } catch (TimeoutException late) {
@@ -156,32 +186,32 @@ final class Browser {
   }
 
   private static List<String> command(
-      Path browser, HttpUrl url, Path profile, int proxyPort, String agent) {
-    Stream<String> options =
-        Stream.of(
-            browser.toString(),
-            "--user-agent=" + agent,
-            "--headless",
-            "--disable-gpu",
-            "--disable-dev-shm-usage",
-            "--disable-extensions",
-            "--disable-background-networking",
-            "--disable-component-update",
-            "--disable-sync",
-            "--no-first-run",
-            "--mute-audio",
-            "--user-data-dir=" + profile,
-            // Nothing may pass the proxy: no name look-up, no loopback, no UDP.
-            "--proxy-server=socks5://127.0.0.1:" + proxyPort,
-            "--proxy-bypass-list=<-loopback>",
-            "--host-resolver-rules=MAP * ~NOTFOUND , EXCLUDE 127.0.0.1",
-            "--disable-quic",
-            "--force-webrtc-ip-handling-policy=disable_non_proxied_udp",
-            "--virtual-time-budget=" + SCRIPT_TIME.toMillis(),
-            "--dump-dom");
-    // Chromium refuses to run as root with its sandbox.
-    Stream<String> sandbox =
-        "root".equals(System.getProperty("user.name")) ? Stream.of("--no-sandbox") : Stream.of();
-    return Stream.of(options, sandbox, Stream.of(url.toString())).flatMap(it -> it).toList();
+      Path browser, String url, Path profile, int proxyPort, String agent) {
+    return List.of(
+        browser.toString(),
+        "--user-agent=" + agent,
+        "--headless",
+        "--disable-gpu",
+        "--disable-dev-shm-usage",
+        "--disable-extensions",
+        "--disable-background-networking",
+        "--disable-component-update",
+        "--disable-sync",
+        "--no-first-run",
+        "--mute-audio",
+        "--user-data-dir=" + profile,
+        // Nothing may pass the proxy: no name look-up, no loopback, no UDP.
+        "--proxy-server=socks5://127.0.0.1:" + proxyPort,
+        "--proxy-bypass-list=<-loopback>",
+        "--host-resolver-rules=MAP * ~NOTFOUND , EXCLUDE 127.0.0.1",
+        "--disable-quic",
+        // Chromium ignores options that it does not know, and its versions differ in this name.
+        "--webrtc-ip-handling-policy=disable_non_proxied_udp",
+        "--force-webrtc-ip-handling-policy=disable_non_proxied_udp",
+        // Both send multicast DNS to the local network, WebRTC for names that a page chooses.
+        "--disable-features=WebRtcHideLocalIpsWithMdns,MediaRouter",
+        "--virtual-time-budget=" + SCRIPT_TIME.toMillis(),
+        "--dump-dom",
+        url);
   }
 }

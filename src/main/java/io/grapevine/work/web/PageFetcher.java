@@ -91,7 +91,7 @@ final class PageFetcher implements AutoCloseable {
 
   /** Whether this worker can run the scripts of a page. */
   boolean renders() {
-    return browser.isInstalled();
+    return browser.isUsable();
   }
 
   /** Waits until a request may be made. */
