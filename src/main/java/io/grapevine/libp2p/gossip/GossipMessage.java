@@ -1,55 +1,27 @@
 package io.grapevine.libp2p.gossip;
 
+import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.protobuf.ProtobufReader;
 import java.util.Arrays;
 
 /**
  * One published message in the bytes in which it arrived or was signed. The signature is checked
  * over these bytes, and they are forwarded unchanged, unknown fields included.
+ *
+ * @param id author and sequence number
+ * @param author the peer that claims to have signed it; proven by {@link MessageSigner#verify}
+ * @param seqno grows with each message of the author; an unsigned number
+ * @param encoded the whole message, without length; not to be modified
  */
-public final class GossipMessage implements DecodedMessage {
-
-  private final byte[] encoded;
-  private final Fields fields;
-  private final MessageId id;
-
-  /**
-   * @param encoded must not change afterwards; the ranges of {@code fields} are offsets in it
-   */
-  GossipMessage(byte[] encoded, Fields fields) {
-    this.encoded = encoded;
-    this.fields = fields;
-    this.id = MessageId.of(fields.author(), fields.seqno());
-  }
-
-  /** Author and sequence number. */
-  public MessageId id() {
-    return id;
-  }
-
-  /** The topic on which it was published. */
-  public String topic() {
-    return fields.topic();
-  }
-
-  /** The peer that claims to have signed it; proven by {@link MessageSigner#verify}. */
-  public PeerId author() {
-    return fields.author();
-  }
-
-  /** Grows with each message of the author; an unsigned number. */
-  public long seqno() {
-    return fields.seqno();
-  }
-
-  /** The encoded message, without length; not to be modified. */
-  public byte[] encoded() {
-    return encoded;
-  }
+// The array is an immutable value by contract.
+@SuppressWarnings("ArrayRecordComponent")
+public record GossipMessage(MessageId id, PeerId author, long seqno, String topic, byte[] encoded)
+    implements DecodedMessage {
 
   /** A copy of what the author published. */
   public byte[] payload() {
-    return fields.payload().copyFrom(encoded);
+    return field(MessageDecoder.DATA);
   }
 
   /** Bytes of the encoded message. */
@@ -57,8 +29,19 @@ public final class GossipMessage implements DecodedMessage {
     return encoded.length;
   }
 
-  Fields fields() {
-    return fields;
+  /** A copy of the value of a field; empty if the field is absent. */
+  byte[] field(int number) {
+    try {
+      ProtobufReader reader = new ProtobufReader(encoded);
+      while (reader.next()) {
+        if (reader.field() == number) {
+          return reader.bytes(encoded.length);
+        }
+      }
+      return new byte[0];
+    } catch (MalformedException e) {
+      throw new IllegalStateException("the message was decoded before", e);
+    }
   }
 
   /** Whether the two are the same byte for byte, not only by id. */
@@ -68,39 +51,6 @@ public final class GossipMessage implements DecodedMessage {
 
   @Override
   public String toString() {
-    return "message " + id + " of " + author().toShortString() + " on " + topic();
-  }
-
-  /**
-   * The fields of the encoded message.
-   *
-   * @param payload value of field 2, empty when the field is absent
-   * @param signature value of field 5
-   * @param key value of field 6, empty when the field is absent
-   * @param signatureField field 5 with its tag
-   * @param keyField field 6 with its tag, empty when absent
-   */
-  record Fields(
-      PeerId author,
-      long seqno,
-      String topic,
-      Range payload,
-      Range signature,
-      Range key,
-      Range signatureField,
-      Range keyField) {}
-
-  /** A part of the encoded message, from inclusive and to exclusive. */
-  record Range(int from, int to) {
-
-    static final Range EMPTY = new Range(0, 0);
-
-    int length() {
-      return to - from;
-    }
-
-    byte[] copyFrom(byte[] source) {
-      return Arrays.copyOfRange(source, from, to);
-    }
+    return "message " + id + " of " + author.toShortString() + " on " + topic;
   }
 }

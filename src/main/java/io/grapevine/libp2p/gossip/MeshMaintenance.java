@@ -6,10 +6,12 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Adds and removes mesh members: for GRAFT and PRUNE from either side, and in each heartbeat. */
 final class MeshMaintenance {
@@ -147,33 +149,13 @@ final class MeshMaintenance {
   private void trim(Mesh mesh, Instant now) {
     List<PeerState> order = new ArrayList<>(state.choose(members(mesh), mesh.members().size()));
     order.sort(Comparator.comparingDouble((PeerState peer) -> state.score(peer)).reversed());
-    List<PeerState> rest = order.subList(sizes.scoreRetained(), order.size());
-    List<PeerState> shuffled = state.choose(rest, rest.size());
-    for (int i = 0; i < rest.size(); i++) {
-      rest.set(i, shuffled.get(i));
-    }
-    bringOutboundForward(order);
-    for (PeerState surplus : order.subList(sizes.meshSize(), order.size())) {
-      prune(mesh, surplus, times.pruneBackoff(), now);
-    }
-  }
-
-  /** Swaps outbound peers behind the cut for the last inbound ones before it. */
-  private void bringOutboundForward(List<PeerState> order) {
-    int cut = sizes.meshSize();
-    long outbound = order.subList(0, cut).stream().filter(peer -> peer.outbound).count();
-    long missing = sizes.meshOutboundMin() - outbound;
-    int place = cut - 1;
-    for (int i = cut; i < order.size() && missing > 0; i++) {
-      if (!order.get(i).outbound) {
-        continue;
-      }
-      while (place >= 0 && order.get(place).outbound) {
-        place--;
-      }
-      order.set(place, order.set(i, order.get(place)));
-      missing--;
-    }
+    Collections.shuffle(order.subList(sizes.scoreRetained(), order.size()), state.random);
+    Stream<PeerState> outbound =
+        order.stream().filter(peer -> peer.outbound).limit(sizes.meshOutboundMin());
+    Stream.concat(outbound, order.stream())
+        .distinct()
+        .skip(sizes.meshSize())
+        .forEach(surplus -> prune(mesh, surplus, times.pruneBackoff(), now));
   }
 
   private void keepOutboundQuota(Mesh mesh, Instant now) {

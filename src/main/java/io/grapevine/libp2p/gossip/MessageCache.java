@@ -1,7 +1,7 @@
 package io.grapevine.libp2p.gossip;
 
 import io.grapevine.libp2p.peer.PeerId;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +36,7 @@ final class MessageCache {
   }
 
   void put(GossipMessage message) {
-    if (entries.putIfAbsent(message.id(), new Entry(message, window, newCounts())) != null) {
+    if (entries.putIfAbsent(message.id(), new Entry(message, window, new HashMap<>())) != null) {
       return;
     }
     bytes += message.size();
@@ -57,13 +57,10 @@ final class MessageCache {
 
   /** Ids of the topic that are young enough to be advertised. */
   List<MessageId> advertised(String topic) {
-    List<MessageId> ids = new ArrayList<>();
-    for (Entry entry : entries.values()) {
-      if (window - entry.window < advertised && entry.message.topic().equals(topic)) {
-        ids.add(entry.message.id());
-      }
-    }
-    return ids;
+    return entries.values().stream()
+        .filter(entry -> window - entry.window < advertised && entry.message.topic().equals(topic))
+        .map(entry -> entry.message.id())
+        .toList();
   }
 
   /** Starts a new window and drops the oldest. */
@@ -84,10 +81,6 @@ final class MessageCache {
 
   private void dropOldest() {
     bytes -= entries.pollFirstEntry().getValue().message.size();
-  }
-
-  private static Map<PeerId, Integer> newCounts() {
-    return LinkedHashMap.newLinkedHashMap(0);
   }
 
   private record Entry(GossipMessage message, long window, Map<PeerId, Integer> requests) {}

@@ -1,11 +1,10 @@
 package io.grapevine.libp2p.gossip;
 
-import io.grapevine.libp2p.gossip.GossipMessage.Range;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.protobuf.ProtobufReader;
 import java.nio.ByteBuffer;
-import org.jspecify.annotations.Nullable;
+import java.util.Arrays;
 
 /**
  * Reads one message of an RPC and checks the rules of StrictSign that need no cryptography: it must
@@ -27,24 +26,7 @@ final class MessageDecoder {
   /** An RSA key of 8192 bits with its wrapping. */
   static final int KEY_BYTES_MAX = 2048;
 
-  private static final int AUTHOR_BYTES_MAX = 64;
-
-  private final byte[] encoded;
-  private final ProtobufReader reader;
-  private final int topicBytesMax;
-
-  // Index is the field number; a range appears when its field does.
-  private final @Nullable Range[] values = new @Nullable Range[KEY + 1];
-  private final @Nullable Range[] fields = new @Nullable Range[KEY + 1];
-  private String topic = "";
-  private boolean repeated;
-  private boolean severalTopics;
-
-  private MessageDecoder(byte[] encoded, int topicBytesMax) {
-    this.encoded = encoded;
-    this.reader = new ProtobufReader(encoded);
-    this.topicBytesMax = topicBytesMax;
-  }
+  private MessageDecoder() {}
 
   /**
    * Decodes a message.
@@ -53,79 +35,43 @@ final class MessageDecoder {
    * @throws MalformedException if it is no protobuf message or its topic is too long
    */
   static DecodedMessage decode(byte[] encoded, int topicBytesMax) throws MalformedException {
-    MessageDecoder decoder = new MessageDecoder(encoded, topicBytesMax);
-    decoder.read();
-    return decoder.check();
-  }
-
-  private void read() throws MalformedException {
+    int[] occurrences = new int[KEY + 1];
+    byte[] author = {};
+    byte[] seqno = {};
+    String topic = "";
+    int signatureBytes = 0;
+    int keyBytes = 0;
+    ProtobufReader reader = new ProtobufReader(encoded);
     while (reader.next()) {
-      int field = reader.field();
-      int start = reader.fieldStart();
-      if (field > KEY) {
-        reader.skip();
-        continue;
+      switch (reader.field()) {
+        case FROM -> author = reader.bytes(encoded.length);
+        case DATA -> reader.message(encoded.length);
+        case SEQNO -> seqno = reader.bytes(encoded.length);
+        case TOPIC -> topic = reader.string(topicBytesMax);
+        case SIGNATURE -> signatureBytes = reader.bytes(encoded.length).length;
+        case KEY -> keyBytes = reader.bytes(encoded.length).length;
+        default -> {
+          continue;
+        }
       }
-      if (fields[field] != null) {
-        repeated = true;
-        severalTopics |= field == TOPIC;
-      }
-      Range value;
-      if (field == TOPIC) {
-        topic = reader.string(topicBytesMax);
-        value = Range.EMPTY;
-      } else {
-        int begin = reader.message(Integer.MAX_VALUE).position();
-        value = new Range(begin, reader.position());
-      }
-      values[field] = value;
-      fields[field] = new Range(start, reader.position());
+      occurrences[reader.field()]++;
     }
-  }
-
-  private DecodedMessage check() {
-    if (severalTopics || topic.isEmpty()) {
+    if (occurrences[TOPIC] > 1 || topic.isEmpty()) {
       return new DecodedMessage.Refused("");
     }
-    int signatureBytes = value(SIGNATURE).length();
-    boolean isWellFormed =
-        !repeated
-            && value(FROM).length() <= AUTHOR_BYTES_MAX
-            && value(SEQNO).length() == Long.BYTES
-            && signatureBytes > 0
-            && signatureBytes <= SIGNATURE_BYTES_MAX
-            && value(KEY).length() <= KEY_BYTES_MAX;
-    try {
-      return isWellFormed
-          ? message(PeerId.decode(value(FROM).copyFrom(encoded)))
-          : new DecodedMessage.Refused(topic);
-    } catch (MalformedException e) {
+    if (Arrays.stream(occurrences).anyMatch(times -> times > 1)
+        || seqno.length != Long.BYTES
+        || signatureBytes == 0
+        || signatureBytes > SIGNATURE_BYTES_MAX
+        || keyBytes > KEY_BYTES_MAX) {
       return new DecodedMessage.Refused(topic);
     }
-  }
-
-  private GossipMessage message(PeerId author) {
-    long seqno = ByteBuffer.wrap(encoded).getLong(value(SEQNO).from());
-    return new GossipMessage(
-        encoded,
-        new GossipMessage.Fields(
-            author,
-            seqno,
-            topic,
-            value(DATA),
-            value(SIGNATURE),
-            value(KEY),
-            field(SIGNATURE),
-            field(KEY)));
-  }
-
-  private Range value(int field) {
-    Range range = values[field];
-    return range == null ? Range.EMPTY : range;
-  }
-
-  private Range field(int field) {
-    Range range = fields[field];
-    return range == null ? Range.EMPTY : range;
+    try {
+      PeerId peer = PeerId.decode(author);
+      long number = ByteBuffer.wrap(seqno).getLong();
+      return new GossipMessage(MessageId.of(peer, number), peer, number, topic, encoded);
+    } catch (MalformedException noPeer) {
+      return new DecodedMessage.Refused(topic);
+    }
   }
 }

@@ -1,14 +1,13 @@
 package io.grapevine.libp2p.gossip;
 
-import io.grapevine.libp2p.gossip.GossipMessage.Fields;
-import io.grapevine.libp2p.gossip.GossipMessage.Range;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.PublicKey;
 import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.protobuf.ProtobufReader;
 import io.grapevine.libp2p.protobuf.ProtobufWriter;
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Optional;
 
 /**
  * Signs messages and checks signatures (StrictSign). The signature covers a prefix and the message
@@ -39,11 +38,11 @@ public final class MessageSigner {
             .bytes(MessageDecoder.DATA, payload)
             .bytes(MessageDecoder.SEQNO, ByteBuffer.allocate(Long.BYTES).putLong(seqno).array())
             .string(MessageDecoder.TOPIC, topic);
-    byte[] signature = keys.sign(signed(writer.toByteArray(), Range.EMPTY, Range.EMPTY));
-    writer
-        .bytes(MessageDecoder.SIGNATURE, signature)
-        .bytes(MessageDecoder.KEY, keys.publicKey().encoded());
     try {
+      byte[] signature = keys.sign(signed(writer.toByteArray()));
+      writer
+          .bytes(MessageDecoder.SIGNATURE, signature)
+          .bytes(MessageDecoder.KEY, keys.publicKey().encoded());
       return (GossipMessage) MessageDecoder.decode(writer.toByteArray(), Integer.MAX_VALUE);
     } catch (MalformedException e) {
       throw new IllegalStateException("a message that was just written is malformed", e);
@@ -55,40 +54,29 @@ public final class MessageSigner {
    * never a second encoding. A malformed key or signature makes the message invalid.
    */
   public static boolean verify(GossipMessage message) {
-    Fields fields = message.fields();
-    byte[] encoded = message.encoded();
     try {
-      Optional<PublicKey> key = authorKey(fields, encoded);
-      return key.isPresent()
-          && key.get()
-              .verify(
-                  signed(encoded, fields.signatureField(), fields.keyField()),
-                  fields.signature().copyFrom(encoded));
+      byte[] sent = message.field(MessageDecoder.KEY);
+      PublicKey key =
+          PublicKey.decode(
+              sent.length > 0 ? sent : message.author().inlinedPublicKey().orElse(sent));
+      return key.peerId().equals(message.author())
+          && key.verify(signed(message.encoded()), message.field(MessageDecoder.SIGNATURE));
     } catch (MalformedException e) {
       return false;
     }
   }
 
-  /** The key in the message or in the author's id; empty if it is not the author's. */
-  private static Optional<PublicKey> authorKey(Fields fields, byte[] encoded)
-      throws MalformedException {
-    if (fields.key().length() == 0) {
-      return PublicKey.ofPeer(fields.author());
+  /** The bytes under the signature: the prefix, and the message without signature and key. */
+  private static byte[] signed(byte[] encoded) throws MalformedException {
+    ByteArrayOutputStream signed = new ByteArrayOutputStream(PREFIX.length + encoded.length);
+    signed.writeBytes(PREFIX);
+    ProtobufReader reader = new ProtobufReader(encoded);
+    while (reader.next()) {
+      reader.skip();
+      if (reader.field() != MessageDecoder.SIGNATURE && reader.field() != MessageDecoder.KEY) {
+        signed.write(encoded, reader.fieldStart(), reader.position() - reader.fieldStart());
+      }
     }
-    return Optional.of(PublicKey.decode(fields.key().copyFrom(encoded)))
-        .filter(key -> key.peerId().equals(fields.author()));
-  }
-
-  /** The bytes under the signature: the prefix and the message without two ranges. */
-  private static byte[] signed(byte[] encoded, Range one, Range other) {
-    boolean inOrder = one.from() <= other.from();
-    Range first = inOrder ? one : other;
-    Range second = inOrder ? other : one;
-    return ByteBuffer.allocate(PREFIX.length + encoded.length - one.length() - other.length())
-        .put(PREFIX)
-        .put(encoded, 0, first.from())
-        .put(encoded, first.to(), second.from() - first.to())
-        .put(encoded, second.to(), encoded.length - second.to())
-        .array();
+    return signed.toByteArray();
   }
 }

@@ -2,9 +2,9 @@ package io.grapevine.libp2p.gossip;
 
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +16,11 @@ final class PeerScores {
 
   private final ScoreConfig config;
   private final Map<PeerId, PeerStats> peers = new LinkedHashMap<>();
+
+  /** When the disconnected peers among them left, the oldest first. */
+  private final SequencedMap<PeerId, Instant> leftAt = new LinkedHashMap<>();
+
   private @Nullable Instant nextDecay;
-  private int disconnected;
 
   PeerScores(ScoreConfig config) {
     this.config = config;
@@ -25,28 +28,24 @@ final class PeerScores {
 
   /** Adds a connected peer, or finds its earlier score. */
   void connected(PeerId peer) {
-    PeerStats stats = peers.computeIfAbsent(peer, _ -> new PeerStats());
-    if (stats.leftAt != null) {
-      stats.leftAt = null;
-      disconnected--;
-    }
+    peers.computeIfAbsent(peer, _ -> new PeerStats());
+    leftAt.remove(peer);
   }
 
   /** Keeps the score of a disconnected peer only if it is negative. */
   void disconnected(PeerId peer, Instant now) {
     PeerStats stats = peers.get(peer);
-    if (stats == null || stats.leftAt != null) {
+    if (stats == null || leftAt.containsKey(peer)) {
       return;
     }
-    peers.remove(peer);
     // Credit ends with the connection.
     stats.topics.values().forEach(topic -> topic.firstDeliveries = 0);
     if (score(stats) < 0) {
-      stats.leftAt = now;
-      peers.put(peer, stats);
-      disconnected++;
-      dropOldestDisconnected();
+      leftAt.put(peer, now);
+    } else {
+      peers.remove(peer);
     }
+    dropDisconnected(now);
   }
 
   /** Counts the first copy of a valid message (P2). */
@@ -99,7 +98,7 @@ final class PeerScores {
       due = now.plus(config.decayInterval());
     }
     nextDecay = due;
-    peers.values().removeIf(stats -> isOutdated(stats, now));
+    dropDisconnected(now);
   }
 
   private void decay(PeerStats stats) {
@@ -115,20 +114,12 @@ final class PeerScores {
     return next < config.decayToZero() ? 0 : next;
   }
 
-  private boolean isOutdated(PeerStats stats, Instant now) {
-    boolean isOutdated =
-        stats.leftAt != null && !stats.leftAt.plus(config.retainFor()).isAfter(now);
-    disconnected -= isOutdated ? 1 : 0;
-    return isOutdated;
-  }
-
-  private void dropOldestDisconnected() {
-    Iterator<PeerStats> each = peers.values().iterator();
-    while (disconnected > config.retainMax() && each.hasNext()) {
-      if (each.next().leftAt != null) {
-        each.remove();
-        disconnected--;
-      }
+  /** Drops the scores of disconnected peers that are too old or too many. */
+  private void dropDisconnected(Instant now) {
+    Instant oldest = now.minus(config.retainFor());
+    while (leftAt.size() > config.retainMax()
+        || (!leftAt.isEmpty() && !leftAt.firstEntry().getValue().isAfter(oldest))) {
+      peers.remove(leftAt.pollFirstEntry().getKey());
     }
   }
 
@@ -140,9 +131,6 @@ final class PeerScores {
   private static final class PeerStats {
     private final Map<String, TopicStats> topics = new LinkedHashMap<>();
     private double misbehaviour;
-
-    /** When the last connection ended; null while the peer is connected. */
-    private @Nullable Instant leftAt;
 
     private TopicStats topic(String name) {
       return topics.computeIfAbsent(name, _ -> new TopicStats());

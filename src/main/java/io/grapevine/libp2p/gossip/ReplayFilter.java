@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Refuses messages whose sequence number their author has passed long ago, so that no message is
@@ -39,7 +40,7 @@ final class ReplayFilter {
       return true;
     }
     author.advance(interval, now);
-    return !author.hasFloor || Long.compareUnsigned(seqno, author.floor) > 0;
+    return author.floor == null || Long.compareUnsigned(seqno, author.floor) > 0;
   }
 
   /** Records the number of a valid message. */
@@ -75,14 +76,11 @@ final class ReplayFilter {
     private long highest;
 
     /** The highest number when the current interval began. */
-    private long highestBefore;
-
-    private boolean hasBefore;
+    private @Nullable Long highestBefore;
 
     /** The highest number when the previous interval began; smaller ones are refused. */
-    private long floor;
+    private @Nullable Long floor;
 
-    private boolean hasFloor;
     private Instant intervalStart;
 
     Author(long seqno, Instant now) {
@@ -97,9 +95,7 @@ final class ReplayFilter {
         return;
       }
       boolean isSecondOver = !end.plus(length).isAfter(now);
-      hasFloor = hasBefore || isSecondOver;
-      floor = isSecondOver ? highest : highestBefore;
-      hasBefore = true;
+      floor = isSecondOver ? Long.valueOf(highest) : highestBefore;
       highestBefore = highest;
       intervalStart = isSecondOver ? now : end;
     }

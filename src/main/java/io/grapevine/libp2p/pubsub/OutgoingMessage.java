@@ -1,51 +1,26 @@
 package io.grapevine.libp2p.pubsub;
 
 import io.grapevine.libp2p.gossip.GossipMessage;
-import io.grapevine.libp2p.gossip.MessageId;
 import io.grapevine.libp2p.gossip.RpcEncoder;
-import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.multiformats.UnsignedVarint;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** A message in the bytes that are written to each of its receivers. */
-final class OutgoingMessage {
-
-  private final MessageId id;
-  private final PeerId author;
-  private final boolean isCopy;
-  private final byte[] head;
-  private final byte[] body;
-
-  /**
-   * @param isCopy whether it is forwarded for others: its receivers may get it elsewhere too, so it
-   *     can wait a little
-   */
-  OutgoingMessage(GossipMessage message, boolean isCopy) {
-    this.isCopy = isCopy;
-    id = message.id();
-    author = message.author();
-    head = RpcEncoder.frameHead(message);
-    body = message.encoded();
-  }
-
-  MessageId id() {
-    return id;
-  }
-
-  PeerId author() {
-    return author;
-  }
-
-  boolean isCopy() {
-    return isCopy;
-  }
-
+/**
+ * A message that waits for one or more receivers.
+ *
+ * @param isCopy whether it is forwarded for others: its receivers may get it elsewhere too, so it
+ *     can wait a little
+ */
+record OutgoingMessage(GossipMessage message, boolean isCopy) {
+  /** Bytes on the stream. */
   int size() {
-    return head.length + body.length;
+    int rpcBytes = RpcEncoder.rpcBytes(message);
+    return UnsignedVarint.sizeOf(rpcBytes) + rpcBytes;
   }
 
   void writeTo(OutputStream out) throws IOException {
-    out.write(head);
-    out.write(body);
+    out.write(RpcEncoder.frameHead(message));
+    out.write(message.encoded());
   }
 }

@@ -181,15 +181,15 @@ final class OutgoingQueue {
   private void dropOldestOfGreediest(ToIntFunction<OutgoingMessage> measure) {
     Map<PeerId, Integer> shares = new LinkedHashMap<>();
     messages.forEach(
-        message -> shares.merge(message.author(), measure.applyAsInt(message), Integer::sum));
+        each -> shares.merge(each.message().author(), measure.applyAsInt(each), Integer::sum));
     PeerId greediest = Collections.max(shares.entrySet(), Map.Entry.comparingByValue()).getKey();
-    removeFirst(message -> message.author().equals(greediest));
+    removeFirst(each -> each.message().author().equals(greediest));
   }
 
   /** The peer has a message: a waiting copy of it is not sent. */
   synchronized void withdraw(MessageId message) {
     if (copies > 0) {
-      removeFirst(waiting -> waiting.isCopy() && waiting.id().equals(message));
+      removeFirst(waiting -> waiting.isCopy() && waiting.message().id().equals(message));
       memory.settle(bytes);
     }
   }

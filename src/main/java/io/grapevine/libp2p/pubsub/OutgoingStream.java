@@ -17,6 +17,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -142,7 +144,10 @@ final class OutgoingStream {
           pause = limits.reopenFirst();
         }
         boolean isRetry = !closed && retries.tryAcquire(jittered(pause), TimeUnit.NANOSECONDS);
-        pause = isRetry ? limits.reopenFirst() : shorter(pause.multipliedBy(2), limits.reopenMax());
+        pause =
+            isRetry
+                ? limits.reopenFirst()
+                : Collections.min(List.of(pause.multipliedBy(2), limits.reopenMax()));
       }
     } catch (InterruptedException e) {
       LOG.trace("The writer for {} ends", peer.toShortString(), e);
@@ -150,10 +155,6 @@ final class OutgoingStream {
       queue.close();
       ended.accept(this);
     }
-  }
-
-  private static Duration shorter(Duration one, Duration other) {
-    return one.compareTo(other) < 0 ? one : other;
   }
 
   /** Between half and all of the pause, so that peers that lost each other do not retry in step. */

@@ -2,6 +2,7 @@ package io.grapevine.libp2p.pubsub;
 
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 
 /**
  * Sequence numbers of own messages: the wall clock's nanoseconds, or one more than the last number
@@ -9,8 +10,6 @@ import java.time.InstantSource;
  * thread-safe.
  */
 final class SequenceNumbers {
-
-  private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
   private final InstantSource wallClock;
   private long last;
@@ -20,8 +19,8 @@ final class SequenceNumbers {
   }
 
   long next() {
-    Instant now = wallClock.instant();
-    last = Math.max(last + 1, now.getEpochSecond() * NANOS_PER_SECOND + now.getNano());
+
+    last = Math.max(last + 1, Instant.EPOCH.until(wallClock.instant(), ChronoUnit.NANOS));
     return last;
   }
 }

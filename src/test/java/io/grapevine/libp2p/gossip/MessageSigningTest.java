@@ -31,7 +31,7 @@ class MessageSigningTest {
     assertThat(read.seqno()).isEqualTo(42);
     assertThat(read.topic()).isEqualTo(TOPIC);
     assertThat(read.payload()).isEqualTo(PAYLOAD);
-    assertThat(read.fields()).isEqualTo(message.fields());
+
     assertThat(read.id().toBytes())
         .isEqualTo(
             ByteBuffer.allocate(keys.peerId().toBytes().length + 8)
@@ -50,8 +50,7 @@ class MessageSigningTest {
 
   @Test
   void keyIsSentAndNotRequired() throws MalformedException {
-    assertThat(message.fields().key().copyFrom(message.encoded()))
-        .isEqualTo(keys.publicKey().encoded());
+    assertThat(message.field(MessageDecoder.KEY)).isEqualTo(keys.publicKey().encoded());
 
     assertThat(MessageSigner.verify(valid(without(6)))).isTrue();
   }

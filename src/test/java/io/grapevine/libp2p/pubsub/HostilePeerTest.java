@@ -262,7 +262,7 @@ class HostilePeerTest {
   }
 
   private static byte[] publish(byte[] message) {
-    return new ProtobufWriter().message(2, message).toByteArray();
+    return new ProtobufWriter().bytes(2, message).toByteArray();
   }
 
   private static byte[] control(int field, ProtobufWriter entry) {

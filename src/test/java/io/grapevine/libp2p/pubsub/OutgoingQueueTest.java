@@ -256,8 +256,8 @@ class OutgoingQueueTest {
     OutgoingMessage known = copy(3);
     List.of(kept, own, known).forEach(queue::addMessage);
 
-    queue.withdraw(known.id());
-    queue.withdraw(own.id());
+    queue.withdraw(known.message().id());
+    queue.withdraw(own.message().id());
 
     assertThat(queue.take().messages()).containsExactly(kept, own);
   }
