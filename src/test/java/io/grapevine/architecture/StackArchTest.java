@@ -26,12 +26,9 @@ import org.junit.jupiter.api.Test;
     importOptions = ImportOption.DoNotIncludeTests.class)
 class StackArchTest {
 
-  /** The wall clock numbers what must grow across restarts, and starts the monotonic clock. */
+  /** The wall clock numbers what must grow across restarts. */
   private static final Set<String> WALL_CLOCK_READERS =
-      Set.of(
-          "io.grapevine.libp2p.host.Host",
-          "io.grapevine.libp2p.host.UptimeClock",
-          "io.grapevine.libp2p.pubsub.PubSub");
+      Set.of("io.grapevine.libp2p.host.Host", "io.grapevine.libp2p.pubsub.PubSub");
 
   private static final Map<String, Set<String>> WALL_CLOCK =
       Map.of(

@@ -4,9 +4,6 @@ import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.multiformats.MultiaddrProtocol;
 import io.grapevine.libp2p.peer.PeerId;
-import java.net.Inet4Address;
-import java.net.Inet6Address;
-import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -56,18 +53,10 @@ record BootstrapAddress(Multiaddr address) {
     MultiaddrProtocol family = address.components().getFirst().protocol();
     int port = address.tcpPort().orElseThrow();
     return resolver.resolve(address.host().orElseThrow()).stream()
-        .filter(ip -> isOf(family, ip))
+        .filter(family::allows)
         .limit(RESOLVED_MAX)
         .map(ip -> Multiaddr.ofTcp(ip, port))
         .toList();
-  }
-
-  private static boolean isOf(MultiaddrProtocol family, InetAddress ip) {
-    return switch (family) {
-      case DNS4 -> ip instanceof Inet4Address;
-      case DNS6 -> ip instanceof Inet6Address;
-      default -> true;
-    };
   }
 
   /** The addresses in TXT records that can be dialled. */

@@ -35,9 +35,6 @@ final class Mdns implements AutoCloseable {
   /** Most links used at a time: each costs threads. */
   private static final int LINKS_MAX = 8;
 
-  private static final int NAME_CHARS = 32;
-  private static final String NAME_ALPHABET = "abcdefghijklmnopqrstuvwxyz0123456789";
-
   private final PeerId self;
   private final Supplier<List<Multiaddr>> addresses;
   private final Supplier<Set<InetAddress>> links;
@@ -71,11 +68,7 @@ final class Mdns implements AutoCloseable {
 
   /** Not the peer id: a future one may be too long for a DNS label. */
   static String randomName(RandomGenerator random) {
-    StringBuilder text = new StringBuilder();
-    for (int i = 0; i < NAME_CHARS; i++) {
-      text.append(NAME_ALPHABET.charAt(random.nextInt(NAME_ALPHABET.length())));
-    }
-    return text.toString();
+    return "%016x%016x".formatted(random.nextLong(), random.nextLong());
   }
 
   /** One IPv4 address of each interface on which other machines may be found. */

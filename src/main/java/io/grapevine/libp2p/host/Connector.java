@@ -19,8 +19,6 @@ import io.grapevine.libp2p.transport.Sockets;
 import io.grapevine.libp2p.transport.StreamRefusal;
 import io.grapevine.libp2p.transport.Upgrader;
 import java.io.IOException;
-import java.net.Inet4Address;
-import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -203,8 +201,7 @@ final class Connector implements ConnectionListener {
     }
     MultiaddrProtocol kind = address.components().getFirst().protocol();
     return Arrays.stream(InetAddress.getAllByName(address.host().orElseThrow()))
-        .filter(ip -> kind != MultiaddrProtocol.DNS4 || ip instanceof Inet4Address)
-        .filter(ip -> kind != MultiaddrProtocol.DNS6 || ip instanceof Inet6Address)
+        .filter(kind::allows)
         .toList();
   }
 

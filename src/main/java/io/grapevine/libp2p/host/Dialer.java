@@ -67,8 +67,7 @@ final class Dialer {
       host.resources().requireConnection(true);
       return host.resources().dial();
     } catch (LimitReached e) {
-      host.refusals().refused(e);
-      throw new DialException(Reason.LIMIT, String.valueOf(e.getMessage()), e);
+      throw host.refusals().refusedDial(e);
     }
   }
 

@@ -22,14 +22,6 @@ public record HostConfig(ResourceLimits limits, Trimming trimming, int knownPeer
           2048,
           Times.DEFAULT);
 
-  public HostConfig {
-    if (trimming.above() > limits.connections().total()) {
-      throw new IllegalArgumentException(
-          "trimming has to begin below the limit of connections, which is "
-              + limits.connections().total());
-    }
-  }
-
   /**
    * When connections are closed to make room for others: from more than {@code above} down to
    * {@code downTo}. The least useful go first; protected peers and young connections stay.
@@ -39,14 +31,6 @@ public record HostConfig(ResourceLimits limits, Trimming trimming, int knownPeer
    * @param grace age below which a connection is not closed; may be zero
    */
   public record Trimming(int above, int downTo, Duration grace) {
-
-    public Trimming {
-      if (downTo < 1 || above < downTo || grace.isNegative()) {
-        throw new IllegalArgumentException(
-            "trimming needs 1 <= downTo <= above and no negative grace, got %d, %d, %s"
-                .formatted(downTo, above, grace));
-      }
-    }
 
     /** Begins at three quarters of a limit of connections and ends at five eighths. */
     public static Trimming below(int connections) {

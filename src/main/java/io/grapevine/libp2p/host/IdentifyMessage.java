@@ -45,6 +45,9 @@ record IdentifyMessage(
   private static final int MAX_PROTOCOLS = 256;
   private static final int MAX_AGENT_CHARS = 128;
 
+  /** Tag and length of a field. */
+  private static final int WRAPPING = 4;
+
   private static final int PUBLIC_KEY = 1;
   private static final int LISTEN_ADDRESS = 2;
   private static final int PROTOCOL = 3;
@@ -61,37 +64,23 @@ record IdentifyMessage(
       Multiaddr observed,
       String agent,
       byte[] signedRecord) {
-    Parts parts = new Parts();
-    parts.add(PUBLIC_KEY, publicKey);
-    parts.add(OBSERVED_ADDRESS, observed.toBytes());
-    parts.add(PROTOCOL_VERSION, "ipfs/0.1.0".getBytes(UTF_8));
-    parts.add(AGENT_VERSION, agent.getBytes(UTF_8));
-    addresses.forEach(address -> parts.add(LISTEN_ADDRESS, address.toBytes()));
-    protocols.forEach(id -> parts.add(PROTOCOL, id.getBytes(UTF_8)));
-    parts.add(SIGNED_PEER_RECORD, signedRecord);
-    return parts.finish();
+    List<ProtobufWriter> parts = new ArrayList<>(List.of(new ProtobufWriter()));
+    add(parts, PUBLIC_KEY, publicKey);
+    add(parts, OBSERVED_ADDRESS, observed.toBytes());
+    add(parts, PROTOCOL_VERSION, "ipfs/0.1.0".getBytes(UTF_8));
+    add(parts, AGENT_VERSION, agent.getBytes(UTF_8));
+    addresses.forEach(address -> add(parts, LISTEN_ADDRESS, address.toBytes()));
+    protocols.forEach(id -> add(parts, PROTOCOL, id.getBytes(UTF_8)));
+    add(parts, SIGNED_PEER_RECORD, signedRecord);
+    return parts.stream().map(ProtobufWriter::toByteArray).toList();
   }
 
-  /** Splits the fields into parts of the allowed size. */
-  private static final class Parts {
-    /** Tag and length of a field. */
-    private static final int WRAPPING = 4;
-
-    private final List<byte[]> messages = new ArrayList<>();
-    private ProtobufWriter message = new ProtobufWriter();
-
-    void add(int field, byte[] value) {
-      if (message.size() + value.length + WRAPPING > MAX_BYTES) {
-        messages.add(message.toByteArray());
-        message = new ProtobufWriter();
-      }
-      message.bytes(field, value);
+  /** Adds a field to the last part, or to a new one if it does not fit. */
+  private static void add(List<ProtobufWriter> parts, int field, byte[] value) {
+    if (parts.getLast().size() + value.length + WRAPPING > MAX_BYTES) {
+      parts.add(new ProtobufWriter());
     }
-
-    List<byte[]> finish() {
-      messages.add(message.toByteArray());
-      return messages;
-    }
+    parts.getLast().bytes(field, value);
   }
 
   /** Reads all parts to the end of the stream. In protobuf, parts in a row are one message. */

@@ -22,56 +22,25 @@ final class InboundStreams {
 
   private final HostContext host;
 
-  /**
-   * What a stream has reserved. It is released when the stream has ended and its handler has
-   * returned, so that neither streams nor handlers accumulate.
-   */
-  private static final class Lease {
-    private final List<Permit> reserved = new ArrayList<>(2);
-    private boolean ended;
-    private boolean handled;
-
-    synchronized void add(Permit permit) {
-      reserved.add(permit);
-    }
-
-    synchronized void ended() {
-      ended = true;
-      release();
-    }
-
-    synchronized void handled() {
-      handled = true;
-      release();
-    }
-
-    private void release() {
-      if (ended && handled) {
-        reserved.forEach(Permit::close);
-      }
-    }
-  }
-
   InboundStreams(HostContext host) {
     this.host = host;
   }
 
   void opened(MuxStream mux) {
     try {
-      Lease lease = new Lease();
-      lease.add(host.resources().inboundStream(mux.connection().remotePeer()));
-      mux.onEnd(lease::ended);
-      Thread.ofVirtual().name("libp2p-inbound").start(() -> serve(mux, lease));
+      Permit stream = host.resources().inboundStream(mux.connection().remotePeer());
+      Thread.ofVirtual().name("libp2p-inbound").start(() -> serve(mux, stream));
     } catch (LimitReached e) {
       refuse(mux, e);
     }
   }
 
-  private void serve(MuxStream mux, Lease lease) {
+  private void serve(MuxStream mux, Permit stream) {
+    List<Permit> reserved = new ArrayList<>(List.of(stream));
     try {
       ProtocolBinding binding = negotiate(mux);
       PeerId peer = mux.connection().remotePeer();
-      lease.add(
+      reserved.add(
           host.resources()
               .inboundProtocol(peer, binding.protocolId(), binding.inboundStreamsPerPeer()));
       run(mux, binding);
@@ -82,7 +51,8 @@ final class InboundStreams {
       mux.reset();
       LOG.debug("negotiation on {} failed", mux, e);
     } finally {
-      lease.handled();
+      // Only when the handler has returned and the stream has ended, so that neither accumulates.
+      mux.onEnd(() -> reserved.forEach(Permit::close));
     }
   }
 

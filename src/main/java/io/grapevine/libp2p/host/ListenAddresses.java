@@ -8,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -41,16 +42,15 @@ public final class ListenAddresses {
    * a zone.
    */
   private static List<InetAddress> interfaceAddresses() throws SocketException {
-    List<InetAddress> outward = new ArrayList<>();
-    List<InetAddress> loopback = new ArrayList<>();
+    List<InetAddress> addresses = new ArrayList<>();
     for (NetworkInterface nic : NetworkInterface.networkInterfaces().toList()) {
       if (nic.isUp()) {
         nic.inetAddresses()
             .filter(address -> !address.isLinkLocalAddress())
-            .forEach(address -> (address.isLoopbackAddress() ? loopback : outward).add(address));
+            .forEach(addresses::add);
       }
     }
-    outward.addAll(loopback);
-    return outward;
+    addresses.sort(Comparator.comparing(InetAddress::isLoopbackAddress));
+    return addresses;
   }
 }

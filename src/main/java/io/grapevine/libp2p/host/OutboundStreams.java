@@ -83,19 +83,15 @@ final class OutboundStreams {
     try {
       permit = host.resources().outboundStream(peer);
     } catch (LimitReached e) {
-      host.refusals().refused(e);
-      throw new DialException(Reason.LIMIT, String.valueOf(e.getMessage()), e);
+      throw host.refusals().refusedDial(e);
     }
-    boolean opened = false;
     try {
       MuxStream mux = opening.run();
-      opened = true;
       mux.onEnd(permit::close);
       return mux;
-    } finally {
-      if (!opened) {
-        permit.close();
-      }
+    } catch (IOException | RuntimeException failed) {
+      permit.close();
+      throw failed;
     }
   }
 

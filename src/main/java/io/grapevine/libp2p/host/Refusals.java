@@ -48,6 +48,12 @@ final class Refusals {
     refused(HostRefusal.of(limit.limit()), limit);
   }
 
+  /** The same for a dial or a stream of this host; returns the exception for its caller. */
+  DialException refusedDial(LimitReached limit) {
+    refused(limit);
+    return new DialException(DialException.Reason.LIMIT, limit.getMessage(), limit);
+  }
+
   /** Counts and logs a refusal. */
   void refused(HostRefusal reason, Object detail) {
     observer.refused(reason);

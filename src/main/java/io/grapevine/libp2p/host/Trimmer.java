@@ -7,7 +7,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
@@ -25,8 +24,8 @@ final class Trimmer {
   private final HostConfig.Trimming config;
   private final Refusals refusals;
 
-  /** Why each protected peer is protected. Only the owner of the host adds entries. */
-  private final ConcurrentMap<PeerId, Set<String>> tagsByPeer = new ConcurrentHashMap<>();
+  /** Only the owner of the host adds entries. */
+  private final Set<Protection> protections = ConcurrentHashMap.newKeySet();
 
   private final List<Supplier<Set<PeerId>>> preferences = new CopyOnWriteArrayList<>();
 
@@ -39,32 +38,24 @@ final class Trimmer {
   record Candidate<T>(
       T connection, boolean spared, boolean preferred, int streams, long idleNanos) {}
 
+  /** A peer, and one reason to keep its connections. */
+  private record Protection(PeerId peer, String tag) {}
+
   Trimmer(HostConfig.Trimming config, Refusals refusals) {
     this.config = config;
     this.refusals = refusals;
   }
 
   void protect(PeerId peer, String tag) {
-    tagsByPeer.compute(
-        peer,
-        (_, known) -> {
-          Set<String> tags = known == null ? new HashSet<>() : known;
-          tags.add(tag);
-          return tags;
-        });
+    protections.add(new Protection(peer, tag));
   }
 
   void unprotect(PeerId peer, String tag) {
-    tagsByPeer.computeIfPresent(
-        peer,
-        (_, tags) -> {
-          tags.remove(tag);
-          return tags.isEmpty() ? null : tags;
-        });
+    protections.remove(new Protection(peer, tag));
   }
 
   boolean isProtected(PeerId peer) {
-    return tagsByPeer.containsKey(peer);
+    return protections.stream().anyMatch(protection -> protection.peer().equals(peer));
   }
 
   void prefer(Supplier<Set<PeerId>> peers) {

@@ -47,7 +47,7 @@ public record SignedEnvelope(
     byte[] signature = keyPair.sign(signedBytes(domain, payloadType, payload));
     byte[] encoded =
         new ProtobufWriter()
-            .message(PUBLIC_KEY, keyPair.publicKey().encoded())
+            .bytes(PUBLIC_KEY, keyPair.publicKey().encoded())
             .bytes(PAYLOAD_TYPE, payloadType)
             .bytes(PAYLOAD, payload)
             .bytes(SIGNATURE, signature)

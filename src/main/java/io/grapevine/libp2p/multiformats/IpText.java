@@ -3,8 +3,10 @@ package io.grapevine.libp2p.multiformats;
 import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.StringJoiner;
+import java.util.regex.Pattern;
 
 /**
  * Literal IP addresses, never resolved: strict dotted quads, and the text of RFC 5952 for version
@@ -12,53 +14,32 @@ import java.util.StringJoiner;
  */
 final class IpText {
 
-  private static final int MAX_IP6_CHARS = 45;
+  /** A leading zero means octal to some readers and decimal to others. */
+  private static final String OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
+
+  private static final String QUAD = "(?:" + OCTET + "\\.){3}" + OCTET;
+  private static final Pattern IP4 = Pattern.compile(QUAD);
+  private static final Pattern IP6 =
+      Pattern.compile("[0-9a-fA-F:]{1,39}:(?:[0-9a-fA-F]{0,4}|" + QUAD + ")");
   private static final byte[] IP4_MAPPED = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, -1, -1};
 
   private IpText() {}
 
   static byte[] parse4(String text) throws MalformedException {
-    String[] parts = text.split("\\.", 5);
-    if (parts.length != 4) {
-      throw new MalformedException("IPv4 address does not have four parts");
+    if (!IP4.matcher(text).matches()) {
+      throw new MalformedException("IPv4 address is not four numbers from 0 to 255");
     }
-    byte[] address = new byte[4];
-    for (int i = 0; i < 4; i++) {
-      address[i] = (byte) parseOctet(parts[i]);
-    }
-    return address;
-  }
-
-  private static int parseOctet(String text) throws MalformedException {
-    int value = 0;
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      value = c >= '0' && c <= '9' && i < 3 ? value * 10 + c - '0' : 256;
-    }
-    // A leading zero means octal to some readers and decimal to others.
-    if (text.isEmpty() || value > 255 || (text.length() > 1 && text.charAt(0) == '0')) {
-      throw new MalformedException("part of an IPv4 address is not a number from 0 to 255");
-    }
-    return value;
+    return Inet4Address.ofLiteral(text).getAddress();
   }
 
   static byte[] parse6(String text) throws MalformedException {
-    boolean plausible = text.length() <= MAX_IP6_CHARS && text.indexOf(':') >= 0;
-    for (int i = 0; i < text.length() && plausible; i++) {
-      char c = text.charAt(i);
-      plausible = c == ':' || c == '.' || (Character.digit(c, 16) >= 0 && c < 0x80);
-    }
-    if (!plausible) {
+    if (!IP6.matcher(text).matches()) {
       throw new MalformedException("not an IPv6 address");
-    }
-    int lastColon = text.lastIndexOf(':');
-    if (text.indexOf('.') >= 0) {
-      parse4(text.substring(lastColon + 1));
     }
     try {
       InetAddress address = Inet6Address.ofLiteral(text);
       return address instanceof Inet4Address mapped
-          ? concatenate(IP4_MAPPED, mapped.getAddress())
+          ? ByteBuffer.allocate(16).put(IP4_MAPPED).put(mapped.getAddress()).array()
           : address.getAddress();
     } catch (IllegalArgumentException e) {
       throw new MalformedException("not an IPv6 address", e);
@@ -109,11 +90,5 @@ final class IpText {
       text.add(Integer.toHexString(groups[i]));
     }
     return text.toString();
-  }
-
-  private static byte[] concatenate(byte[] first, byte[] second) {
-    byte[] both = Arrays.copyOf(first, first.length + second.length);
-    System.arraycopy(second, 0, both, first.length, second.length);
-    return both;
   }
 }

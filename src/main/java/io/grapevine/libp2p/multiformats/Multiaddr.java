@@ -1,5 +1,6 @@
 package io.grapevine.libp2p.multiformats;
 
+import java.io.ByteArrayOutputStream;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -47,7 +48,7 @@ public final class Multiaddr {
       throw new MalformedException("multiaddr has more than " + MAX_COMPONENTS + " components");
     }
     this.components = List.copyOf(components);
-    this.bytes = MultiaddrBytes.encode(components);
+    this.bytes = encode(components);
     if (bytes.length > MAX_BYTES) {
       throw new MalformedException("multiaddr is longer than " + MAX_BYTES + " bytes");
     }
@@ -97,7 +98,33 @@ public final class Multiaddr {
     if (encoded.length > MAX_BYTES) {
       throw new MalformedException("multiaddr is longer than " + MAX_BYTES + " bytes");
     }
-    return new Multiaddr(MultiaddrBytes.decode(ByteBuffer.wrap(encoded)));
+    ByteBuffer in = ByteBuffer.wrap(encoded);
+    List<Component> components = new ArrayList<>();
+    while (in.hasRemaining()) {
+      long code = UnsignedVarint.read(in);
+      MultiaddrProtocol protocol =
+          MultiaddrProtocol.ofCode(code)
+              .orElseThrow(() -> new MalformedException("multiaddr protocol is unknown: " + code));
+      long length = protocol.isLengthPrefixed() ? UnsignedVarint.read(in) : protocol.valueBytes();
+      if (length > in.remaining()) {
+        throw new MalformedException("multiaddr ends inside the value of " + protocol.text());
+      }
+      byte[] value = new byte[(int) length];
+      in.get(value);
+      components.add(new Component(protocol, value, MultiaddrValue.print(protocol, value)));
+    }
+    return new Multiaddr(components);
+  }
+
+  /** The binary form: for each component its number, perhaps a length, and its value. */
+  private static byte[] encode(List<Component> components) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    for (Component part : components) {
+      out.writeBytes(UnsignedVarint.encode(part.protocol.code()));
+      out.writeBytes(
+          part.protocol.isLengthPrefixed() ? LengthPrefixed.frame(part.value) : part.value);
+    }
+    return out.toByteArray();
   }
 
   /**

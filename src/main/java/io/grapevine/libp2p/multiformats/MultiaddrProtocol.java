@@ -1,5 +1,10 @@
 package io.grapevine.libp2p.multiformats;
 
+import java.net.Inet4Address;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.util.Arrays;
+import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -9,39 +14,39 @@ import java.util.Optional;
  * unknown.
  */
 public enum MultiaddrProtocol {
-  IP4(4, "ip4", 4),
-  TCP(6, "tcp", 2),
-  IP6(41, "ip6", 16),
-  IP6ZONE(42, "ip6zone", MultiaddrProtocol.LENGTH_PREFIXED),
-  DNS(53, "dns", MultiaddrProtocol.LENGTH_PREFIXED),
-  DNS4(54, "dns4", MultiaddrProtocol.LENGTH_PREFIXED),
-  DNS6(55, "dns6", MultiaddrProtocol.LENGTH_PREFIXED),
-  DNSADDR(56, "dnsaddr", MultiaddrProtocol.LENGTH_PREFIXED),
-  UDP(273, "udp", 2),
-  WEBRTC_DIRECT(280, "webrtc-direct", 0),
-  WEBRTC(281, "webrtc", 0),
-  P2P_CIRCUIT(290, "p2p-circuit", 0),
-  P2P(421, "p2p", MultiaddrProtocol.LENGTH_PREFIXED),
-  HTTPS(443, "https", 0),
-  TLS(448, "tls", 0),
-  SNI(449, "sni", MultiaddrProtocol.LENGTH_PREFIXED),
-  NOISE(454, "noise", 0),
-  QUIC(460, "quic", 0),
-  QUIC_V1(461, "quic-v1", 0),
-  WEBTRANSPORT(465, "webtransport", 0),
-  WS(477, "ws", 0),
-  WSS(478, "wss", 0),
-  HTTP(480, "http", 0);
+  IP4(4, 4),
+  TCP(6, 2),
+  IP6(41, 16),
+  IP6ZONE(42, MultiaddrProtocol.LENGTH_PREFIXED),
+  DNS(53, MultiaddrProtocol.LENGTH_PREFIXED),
+  DNS4(54, MultiaddrProtocol.LENGTH_PREFIXED),
+  DNS6(55, MultiaddrProtocol.LENGTH_PREFIXED),
+  DNSADDR(56, MultiaddrProtocol.LENGTH_PREFIXED),
+  UDP(273, 2),
+  WEBRTC_DIRECT(280, 0),
+  WEBRTC(281, 0),
+  P2P_CIRCUIT(290, 0),
+  P2P(421, MultiaddrProtocol.LENGTH_PREFIXED),
+  HTTPS(443, 0),
+  TLS(448, 0),
+  SNI(449, MultiaddrProtocol.LENGTH_PREFIXED),
+  NOISE(454, 0),
+  QUIC(460, 0),
+  QUIC_V1(461, 0),
+  WEBTRANSPORT(465, 0),
+  WS(477, 0),
+  WSS(478, 0),
+  HTTP(480, 0);
 
-  static final int LENGTH_PREFIXED = -1;
+  private static final int LENGTH_PREFIXED = -1;
 
   private final int code;
   private final String text;
   private final int valueBytes;
 
-  MultiaddrProtocol(int code, String text, int valueBytes) {
+  MultiaddrProtocol(int code, int valueBytes) {
     this.code = code;
-    this.text = text;
+    this.text = name().toLowerCase(Locale.ROOT).replace('_', '-');
     this.valueBytes = valueBytes;
   }
 
@@ -61,21 +66,22 @@ public enum MultiaddrProtocol {
   }
 
   static Optional<MultiaddrProtocol> ofCode(long code) {
-    for (MultiaddrProtocol protocol : values()) {
-      if (protocol.code == code) {
-        return Optional.of(protocol);
-      }
-    }
-    return Optional.empty();
+    return Arrays.stream(values()).filter(protocol -> protocol.code == code).findFirst();
   }
 
   static Optional<MultiaddrProtocol> ofText(String text) {
-    for (MultiaddrProtocol protocol : values()) {
-      if (protocol.text.equals(text)) {
-        return Optional.of(protocol);
-      }
-    }
-    // The old name of p2p; it has the same number.
-    return text.equals("ipfs") ? Optional.of(P2P) : Optional.empty();
+    // The old name of p2p has the same number.
+    String name = text.equals("ipfs") ? P2P.text : text;
+    return Arrays.stream(values()).filter(protocol -> protocol.text.equals(name)).findFirst();
+  }
+
+  /** Whether a name of this protocol may stand for the address: dns4 and dns6 have one version. */
+  public boolean allows(InetAddress resolved) {
+    return (this != DNS4 || resolved instanceof Inet4Address)
+        && (this != DNS6 || resolved instanceof Inet6Address);
+  }
+
+  boolean isLengthPrefixed() {
+    return valueBytes == LENGTH_PREFIXED;
   }
 }

@@ -1,12 +1,16 @@
 package io.grapevine.libp2p.multiformats;
 
 import java.nio.charset.StandardCharsets;
+import java.util.regex.Pattern;
 
 /** Values of multiaddr components: text to bytes and back, and what is valid. */
 final class MultiaddrValue {
 
-  private static final int MAX_NAME_CHARS = 253;
   private static final int MAX_PORT = 65_535;
+  private static final Pattern PORT = Pattern.compile("[0-9]{1,5}");
+
+  /** Visible ASCII without a slash: enough for DNS (IDNs travel as A-labels) and safe in a log. */
+  private static final Pattern NAME = Pattern.compile("[!-.0-~]{1,253}");
 
   private MultiaddrValue() {}
 
@@ -45,31 +49,18 @@ final class MultiaddrValue {
   }
 
   private static byte[] parsePort(String text) throws MalformedException {
-    boolean digits = !text.isEmpty() && text.length() <= 5;
-    for (int i = 0; i < text.length() && digits; i++) {
-      digits = text.charAt(i) >= '0' && text.charAt(i) <= '9';
-    }
-    int port = digits ? Integer.parseInt(text) : MAX_PORT + 1;
+    int port = PORT.matcher(text).matches() ? Integer.parseInt(text) : MAX_PORT + 1;
     if (port > MAX_PORT) {
       throw new MalformedException("port is not a number from 0 to " + MAX_PORT);
     }
     return new byte[] {(byte) (port >> 8), (byte) port};
   }
 
-  /** Visible ASCII without a slash: enough for DNS (IDNs travel as A-labels) and safe in a log. */
   private static String requireName(MultiaddrProtocol protocol, String name)
       throws MalformedException {
-    if (name.isEmpty() || name.length() > MAX_NAME_CHARS) {
+    if (!NAME.matcher(name).matches()) {
       throw new MalformedException(
-          "%s name has %d characters, allowed are 1 to %d"
-              .formatted(protocol.text(), name.length(), MAX_NAME_CHARS));
-    }
-    for (int i = 0; i < name.length(); i++) {
-      char c = name.charAt(i);
-      if (c <= ' ' || c >= 0x7f || c == '/') {
-        throw new MalformedException(
-            "%s name holds the character U+%04X".formatted(protocol.text(), (int) c));
-      }
+          protocol.text() + " name is not 1 to 253 visible ASCII characters without a slash");
     }
     return name;
   }

@@ -62,19 +62,19 @@ public record Multihash(long code, byte[] digest) {
     ByteBuffer in = ByteBuffer.wrap(encoded);
     long code = UnsignedVarint.read(in);
     long length = UnsignedVarint.read(in);
-    if (length > MAX_DIGEST_BYTES) {
-      throw new MalformedException("multihash digest of " + length + " bytes is too long");
-    }
+
     if (length != in.remaining()) {
       throw new MalformedException(
           "multihash announces " + length + " bytes of digest and has " + in.remaining());
     }
-    if (code == SHA2_256 && length != SHA2_256_BYTES) {
-      throw new MalformedException("SHA2-256 multihash has a digest of " + length + " bytes");
-    }
+
     byte[] digest = new byte[in.remaining()];
     in.get(digest);
-    return new Multihash(code, digest);
+    try {
+      return new Multihash(code, digest);
+    } catch (IllegalArgumentException wrongSize) {
+      throw new MalformedException("multihash: " + wrongSize.getMessage());
+    }
   }
 
   /** The binary form. */

@@ -1,8 +1,12 @@
 package io.grapevine.libp2p.noise;
 
+import static org.bouncycastle.util.Arrays.concatenate;
+
 import io.grapevine.libp2p.noise.NoiseException.Reason;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The three messages of the pattern XX (Noise Protocol Framework, section 7.5), each method one of
@@ -26,7 +30,7 @@ final class XxHandshake {
   private byte[] remoteStatic = {};
 
   // Generated with the side's first message, so that a silent stranger costs nothing.
-  private DhKeyPair[] ownEphemeral = {};
+  private @Nullable DhKeyPair ownEphemeral;
 
   XxHandshake(byte[] prologue, DhKeyPair ownStatic, Supplier<DhKeyPair> ephemeralKeys) {
     this.symmetric = new SymmetricState(prologue);
@@ -100,20 +104,20 @@ final class XxHandshake {
   /** Forgets everything secret but the static key, which serves other sessions too. */
   void destroy() {
     symmetric.destroy();
-    for (DhKeyPair pair : ownEphemeral) {
-      pair.destroy();
+    if (ownEphemeral != null) {
+      ownEphemeral.destroy();
     }
   }
 
   private byte[] writeEphemeral() {
-    ownEphemeral = new DhKeyPair[] {ephemeralKeys.get()};
+    ownEphemeral = ephemeralKeys.get();
     byte[] publicKey = ownEphemeral().publicKey();
     symmetric.mixHash(publicKey);
     return publicKey;
   }
 
   private DhKeyPair ownEphemeral() {
-    return ownEphemeral[0];
+    return Objects.requireNonNull(ownEphemeral);
   }
 
   private void readEphemeral(ByteBuffer in) throws NoiseException {
@@ -132,17 +136,5 @@ final class XxHandshake {
     byte[] bytes = new byte[length];
     in.get(bytes);
     return bytes;
-  }
-
-  private static byte[] concatenate(byte[]... parts) {
-    int size = 0;
-    for (byte[] part : parts) {
-      size += part.length;
-    }
-    ByteBuffer out = ByteBuffer.allocate(size);
-    for (byte[] part : parts) {
-      out.put(part);
-    }
-    return out.array();
   }
 }

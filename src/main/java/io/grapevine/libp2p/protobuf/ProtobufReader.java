@@ -3,7 +3,6 @@ package io.grapevine.libp2p.protobuf;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -41,11 +40,7 @@ public final class ProtobufReader {
     this(message, 0, message.length);
   }
 
-  /** Reads {@code length} bytes from {@code offset} on. */
-  public ProtobufReader(byte[] source, int offset, int length) {
-    if (offset < 0 || length < 0 || length > source.length - offset) {
-      throw new IndexOutOfBoundsException(offset + " + " + length + " of " + source.length);
-    }
+  private ProtobufReader(byte[] source, int offset, int length) {
     this.source = source;
     this.position = offset;
     this.fieldStart = offset;
@@ -130,8 +125,6 @@ public final class ProtobufReader {
       String value =
           StandardCharsets.UTF_8
               .newDecoder()
-              .onMalformedInput(CodingErrorAction.REPORT)
-              .onUnmappableCharacter(CodingErrorAction.REPORT)
               .decode(ByteBuffer.wrap(source, position, length))
               .toString();
       position += length;

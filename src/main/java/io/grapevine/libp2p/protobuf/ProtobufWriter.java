@@ -1,20 +1,16 @@
 package io.grapevine.libp2p.protobuf;
 
+import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 
 /**
  * Writes the fields of one protobuf message in the order of the calls, every varint in its shortest
  * form. Values equal to a default are written like any other: presence is the caller's decision.
  */
 public final class ProtobufWriter {
-
-  private static final int INITIAL_BYTES = 64;
   private static final int MAX_FIELD = (1 << 29) - 1;
-  private static final int MAX_VARINT_BYTES = 10;
 
-  private byte[] buffer = new byte[INITIAL_BYTES];
-  private int size;
+  private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
   /** An integer field of up to 64 bits, written as unsigned. */
   public ProtobufWriter varint(int field, long value) {
@@ -28,18 +24,11 @@ public final class ProtobufWriter {
     return varint(field, value ? 1 : 0);
   }
 
-  /** A byte string. */
+  /** A byte string, or a message that is encoded already. */
   public ProtobufWriter bytes(int field, byte[] value) {
-    return bytes(field, value, 0, value.length);
-  }
-
-  /** A byte string taken from a range. */
-  public ProtobufWriter bytes(int field, byte[] source, int offset, int length) {
     tag(field, WireType.LENGTH_DELIMITED);
-    rawVarint(length);
-    reserve(length);
-    System.arraycopy(source, offset, buffer, size, length);
-    size += length;
+    rawVarint(value.length);
+    out.writeBytes(value);
     return this;
   }
 
@@ -48,24 +37,19 @@ public final class ProtobufWriter {
     return bytes(field, value.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** A message inside the message, already encoded. */
-  public ProtobufWriter message(int field, byte[] encoded) {
-    return bytes(field, encoded);
-  }
-
   /** A message inside the message. */
   public ProtobufWriter message(int field, ProtobufWriter message) {
-    return bytes(field, message.buffer, 0, message.size);
+    return bytes(field, message.toByteArray());
   }
 
   /** Bytes written so far. */
   public int size() {
-    return size;
+    return out.size();
   }
 
   /** A copy of what was written. */
   public byte[] toByteArray() {
-    return Arrays.copyOf(buffer, size);
+    return out.toByteArray();
   }
 
   private void tag(int field, WireType type) {
@@ -76,19 +60,11 @@ public final class ProtobufWriter {
   }
 
   private void rawVarint(long value) {
-    reserve(MAX_VARINT_BYTES);
     long rest = value;
     while ((rest & ~0x7fL) != 0) {
-      buffer[size++] = (byte) (rest | 0x80);
+      out.write((int) (rest | 0x80));
       rest >>>= 7;
     }
-    buffer[size++] = (byte) rest;
-  }
-
-  private void reserve(int more) {
-    if (more > buffer.length - size) {
-      int needed = Math.addExact(size, more);
-      buffer = Arrays.copyOf(buffer, (int) Math.max(needed, Math.min(2L * buffer.length, 1 << 30)));
-    }
+    out.write((int) rest);
   }
 }

@@ -1,6 +1,5 @@
 package io.grapevine.libp2p.resources;
 
-import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import java.net.InetAddress;
 import java.util.List;
@@ -90,14 +89,6 @@ public final class AddressScope {
   }
 
   private static List<NetworkRange> ranges(String... texts) {
-    return Stream.of(texts).map(AddressScope::range).toList();
-  }
-
-  private static NetworkRange range(String text) {
-    try {
-      return NetworkRange.parse(text);
-    } catch (MalformedException e) {
-      throw new IllegalStateException(e);
-    }
+    return Stream.of(texts).map(NetworkRange::of).toList();
   }
 }

@@ -10,16 +10,28 @@ import java.util.Arrays;
 /**
  * A range of IP addresses that share a prefix (RFC 4632, RFC 4291), such as 10.0.0.0/8 or fd00::/8.
  * IPv4 addresses inside IPv6 ones (::ffff:0:0/96) count as IPv4.
+ *
+ * @param first address of the range; bits behind the prefix are dropped
+ * @param bits length of the prefix
  */
-public final class NetworkRange {
+public record NetworkRange(InetAddress first, int bits) {
   private static final int MAPPED_BITS = 96;
 
-  private final byte[] first;
-  private final int bits;
+  public NetworkRange {
+    try {
+      first = InetAddress.getByAddress(masked(first.getAddress(), bits));
+    } catch (UnknownHostException e) {
+      throw new IllegalStateException("neither 4 nor 16 bytes", e);
+    }
+  }
 
-  private NetworkRange(byte[] first, int bits) {
-    this.first = first;
-    this.bits = bits;
+  /** Reads a range that is a constant of the program. */
+  public static NetworkRange of(String text) {
+    try {
+      return parse(text);
+    } catch (MalformedException e) {
+      throw new IllegalArgumentException(e);
+    }
   }
 
   /**
@@ -41,8 +53,8 @@ public final class NetworkRange {
     if (bits < 0 || bits > bytes.length * 8) {
       throw new MalformedException("the length of a prefix does not fit: " + text);
     }
-    NetworkRange range = new NetworkRange(masked(bytes, bits), bits);
-    if (!Arrays.equals(range.first, bytes)) {
+    NetworkRange range = new NetworkRange(ip, bits);
+    if (!range.first.equals(ip)) {
       throw new MalformedException(
           "%s has bits behind its prefix; the range that holds it is %s".formatted(text, range));
     }
@@ -67,29 +79,12 @@ public final class NetworkRange {
 
   /** Whether the address lies in the range. */
   public boolean contains(InetAddress address) {
-    byte[] bytes = address.getAddress();
-    return bytes.length == first.length && Arrays.equals(masked(bytes, bits), first);
-  }
-
-  @Override
-  public boolean equals(Object other) {
-    return other instanceof NetworkRange that
-        && bits == that.bits
-        && Arrays.equals(first, that.first);
-  }
-
-  @Override
-  public int hashCode() {
-    return 31 * Arrays.hashCode(first) + bits;
+    return Arrays.equals(masked(address.getAddress(), bits), first.getAddress());
   }
 
   /** First address and length of the prefix. */
   @Override
   public String toString() {
-    try {
-      return InetAddress.getByAddress(first).getHostAddress() + "/" + bits;
-    } catch (UnknownHostException e) {
-      throw new IllegalStateException("neither 4 nor 16 bytes", e);
-    }
+    return first.getHostAddress() + "/" + bits;
   }
 }

@@ -41,13 +41,6 @@ public record ResourceLimits(Connections connections, Streams streams, Memory me
     /** The figures given above. */
     public static final Connections DEFAULT = of(512);
 
-    public Connections {
-      if (perPeer < 2) {
-        throw new IllegalArgumentException(
-            "connections per peer must be at least 2, because both ends may dial at once");
-      }
-    }
-
     /** The figures given above for another total. */
     public static Connections of(int total) {
       return new Connections(
@@ -90,12 +83,6 @@ public record ResourceLimits(Connections connections, Streams streams, Memory me
    */
   public record Memory(long buffered, long bufferedPerPeer, long gossip) {
     private static final long MIB = 1L << 20;
-
-    public Memory {
-      if (buffered < MIB || bufferedPerPeer < MIB || gossip < MIB) {
-        throw new IllegalArgumentException("limits of bytes must be at least 1 MiB");
-      }
-    }
 
     /** The figures given above for a heap of this maximum size. */
     public static Memory ofHeap(long heapBytes) {

@@ -5,7 +5,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The other end does not have the key of this network, or has one while this end has none. */
 public final class ForeignNetworkException extends IOException {
-  private static final long serialVersionUID = 1L;
 
   ForeignNetworkException(String message, @Nullable Throwable cause) {
     super(message, cause);

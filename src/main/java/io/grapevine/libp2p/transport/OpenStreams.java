@@ -51,14 +51,7 @@ final class OpenStreams {
 
   /** Streams whose remote has not ended its direction in time. */
   List<MuxStream> overdue(long now) {
-    List<MuxStream> overdue = new ArrayList<>();
-    for (MuxStream stream : closing) {
-      if (stream.closeDeadline - now > 0) {
-        break;
-      }
-      overdue.add(stream);
-    }
-    return overdue;
+    return closing.stream().takeWhile(stream -> stream.closeDeadline - now <= 0).toList();
   }
 
   /** The streams that have ended since the last call. */

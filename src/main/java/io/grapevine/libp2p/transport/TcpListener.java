@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,11 +19,10 @@ public final class TcpListener implements AutoCloseable {
    * After a failed accept (out of file descriptors, say) this long passes before the next, so that
    * the failure does not spin.
    */
-  private static final long PAUSE_MILLIS = 100;
+  private static final Duration PAUSE = Duration.ofMillis(100);
 
   private final ServerSocket socket;
   private final Consumer<Socket> acceptor;
-  private final CountDownLatch closed = new CountDownLatch(1);
 
   private TcpListener(ServerSocket socket, Consumer<Socket> acceptor) {
     this.socket = socket;
@@ -69,27 +68,15 @@ public final class TcpListener implements AutoCloseable {
       } catch (IOException e) {
         if (!socket.isClosed()) {
           LOG.warn("accepting a connection on {} failed: {}", socket, e.getMessage());
-          pause();
+          LockSupport.parkNanos(PAUSE.toNanos());
         }
       }
     }
   }
 
-  private void pause() {
-    try {
-      // Ends early when the listener is closed.
-      if (closed.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
-        LOG.debug("listener on {} was closed while it paused", socket);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      close();
-    }
-  }
-
   @Override
   public void close() {
-    closed.countDown();
+
     Sockets.closeQuietly(socket);
   }
 }

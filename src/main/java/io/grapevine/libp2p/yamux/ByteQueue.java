@@ -80,11 +80,7 @@ final class ByteQueue {
       length *= 2;
     }
     byte[] larger = new byte[length];
-    int count = size;
-    int first = Math.min(count, ring.length - head);
-    System.arraycopy(ring, head, larger, 0, first);
-    System.arraycopy(ring, 0, larger, first, count - first);
+    size = read(larger, 0, size);
     ring = larger;
-    head = 0;
   }
 }

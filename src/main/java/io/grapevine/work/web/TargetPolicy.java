@@ -1,6 +1,5 @@
 package io.grapevine.work.web;
 
-import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.resources.NetworkRange;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -58,9 +57,9 @@ public final class TargetPolicy {
           .map(Integer::valueOf)
           .collect(Collectors.toUnmodifiableSet());
 
-  private static final NetworkRange GLOBAL_IPV6 = range("2000::/3");
-  private static final NetworkRange SIX_TO_FOUR = range("2002::/16");
-  private static final NetworkRange NAT64 = range("64:ff9b::/96");
+  private static final NetworkRange GLOBAL_IPV6 = NetworkRange.of("2000::/3");
+  private static final NetworkRange SIX_TO_FOUR = NetworkRange.of("2002::/16");
+  private static final NetworkRange NAT64 = NetworkRange.of("64:ff9b::/96");
 
   private final List<AllowedTarget> allowed;
   private final Supplier<Set<InetAddress>> own;
@@ -76,15 +75,8 @@ public final class TargetPolicy {
 
   private static Stream<Map.Entry<NetworkRange, String>> refusals(String line) {
     String[] parts = line.split(": ", 2);
-    return Arrays.stream(parts[1].split(" ")).map(range -> Map.entry(range(range), parts[0]));
-  }
-
-  private static NetworkRange range(String text) {
-    try {
-      return NetworkRange.parse(text);
-    } catch (MalformedException impossible) {
-      throw new IllegalStateException(impossible);
-    }
+    return Arrays.stream(parts[1].split(" "))
+        .map(range -> Map.entry(NetworkRange.of(range), parts[0]));
   }
 
   /** Why the address is not fetched from, such as "loopback"; empty if it is allowed. */

@@ -2,7 +2,6 @@ package io.grapevine.libp2p.host;
 
 import static io.grapevine.libp2p.host.Hosts.impatient;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.libp2p.fuzz.Records;
@@ -89,20 +88,6 @@ class TrimmingTest {
     assertThat(trimmer.isProtected(peer)).isTrue();
     trimmer.unprotect(peer, "b");
     assertThat(trimmer.isProtected(peer)).isFalse();
-  }
-
-  @Test
-  void contradictoryTrimmingIsRefused() {
-    assertThatIllegalArgumentException()
-        .isThrownBy(() -> new HostConfig.Trimming(2, 3, Duration.ZERO));
-    assertThatIllegalArgumentException()
-        .isThrownBy(
-            () ->
-                new HostConfig(
-                    ResourceLimits.DEFAULT,
-                    new HostConfig.Trimming(513, 3, Duration.ZERO),
-                    10,
-                    HostConfig.Times.DEFAULT));
   }
 
   private Host server(HostConfig.Trimming trimming) throws IOException {

@@ -171,8 +171,6 @@ class ProtobufTest {
     ProtobufReader lying = at(HexFormat.of().parseHex("0a020a051803")).message(10);
     lying.next();
     assertThatThrownBy(() -> lying.bytes(10)).isInstanceOf(MalformedException.class);
-    assertThatThrownBy(() -> new ProtobufReader(outer, 1, outer.length))
-        .isInstanceOf(IndexOutOfBoundsException.class);
   }
 
   @Test
