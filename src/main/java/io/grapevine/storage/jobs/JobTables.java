@@ -167,9 +167,7 @@ final class JobTables {
   }
 
   /** The key was used before. */
-  static final class KeyTakenException extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-  }
+  static final class KeyTakenException extends RuntimeException {}
 
   /** A key and the job for which it was used. */
   record KeyUse(JobJournal.Key key, JobId job) {}

@@ -5,11 +5,8 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.WriteBatch;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -47,13 +44,9 @@ final class Owners {
             + " excluded.lease_until, fenced = 0"
             + (onlyIfOver ? " WHERE owners.fenced = 1 OR owners.lease_until < " + now : "")
             + " RETURNING epoch";
-    try (PreparedStatement statement = batch.connection().prepareStatement(sql)) {
-      statement.setString(1, self.toString());
-      statement.setLong(2, lease.toMillis());
-      try (ResultSet answer = statement.executeQuery()) {
-        return answer.next() ? answer.getLong(1) : 0;
-      }
-    }
+    List<Long> epoch =
+        batch.query(sql, (row, _) -> row.getLong(1), self.toString(), lease.toMillis());
+    return epoch.isEmpty() ? 0 : epoch.getFirst();
   }
 
   /** Whether the epoch is current. If it is, it cannot end before this transaction ends. */
@@ -106,22 +99,17 @@ final class Owners {
 
   /** Other requesters whose lease has expired and that have unfinished jobs. */
   List<Gone> gone(WriteBatch batch) throws SQLException {
-    List<Gone> found = new ArrayList<>();
+
     String sql =
         "SELECT peer, epoch, lease_until, fenced FROM owners WHERE peer <> ? AND (fenced = 1 OR"
             + " lease_until < "
             + dialect.nowMillis()
             + ") AND EXISTS (SELECT 1 FROM jobs WHERE owner = peer AND outcome IS NULL)"
             + " ORDER BY peer";
-    try (PreparedStatement statement = batch.connection().prepareStatement(sql)) {
-      statement.setString(1, self.toString());
-      try (ResultSet row = statement.executeQuery()) {
-        while (row.next()) {
-          found.add(new Gone(row.getString(1), row.getLong(2), row.getLong(3), row.getInt(4) != 0));
-        }
-      }
-    }
-    return found;
+    return batch.query(
+        sql,
+        (row, _) -> new Gone(row.getString(1), row.getLong(2), row.getLong(3), row.getInt(4) != 0),
+        self.toString());
   }
 
   /**
@@ -137,17 +125,11 @@ final class Owners {
     String sql =
         "SELECT id FROM jobs WHERE owner = ? AND outcome IS NULL ORDER BY id LIMIT 1"
             + dialect.rowLock(" FOR UPDATE SKIP LOCKED");
-    try (PreparedStatement statement = batch.connection().prepareStatement(sql)) {
-      statement.setString(1, peer);
-      try (ResultSet row = statement.executeQuery()) {
-        if (!row.next()) {
-          return Optional.empty();
-        }
-        byte[] id = row.getBytes(1);
-        batch.add("UPDATE jobs SET owner = ? WHERE id = ?", self.toString(), id);
-        return Optional.of(Columns.job(id));
-      }
+    List<JobId> oldest = batch.query(sql, (row, _) -> Columns.job(row.getBytes(1)), peer);
+    for (JobId job : oldest) {
+      batch.add("UPDATE jobs SET owner = ? WHERE id = ?", self.toString(), Columns.id(job));
     }
+    return oldest.stream().findFirst();
   }
 
   /**
@@ -159,7 +141,6 @@ final class Owners {
 
   /** Another requester has ended our epoch, since our lease had expired. */
   static final class EpochOverException extends RuntimeException {
-    private static final long serialVersionUID = 1L;
 
     EpochOverException() {
       super(

@@ -2,9 +2,9 @@ package io.grapevine.storage.sql;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
-import io.grapevine.coordination.ProcessLock;
 import io.grapevine.storage.sql.GroupWriter.ConnectionFactory;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -37,10 +37,16 @@ public final class Database implements AutoCloseable {
   /** The lock of a file, or the connection that keeps a database in memory. */
   private final AutoCloseable held;
 
-  private Database(Dialect dialect, GroupWriter writer, HikariDataSource pool, AutoCloseable held) {
+  private Database(
+      Dialect dialect,
+      String name,
+      ConnectionFactory writing,
+      DataSource reading,
+      DatabaseConfig config,
+      AutoCloseable held) {
     this.dialect = dialect;
-    this.writer = writer;
-    this.pool = pool;
+    this.writer = new GroupWriter(dialect, name, writing, config);
+    this.pool = readers(config, reading, dialect);
     this.reads = JdbcClient.create(pool);
     this.held = held;
   }
@@ -70,10 +76,8 @@ public final class Database implements AutoCloseable {
       PGSimpleDataSource source = Postgres.source(config);
       String name = Postgres.name(source);
       migrate(Postgres.migrating(config), Dialect.POSTGRESQL, name);
-      GroupWriter writer =
-          new GroupWriter(Dialect.POSTGRESQL, name, wrapper.apply(source::getConnection), config);
-      return new Database(
-          Dialect.POSTGRESQL, writer, readers(config, source, Dialect.POSTGRESQL), () -> {});
+      ConnectionFactory writing = wrapper.apply(source::getConnection);
+      return new Database(Dialect.POSTGRESQL, name, writing, source, config, () -> {});
     }
     throw new StoreException(
         "grapevine.storage.url begins with jdbc:sqlite: or jdbc:postgresql:, or is 'memory'");
@@ -84,9 +88,8 @@ public final class Database implements AutoCloseable {
     try {
       Connection first = source.getConnection();
       SqliteMemory.createTables(first);
-      GroupWriter writer =
-          new GroupWriter(Dialect.SQLITE, "in memory", source::getConnection, config);
-      return new Database(Dialect.SQLITE, writer, readers(config, source, Dialect.SQLITE), first);
+      return new Database(
+          Dialect.SQLITE, "in memory", source::getConnection, source, config, first);
     } catch (IOException | SQLException failed) {
       throw new StoreException(
           ("The store in memory cannot be opened: %s Check that programs may run from the directory"
@@ -99,16 +102,14 @@ public final class Database implements AutoCloseable {
   private static Database openFile(
       DatabaseConfig config, UnaryOperator<ConnectionFactory> wrapper) {
     Path file = SqliteFile.of(config.url());
-    ProcessLock lock = lock(file);
+    FileChannel lock = SqliteFile.lock(file);
     try {
       SqliteFile.prepare(file);
       DataSource source = SqliteFile.writing(file);
       migrate(source, Dialect.SQLITE, file.toString());
-      GroupWriter writer =
-          new GroupWriter(
-              Dialect.SQLITE, file.toString(), wrapper.apply(source::getConnection), config);
+      ConnectionFactory writing = wrapper.apply(source::getConnection);
       return new Database(
-          Dialect.SQLITE, writer, readers(config, SqliteFile.reading(file), Dialect.SQLITE), lock);
+          Dialect.SQLITE, file.toString(), writing, SqliteFile.reading(file), config, lock);
     } catch (SQLException broken) {
       release(lock);
       throw new StoreException(
@@ -116,21 +117,6 @@ public final class Database implements AutoCloseable {
     } catch (RuntimeException unusable) {
       release(lock);
       throw unusable;
-    }
-  }
-
-  private static ProcessLock lock(Path file) {
-    try {
-      return ProcessLock.tryLock(file.resolveSibling(file.getFileName() + ".lock"))
-          .orElseThrow(
-              () ->
-                  new StoreException(
-                      ("The store %s is used by another peer. Stop that one, or start this one in"
-                              + " another directory.")
-                          .formatted(file)));
-    } catch (IOException unusable) {
-      throw new StoreException(
-          "The store %s cannot be locked: %s".formatted(file, unusable.getMessage()), unusable);
     }
   }
 

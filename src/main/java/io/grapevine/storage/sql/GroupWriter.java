@@ -50,7 +50,7 @@ public final class GroupWriter implements AutoCloseable {
   /** This field and those below belong to the writer's thread. */
   private final WriteFailureLog log;
 
-  private @Nullable Connection connection;
+  /** Absent while there is no connection. */
   private @Nullable WriteBatch batch;
 
   /** Makes connections for writing. */
@@ -201,37 +201,25 @@ public final class GroupWriter implements AutoCloseable {
   }
 
   private void commit(List<Waiting> group) throws SQLException {
-    Connection current = connected();
     WriteBatch target = batch;
     if (target == null) {
-      target = new WriteBatch(current);
+      target = new WriteBatch(connections.connect());
       batch = target;
+      target.connection().setAutoCommit(false);
     }
     for (Waiting waiting : group) {
       waiting.write().addTo(target);
     }
     target.send();
-    current.commit();
+    target.connection().commit();
     target.clear();
-  }
-
-  private Connection connected() throws SQLException {
-    Connection current = connection;
-    if (current == null) {
-      current = connections.connect();
-      current.setAutoCommit(false);
-      connection = current;
-    }
-    return current;
   }
 
   private void rollBack() {
     try {
       if (batch != null) {
         batch.clear();
-      }
-      if (connection != null) {
-        connection.rollback();
+        batch.connection().rollback();
       }
     } catch (SQLException gone) {
       LOG.debug("A connection could not be rolled back and is closed", gone);
@@ -240,12 +228,11 @@ public final class GroupWriter implements AutoCloseable {
   }
 
   private void disconnect() {
-    Connection old = connection;
-    connection = null;
+    WriteBatch old = batch;
     batch = null;
     if (old != null) {
       try {
-        old.close();
+        old.connection().close();
       } catch (SQLException gone) {
         LOG.debug("A connection could not be closed", gone);
       }

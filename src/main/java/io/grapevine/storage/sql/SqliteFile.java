@@ -2,9 +2,12 @@ package io.grapevine.storage.sql;
 
 import io.grapevine.coordination.PrivateFiles;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -62,12 +65,37 @@ final class SqliteFile {
     }
   }
 
+  /**
+   * Locks the store, until the channel is closed or this process ends in any way.
+   *
+   * @throws StoreException if this or another process has the lock
+   */
+  static FileChannel lock(Path file) {
+    try {
+      FileChannel channel =
+          FileChannel.open(
+              Path.of(file + ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+      try {
+        if (channel.tryLock() != null) {
+          return channel;
+        }
+      } catch (OverlappingFileLockException _) {
+        // This process has the lock.
+      }
+      channel.close();
+      throw new StoreException(
+          "The store %s is used by another peer. Stop that one, or start this one in another directory."
+              .formatted(file));
+    } catch (IOException unusable) {
+      throw new StoreException(
+          "The store %s cannot be locked: %s".formatted(file, unusable.getMessage()), unusable);
+    }
+  }
+
   /** Makes it possible to shrink the file after deletions. That must be set while it is empty. */
   static void prepare(Path file) throws SQLException {
     loadLibrary(file);
-    SQLiteDataSource source = new SQLiteDataSource();
-    source.setUrl(URL + file);
-    try (Connection connection = source.getConnection();
+    try (Connection connection = source(file, new SQLiteConfig()).getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute("PRAGMA busy_timeout = " + BUSY_MILLIS);
       statement.execute("PRAGMA auto_vacuum = INCREMENTAL");

@@ -4,7 +4,6 @@ import java.net.UnknownHostException;
 
 /** The store failed. The message is a sentence for an operator. */
 public final class StoreException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
   private static final int REASON_MAX = 300;
 
   public StoreException(String message, Throwable cause) {

@@ -13,6 +13,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.core.RowMapper;
+import org.springframework.jdbc.core.RowMapperResultSetExtractor;
 
 /**
  * The rows of one group of writes. All rows of one statement go to the database together.
@@ -58,25 +60,26 @@ public final class WriteBatch {
   public boolean exists(String sql, Object... values) throws SQLException {
     List<Object> question = new ArrayList<>(List.of(values));
     question.add(sql);
-    if (confirmed.contains(question)) {
-      return true;
+    if (!confirmed.contains(question) && !query(sql, (_, _) -> true, values).isEmpty()) {
+      confirmed.add(question);
     }
+    return confirmed.contains(question);
+  }
+
+  /** Runs a statement that returns rows now, before any row of this group is sent. */
+  public <T> List<T> query(String sql, RowMapper<T> mapper, Object... values) throws SQLException {
     PreparedStatement query = queries.get(sql);
     if (query == null) {
       query = connection.prepareStatement(sql);
       queries.put(sql, query);
     }
     bind(query, values);
-    try (ResultSet answer = query.executeQuery()) {
-      if (!answer.next()) {
-        return false;
-      }
+    try (ResultSet rows = query.executeQuery()) {
+      return new RowMapperResultSetExtractor<>(mapper).extractData(rows);
     }
-    confirmed.add(question);
-    return true;
   }
 
-  /** The connection, for statements that read and change at once. */
+  /** The connection, for statements that are no changes of rows. */
   public Connection connection() {
     return connection;
   }

@@ -33,7 +33,7 @@ final class WriteQueue {
   private final Queue<Waiting> queue = new ArrayDeque<>();
   private long bytes;
   private int awaited;
-  private boolean closed;
+  private volatile boolean closed;
 
   WriteQueue(int writesMax, long bytesMax) {
     this.writesMax = writesMax;
@@ -109,12 +109,7 @@ final class WriteQueue {
   }
 
   boolean isClosed() {
-    lock.lock();
-    try {
-      return closed;
-    } finally {
-      lock.unlock();
-    }
+    return closed;
   }
 
   /** Refuses new writes. Those that wait can still be read. */
