@@ -25,6 +25,7 @@ import io.grapevine.network.PeerNetwork;
 import io.grapevine.network.Topics;
 import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.network.membership.Membership;
+import io.grapevine.work.runner.Availability;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
 import io.grapevine.work.runner.RunnerConfig;
@@ -153,7 +154,7 @@ final class PeerFactory {
                 ledger,
                 catalog,
                 work,
-                work.concurrency().isEmpty() ? PeerComponents.IDLE : runner(work, observers),
+                runner(work, observers),
                 jobs.toConfig(roles.contains(Role.REQUESTER)),
                 observers.coordination(),
                 probe,
@@ -229,16 +230,14 @@ final class PeerFactory {
   }
 
   private HandlerRunner runner(WorkerConfig work, PeerObservers observers) {
-    RunnerConfig usual = RunnerConfig.defaults();
+
     return new HandlerRunner(
         catalog,
         work.concurrency(),
-        new RunnerConfig(
-            Math.toIntExact(worker.resultSizeMax().toBytes()),
-            usual.stopGrace(),
-            usual.progressInterval(),
-            usual.abandonedMax()),
-        worker.availability(() -> probe.sample().cpuOfOthers()),
+        RunnerConfig.of(Math.toIntExact(worker.resultSizeMax().toBytes())),
+        work.concurrency().isEmpty()
+            ? Availability.ALWAYS
+            : worker.availability(() -> probe.sample().cpuOfOthers()),
         observers.tracing());
   }
 

@@ -4,7 +4,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The peer cannot start with these settings or on this machine. The message says what to do. */
 public final class StartupException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
 
   StartupException(String message) {
     super(message);

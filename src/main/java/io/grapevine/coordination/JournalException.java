@@ -1,10 +1,7 @@
 package io.grapevine.coordination;
 
-import java.io.Serial;
-
 /** The journal cannot store something now: the disk is full, or the database cannot be reached. */
 public final class JournalException extends RuntimeException {
-  @Serial private static final long serialVersionUID = 1L;
 
   /** With a sentence for people that says what to do. */
   public JournalException(String message, Throwable cause) {

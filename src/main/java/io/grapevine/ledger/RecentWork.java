@@ -2,10 +2,10 @@ package io.grapevine.ledger;
 
 import io.grapevine.job.Receipt;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.BoundedMap;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 
@@ -16,11 +16,11 @@ import java.util.SequencedMap;
  */
 public final class RecentWork {
   private final Duration halfLife;
-  private final int workersMax;
+
   private final InstantSource clock;
   private final PeerId self;
-  private final SequencedMap<PeerId, Sum> own = new LinkedHashMap<>();
-  private final SequencedMap<PeerId, Sum> others = new LinkedHashMap<>();
+  private final SequencedMap<PeerId, Sum> own;
+  private final SequencedMap<PeerId, Sum> others;
 
   /** A sum at a time. */
   private record Sum(double nanos, Instant at) {
@@ -34,7 +34,8 @@ public final class RecentWork {
   public RecentWork(PeerId self, Duration halfLife, int workersMax, InstantSource clock) {
     this.self = self;
     this.halfLife = halfLife;
-    this.workersMax = workersMax;
+    this.own = new BoundedMap<>(workersMax);
+    this.others = new BoundedMap<>(workersMax);
     this.clock = clock;
   }
 
@@ -51,9 +52,6 @@ public final class RecentWork {
   private void add(SequencedMap<PeerId, Sum> sums, Receipt receipt, Instant at) {
     double before = nanos(sums, receipt.worker(), at);
     sums.putLast(receipt.worker(), new Sum(before + receipt.usage().runTime().toNanos(), at));
-    if (sums.size() > workersMax) {
-      sums.pollFirstEntry();
-    }
   }
 
   /** Recent run time of a worker. Cheap, and safe for use by many threads. */

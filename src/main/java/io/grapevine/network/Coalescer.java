@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Coalesces items under load. A single item is sent at once; items that arrive during a send, or
- * soon after a busy one, go out together.
+ * soon after one, go out together.
  */
 final class Coalescer<T> {
   /** Most items of a batch. A full batch does not wait for the interval. */
@@ -25,21 +25,19 @@ final class Coalescer<T> {
 
   private final Executor threads;
   private final long intervalNanos;
-  private final int busySize;
+
   private final Consumer<List<T>> send;
   private final ArrayDeque<T> waiting = new ArrayDeque<>();
   private boolean running;
-  private long sentAt;
-  private int sentSize;
+  private long dueAt = System.nanoTime();
 
   /**
-   * @param interval shortest time between a busy batch and the next one, unless that is full
-   * @param busySize items from which a batch counts as busy
+   * @param interval shortest time between a batch and the next one, unless that is full
    */
-  Coalescer(Executor threads, Duration interval, int busySize, Consumer<List<T>> send) {
+  Coalescer(Executor threads, Duration interval, Consumer<List<T>> send) {
     this.threads = threads;
     this.intervalNanos = interval.toNanos();
-    this.busySize = busySize;
+
     this.send = send;
   }
 
@@ -75,23 +73,20 @@ final class Coalescer<T> {
         LOG.warn("{} messages could not be published", batch.size(), failure);
       }
       synchronized (this) {
-        sentAt = System.nanoTime();
-        sentSize = batch.size();
+        dueAt = System.nanoTime() + intervalNanos;
       }
     }
   }
 
   /** The next batch; empty if no item waits, which ends the run. */
   private synchronized List<T> next() {
-    long left = sentSize < busySize ? 0 : sentAt + intervalNanos - System.nanoTime();
-    while (left > 0 && !waiting.isEmpty() && waiting.size() < BATCH_MAX) {
+    while (dueAt - System.nanoTime() > 0 && !waiting.isEmpty() && waiting.size() < BATCH_MAX) {
       try {
-        TimeUnit.NANOSECONDS.timedWait(this, left);
+        TimeUnit.NANOSECONDS.timedWait(this, dueAt - System.nanoTime());
       } catch (InterruptedException closing) {
         Thread.currentThread().interrupt();
         break;
       }
-      left = sentAt + intervalNanos - System.nanoTime();
     }
     List<T> batch = new ArrayList<>(Math.min(waiting.size(), BATCH_MAX));
     while (!waiting.isEmpty() && batch.size() < BATCH_MAX) {

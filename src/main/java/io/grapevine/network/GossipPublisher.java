@@ -36,9 +36,9 @@ final class GossipPublisher {
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("grapevine-gossip-", 0).factory());
 
   private final Coalescer<Outcome> outcomes =
-      new Coalescer<>(threads, OUTCOME_INTERVAL, 1, this::publishOutcomes);
+      new Coalescer<>(threads, OUTCOME_INTERVAL, this::publishOutcomes);
   private final Coalescer<Announcement> announcements =
-      new Coalescer<>(threads, Duration.ZERO, 1, this::publishAnnouncements);
+      new Coalescer<>(threads, Duration.ZERO, this::publishAnnouncements);
 
   GossipPublisher(NetworkContext context, Set<WorkType> ownTypes) {
     this.context = context;

@@ -8,7 +8,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.libp2p.pubsub.TopicReader;
+import io.grapevine.libp2p.pubsub.GossipService;
 import io.grapevine.network.wire.AnnouncementCodec;
 import io.grapevine.network.wire.OfferCodec;
 import io.grapevine.network.wire.OutcomeCodec;
@@ -29,21 +29,22 @@ final class GossipSubscriber {
 
   /** Joins the topics of these work types, of outcomes and of announcements. */
   void start(Set<WorkType> workTypes) {
+    GossipService gossip = context.network().gossip();
     for (WorkType type : workTypes) {
-      subscribe(
+      gossip.subscribe(
           Topics.offers(type),
           (author, message) -> {
             Offer offer = offer(type, author, message);
             return () -> context.events().offerHeard(offer);
           });
     }
-    subscribe(
+    gossip.subscribe(
         Topics.OUTCOMES,
         (_, message) -> {
           OutcomeEnvelope outcomes = OutcomeCodec.open(message);
           return () -> context.events().outcomesHeard(outcomes);
         });
-    subscribe(
+    gossip.subscribe(
         Topics.PEERS,
         (author, message) -> {
           AnnouncementCodec.Decoded decoded = AnnouncementCodec.decode(message, author);
@@ -63,22 +64,6 @@ final class GossipSubscriber {
               .collect(Collectors.toSet());
       context.network().discovery().ifPresent(discovery -> discovery.announced(signed, topics));
     }
-  }
-
-  private void subscribe(String topic, TopicReader reader) {
-    context
-        .network()
-        .gossip()
-        .subscribe(
-            topic,
-            (author, message) -> {
-              try {
-                return reader.read(author, message);
-              } catch (MalformedException malformed) {
-                context.observer().gossipRejected(topic);
-                throw malformed;
-              }
-            });
   }
 
   private Offer offer(WorkType type, PeerId author, byte[] message) throws MalformedException {

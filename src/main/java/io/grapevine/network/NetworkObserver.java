@@ -14,9 +14,6 @@ public interface NetworkObserver extends HostObserver, PubSubObserver {
   /** A malformed message ended a stream of this protocol. */
   default void streamMalformed(String protocol) {}
 
-  /** A malformed message in gossip was rejected. */
-  default void gossipRejected(String topic) {}
-
   /** Outcomes were read from the ledger of another peer, known ones included. */
   default void outcomesFetched(int outcomes) {}
 

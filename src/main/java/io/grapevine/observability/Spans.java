@@ -77,7 +77,6 @@ public final class Spans {
 
   /** The reason in a span, without a stack. */
   private static final class Unsuccessful extends RuntimeException {
-    private static final long serialVersionUID = 1L;
 
     Unsuccessful(String why) {
       super(why, null, false, false);

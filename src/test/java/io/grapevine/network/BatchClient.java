@@ -15,11 +15,10 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
+import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.runner.HandlerCatalog;
-import io.grapevine.work.runner.HandlerRunner;
-import io.grapevine.work.runner.RunnerConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -43,10 +42,7 @@ record BatchClient(TestPeer requester) {
     HandlerCatalog catalog = new HandlerCatalog(List.of(handler));
     return TestPeer.of(
         Networks.OWN,
-        setup ->
-            setup.worker(
-                Settings.worker(types).config(),
-                new HandlerRunner(catalog, types, RunnerConfig.defaults())));
+        setup -> setup.worker(Settings.worker(types).config(), Runners.of(catalog, types)));
   }
 
   JobId submit(int count, Delivery delivery, IntFunction<String> item) {

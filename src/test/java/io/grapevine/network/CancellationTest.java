@@ -16,13 +16,12 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
+import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
-import io.grapevine.work.runner.HandlerRunner;
-import io.grapevine.work.runner.RunnerConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -63,10 +62,7 @@ class CancellationTest {
     worker =
         TestPeer.of(
             Networks.OWN,
-            setup ->
-                setup.worker(
-                    Settings.worker(types).config(),
-                    new HandlerRunner(catalog, types, RunnerConfig.defaults())));
+            setup -> setup.worker(Settings.worker(types).config(), Runners.of(catalog, types)));
     requester.connect(worker);
     await().atMost(PATIENCE).until(() -> !requester.coordination.network().connections().isEmpty());
   }

@@ -30,7 +30,7 @@ class CoalescerTest {
 
   @Test
   void singleItemIsSentImmediately() throws InterruptedException {
-    Coalescer<Integer> coalescer = new Coalescer<>(threads, LONG, 1, sent::add);
+    Coalescer<Integer> coalescer = new Coalescer<>(threads, LONG, sent::add);
     assertThat(coalescer.add(1)).isTrue();
     assertThat(sent.poll(10, TimeUnit.SECONDS)).containsExactly(1);
   }
@@ -43,7 +43,6 @@ class CoalescerTest {
         new Coalescer<>(
             threads,
             Duration.ZERO,
-            1,
             batch -> {
               sent.add(batch);
               sending.countDown();
@@ -58,8 +57,8 @@ class CoalescerTest {
   }
 
   @Test
-  void itemsAfterABusyBatchWaitUntilTheNextIsFull() throws InterruptedException {
-    Coalescer<Integer> coalescer = new Coalescer<>(threads, LONG, 1, sent::add);
+  void itemsAfterABatchWaitUntilTheNextIsFull() throws InterruptedException {
+    Coalescer<Integer> coalescer = new Coalescer<>(threads, LONG, sent::add);
     coalescer.add(0);
     assertThat(sent.poll(10, TimeUnit.SECONDS)).containsExactly(0);
     List<Integer> crowd = IntStream.rangeClosed(1, Coalescer.BATCH_MAX).boxed().toList();
@@ -68,8 +67,8 @@ class CoalescerTest {
   }
 
   @Test
-  void itemAfterABusyBatchIsSentAfterTheInterval() throws InterruptedException {
-    Coalescer<Integer> coalescer = new Coalescer<>(threads, Duration.ofMillis(20), 1, sent::add);
+  void itemAfterABatchIsSentAfterTheInterval() throws InterruptedException {
+    Coalescer<Integer> coalescer = new Coalescer<>(threads, Duration.ofMillis(20), sent::add);
     coalescer.add(0);
     assertThat(sent.poll(10, TimeUnit.SECONDS)).containsExactly(0);
     coalescer.add(1);
@@ -77,27 +76,10 @@ class CoalescerTest {
   }
 
   @Test
-  void itemsAfterASmallBatchDoNotWait() throws InterruptedException {
-    Coalescer<Integer> coalescer = new Coalescer<>(threads, LONG, 2, sent::add);
-    for (int alone = 0; alone < 10; alone++) {
-      coalescer.add(alone);
-      assertThat(sent.poll(10, TimeUnit.SECONDS)).containsExactly(alone);
-    }
-    List<Integer> crowd = IntStream.range(0, 2 * Coalescer.BATCH_MAX).boxed().toList();
-    crowd.forEach(coalescer::add);
-    int before = 0;
-    while (before < Coalescer.BATCH_MAX) {
-      List<Integer> batch = sent.poll(10, TimeUnit.SECONDS);
-      assertThat(batch).isNotNull();
-      before += batch == null ? 0 : batch.size();
-    }
-  }
-
-  @Test
   void queueHasALimit() {
     CountDownLatch never = new CountDownLatch(1);
     Coalescer<Integer> coalescer =
-        new Coalescer<>(threads, Duration.ZERO, 1, _ -> awaitQuietly(never));
+        new Coalescer<>(threads, Duration.ZERO, _ -> awaitQuietly(never));
     int taken = 0;
     while (taken <= 2 * Coalescer.WAITING_MAX && coalescer.add(taken)) {
       taken++;
@@ -108,8 +90,7 @@ class CoalescerTest {
 
   @Test
   void itemsOfManyThreadsAreSentOnce() throws InterruptedException {
-    Coalescer<Integer> coalescer =
-        new Coalescer<>(threads, Duration.ofNanos(100_000), 1, sent::add);
+    Coalescer<Integer> coalescer = new Coalescer<>(threads, Duration.ofNanos(100_000), sent::add);
     for (int i = 0; i < 8; i++) {
       int from = i * 100;
       threads.execute(() -> IntStream.range(from, from + 100).forEach(coalescer::add));
@@ -126,7 +107,7 @@ class CoalescerTest {
   @Test
   void itemsAreRefusedAfterTheThreadsHaveEnded() {
     threads.shutdown();
-    assertThat(new Coalescer<Integer>(threads, LONG, 1, sent::add).add(1)).isFalse();
+    assertThat(new Coalescer<Integer>(threads, LONG, sent::add).add(1)).isFalse();
   }
 
   private static void awaitQuietly(CountDownLatch latch) {

@@ -19,14 +19,13 @@ import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
-import io.grapevine.work.runner.HandlerRunner;
-import io.grapevine.work.runner.RunnerConfig;
 import io.grapevine.work.web.CrawlPlan;
 import io.grapevine.work.web.Scope;
 import java.io.IOException;
@@ -140,10 +139,7 @@ class CrawlTest {
       workers.add(
           TestPeer.of(
               Networks.OWN,
-              setup ->
-                  setup.worker(
-                      Settings.worker(types).config(),
-                      new HandlerRunner(catalog, types, RunnerConfig.defaults()))));
+              setup -> setup.worker(Settings.worker(types).config(), Runners.of(catalog, types))));
     }
   }
 

@@ -13,6 +13,7 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
+import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
@@ -20,7 +21,6 @@ import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
-import io.grapevine.work.runner.RunnerConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -131,7 +131,7 @@ class GrowingBatchTest {
   private static List<String> lines(BatchPlan plan, JobStatus expected) throws Exception {
     HandlerCatalog catalog = new HandlerCatalog(List.of(new Tree(plan)));
     Map<WorkType, Integer> slots = Map.of(TYPE, 2);
-    HandlerRunner runner = new HandlerRunner(catalog, slots, RunnerConfig.defaults());
+    HandlerRunner runner = Runners.of(catalog, slots);
     try (TestPeer peer =
         TestPeer.of(
             Networks.OWN,

@@ -13,6 +13,7 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
+import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
@@ -20,7 +21,6 @@ import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
-import io.grapevine.work.runner.RunnerConfig;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -69,9 +69,7 @@ class LiveJobTest {
   private TestPeer worker(Script script) throws IOException {
     SortedMap<WorkType, Integer> types = new TreeMap<>();
     types.put(TYPE, 2);
-    HandlerRunner runner =
-        new HandlerRunner(
-            new HandlerCatalog(List.of(new Talker(script))), types, RunnerConfig.defaults());
+    HandlerRunner runner = Runners.of(new HandlerCatalog(List.of(new Talker(script))), types);
     TestPeer worker =
         TestPeer.of(Networks.OWN, setup -> setup.worker(Settings.worker(types).config(), runner));
     peers.add(worker);

@@ -14,14 +14,13 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.fuzz.Records;
+import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
-import io.grapevine.work.runner.HandlerRunner;
-import io.grapevine.work.runner.RunnerConfig;
 import io.grapevine.work.web.AllowedTarget;
 import io.grapevine.work.web.NameResolver;
 import io.grapevine.work.web.ScrapeConfig;
@@ -127,10 +126,7 @@ class RetryTest {
     TestPeer worker =
         TestPeer.of(
             Networks.OWN,
-            setup ->
-                setup.worker(
-                    Settings.worker(types).config(),
-                    new HandlerRunner(catalog, types, RunnerConfig.defaults())));
+            setup -> setup.worker(Settings.worker(types).config(), Runners.of(catalog, types)));
     workers.add(worker);
     requester.connect(worker);
   }

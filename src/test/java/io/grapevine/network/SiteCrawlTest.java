@@ -14,11 +14,10 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.SharedPace;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.fuzz.Records;
+import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.http.RawServer;
 import io.grapevine.work.runner.HandlerCatalog;
-import io.grapevine.work.runner.HandlerRunner;
-import io.grapevine.work.runner.RunnerConfig;
 import io.grapevine.work.web.AllowedTarget;
 import io.grapevine.work.web.CrawlPlan;
 import io.grapevine.work.web.NameResolver;
@@ -167,9 +166,7 @@ class SiteCrawlTest {
         setup ->
             setup
                 .catalog(catalog)
-                .worker(
-                    Settings.worker(types).config(),
-                    new HandlerRunner(catalog, types, RunnerConfig.defaults())));
+                .worker(Settings.worker(types).config(), Runners.of(catalog, types)));
   }
 
   private static JobId submit(TestPeer peer, Content pages) {

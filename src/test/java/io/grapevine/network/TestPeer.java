@@ -20,12 +20,17 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pubsub.GossipService;
+import io.grapevine.libp2p.pubsub.TopicReader;
+import io.grapevine.libp2p.pubsub.TopicSnapshot;
 import io.grapevine.testing.PeerComponentsBuilder;
 import io.grapevine.testing.Settings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +53,8 @@ final class TestPeer implements AutoCloseable {
   private TestPeer(Networks networks, UnaryOperator<PeerComponentsBuilder> change)
       throws IOException {
     network = networks.start();
-    exchange = new Libp2pJobNetwork(network, Networks.CONFIG, new Complaints(), JobTracing.NONE);
+    PeerNetwork watched = new PeerNetwork(network.host(), new WatchedGossip(), network.discovery());
+    exchange = new Libp2pJobNetwork(watched, Networks.CONFIG, new Complaints(), JobTracing.NONE);
     PeerComponentsBuilder setup =
         new PeerComponentsBuilder(exchange, new InMemoryJobJournal(), new EmptyCatalog());
     coordination =
@@ -161,11 +167,6 @@ final class TestPeer implements AutoCloseable {
     }
 
     @Override
-    public void gossipRejected(String topic) {
-      complaints.add(topic);
-    }
-
-    @Override
     public void peerDialled(boolean reached) {
       if (!reached) {
         unreached.add(System.nanoTime());
@@ -182,6 +183,45 @@ final class TestPeer implements AutoCloseable {
     @Override
     public List<PayloadError> check(WorkType type, Content payload) {
       return List.of();
+    }
+  }
+
+  /** Notes the topics on which a message was rejected. */
+  private final class WatchedGossip implements GossipService {
+    @Override
+    public void subscribe(String topic, TopicReader reader) {
+      network
+          .gossip()
+          .subscribe(
+              topic,
+              (author, message) -> {
+                try {
+                  return reader.read(author, message);
+                } catch (MalformedException rejected) {
+                  complaints.add(topic);
+                  throw rejected;
+                }
+              });
+    }
+
+    @Override
+    public int publish(String topic, byte[] message) {
+      return network.gossip().publish(topic, message);
+    }
+
+    @Override
+    public Set<PeerId> subscribers(String topic) {
+      return network.gossip().subscribers(topic);
+    }
+
+    @Override
+    public List<TopicSnapshot> topics() {
+      return network.gossip().topics();
+    }
+
+    @Override
+    public void close() {
+      network.gossip().close();
     }
   }
 }

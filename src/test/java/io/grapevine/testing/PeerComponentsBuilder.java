@@ -12,6 +12,7 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.peer.PeerComponents;
+import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.worker.WorkerConfig;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ public final class PeerComponentsBuilder {
   private WorkCatalog catalog;
   private JobJournal journal;
   private WorkerConfig worker = Settings.worker(Map.of()).config();
-  private JobRunner runner = PeerComponents.IDLE;
+  private JobRunner runner = Runners.of(new HandlerCatalog(List.of()), Map.of());
   private CoordinationConfig bounds = Settings.coordination();
   private final List<CoordinationListener> listeners = new ArrayList<>();
   private LoadProbe probe = new MachineLoad();

@@ -5,15 +5,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The finished shares of a batch, in the order in which they ended. Safe for use by many threads.
  */
 public final class FinishedShares {
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
   private final List<JobId> shares = new ArrayList<>();
   private int reordered;
   private boolean complete;
@@ -23,56 +20,31 @@ public final class FinishedShares {
    *
    * @param again whether it was known before, and perhaps read in another order
    */
-  public void add(JobId share, boolean again) {
-    lock.lock();
-    try {
-      shares.add(share);
-      reordered = again ? shares.size() : reordered;
-      changed.signalAll();
-    } finally {
-      lock.unlock();
-    }
+  public synchronized void add(JobId share, boolean again) {
+    shares.add(share);
+    reordered = again ? shares.size() : reordered;
+    notifyAll();
   }
 
   /** No more shares will finish. */
-  public void complete() {
-    lock.lock();
-    try {
-      complete = true;
-      changed.signalAll();
-    } finally {
-      lock.unlock();
-    }
+  public synchronized void complete() {
+    complete = true;
+    notifyAll();
   }
 
   /** Whether no more shares will finish. */
-  public boolean isComplete() {
-    lock.lock();
-    try {
-      return complete;
-    } finally {
-      lock.unlock();
-    }
+  public synchronized boolean isComplete() {
+    return complete;
   }
 
   /** How many shares, from the first, may have had another order for earlier readers. */
-  int reordered() {
-    lock.lock();
-    try {
-      return reordered;
-    } finally {
-      lock.unlock();
-    }
+  synchronized int reordered() {
+    return reordered;
   }
 
   /** How many shares have finished. */
-  public int count() {
-    lock.lock();
-    try {
-      return shares.size();
-    } finally {
-      lock.unlock();
-    }
+  public synchronized int count() {
+    return shares.size();
   }
 
   /**
@@ -80,16 +52,11 @@ public final class FinishedShares {
    *
    * @throws InterruptedException if the caller is interrupted
    */
-  public Optional<JobId> await(int place, Duration limit) throws InterruptedException {
-    long left = limit.toNanos();
-    lock.lockInterruptibly();
-    try {
-      while (shares.size() <= place && !complete && left > 0) {
-        left = changed.awaitNanos(left);
-      }
-      return place < shares.size() ? Optional.of(shares.get(place)) : Optional.empty();
-    } finally {
-      lock.unlock();
+  public synchronized Optional<JobId> await(int place, Duration limit) throws InterruptedException {
+    long end = System.nanoTime() + limit.toNanos();
+    while (shares.size() <= place && !complete && end - System.nanoTime() > 0) {
+      TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
     }
+    return place < shares.size() ? Optional.of(shares.get(place)) : Optional.empty();
   }
 }

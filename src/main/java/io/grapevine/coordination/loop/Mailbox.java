@@ -23,7 +23,7 @@ final class Mailbox {
   private final Map<EventPriority, Queue<Runnable>> lanes = new EnumMap<>(EventPriority.class);
   private final int capacity;
   private long taken;
-  private boolean closed;
+  private volatile boolean closed;
 
   /**
    * @param capacity most entries of each bounded priority
@@ -94,12 +94,7 @@ final class Mailbox {
   }
 
   boolean isClosed() {
-    lock.lock();
-    try {
-      return closed;
-    } finally {
-      lock.unlock();
-    }
+    return closed;
   }
 
   private @Nullable Runnable poll() {

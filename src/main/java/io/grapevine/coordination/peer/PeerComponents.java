@@ -11,12 +11,8 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.journal.LiveJobJournal;
-import io.grapevine.job.Failure;
-import io.grapevine.job.FailureCode;
 import io.grapevine.ledger.OutcomeLedger;
-import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerConfig;
-import io.grapevine.worker.WorkerEffect.StartRun;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
@@ -54,27 +50,10 @@ public record PeerComponents(
     String version,
     PeerNames names,
     ResultStore results) {
-  /** The runner of a peer without work types. */
-  public static final JobRunner IDLE = new IdleRunner();
 
   /** Adds a place for live jobs, which no journal keeps. */
   public PeerComponents {
     journal = new LiveJobJournal(journal);
     listeners = List.copyOf(listeners);
-  }
-
-  private static final class IdleRunner implements JobRunner {
-    @Override
-    public void start(StartRun run, RunListener listener) {
-      listener.failed(
-          run.assignment(),
-          Failure.transientFailure(FailureCode.WORK_FAILED, "No work is done here."));
-    }
-
-    @Override
-    public void stop(Assignment assignment) {}
-
-    @Override
-    public void close() {}
   }
 }

@@ -155,7 +155,7 @@ public record JobView(
       double score,
       BidVerdict verdict,
       int freeSlots,
-      LoadView load) {
+      Load load) {
 
     static Stream<BidView> of(Job.Attempt attempt, PeerNames names) {
       return attempt.bids().stream()
@@ -168,7 +168,7 @@ public record JobView(
                       bid.expectedIn() == null ? 0 : bid.expectedIn().toMillis() / 1e3,
                       BidVerdict.of(attempt, bid),
                       bid.free(),
-                      LoadView.of(bid.load())));
+                      bid.load()));
     }
   }
 
@@ -213,16 +213,6 @@ public record JobView(
       return failure == null
           ? null
           : new FailureView(failure.code(), failure.detail(), failure.retryable());
-    }
-  }
-
-  public record LoadView(int running, int reserved, int slots, double cpu, double memory) {
-    static LoadView of(Load load) {
-      return new LoadView(load.running(), load.reserved(), load.slots(), load.cpu(), load.memory());
-    }
-
-    static @Nullable LoadView ofNullable(@Nullable Load load) {
-      return load == null ? null : of(load);
     }
   }
 }

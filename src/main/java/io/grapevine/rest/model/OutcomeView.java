@@ -26,7 +26,7 @@ public record OutcomeView(
     int attempts,
     @Nullable FailureView failure,
     @Nullable String resultDigest,
-    @Nullable UsageView usage,
+    @Nullable Usage usage,
     long envelope,
     int place) {
 
@@ -47,14 +47,8 @@ public record OutcomeView(
         outcome.attempts(),
         FailureView.of(outcome.failure()),
         receipt == null ? null : receipt.result().hex(),
-        receipt == null ? null : UsageView.of(receipt.usage()),
+        receipt == null ? null : receipt.usage(),
         entry.envelope(),
         entry.place());
-  }
-
-  public record UsageView(String runTime, long payloadSize, long resultSize) {
-    static UsageView of(Usage usage) {
-      return new UsageView(usage.runTime().toString(), usage.payloadSize(), usage.resultSize());
-    }
   }
 }

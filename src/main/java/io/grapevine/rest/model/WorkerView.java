@@ -3,8 +3,8 @@ package io.grapevine.rest.model;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Announcement;
+import io.grapevine.job.Load;
 import io.grapevine.job.WorkType;
-import io.grapevine.rest.model.JobView.LoadView;
 import io.grapevine.work.models.Model;
 import java.time.Instant;
 import java.util.List;
@@ -16,7 +16,7 @@ public record WorkerView(
     @Nullable String name,
     List<String> workTypes,
     List<String> models,
-    @Nullable LoadView load,
+    @Nullable Load load,
     Instant lastSeen,
     String version,
     boolean self) {
@@ -28,7 +28,7 @@ public record WorkerView(
         Views.name(names, said.peer()),
         said.workTypes().stream().map(WorkType::name).toList(),
         Model.allOf(said).stream().map(Model::name).toList(),
-        LoadView.ofNullable(said.load()),
+        said.load(),
         known.lastSeen(),
         said.version(),
         known.self());

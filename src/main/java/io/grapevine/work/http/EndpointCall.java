@@ -1,6 +1,7 @@
 package io.grapevine.work.http;
 
 import io.grapevine.job.Content;
+import io.grapevine.limits.Backoff;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import java.io.IOException;
@@ -21,8 +22,8 @@ import tools.jackson.databind.json.JsonMapper;
  * {@code DELETE}. For one thread.
  */
 final class EndpointCall {
-  private static final Duration PAUSE_MIN = Duration.ofMillis(100);
-  private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
+  private static final Backoff FIRST_PAUSE =
+      new Backoff(Duration.ofMillis(100), Duration.ofSeconds(1));
 
   /** Shorter than the time in which an interrupted handler must return. */
   private static final Duration DELETE_LIMIT = Duration.ofSeconds(2);
@@ -35,7 +36,7 @@ final class EndpointCall {
   private final HttpEndpoint endpoint;
   private final BoundedHttpClient client;
   private final JobContext job;
-  private Duration pause = PAUSE_MIN;
+  private Backoff pause = FIRST_PAUSE;
 
   /** Where the accepted job is polled; null when there is none. */
   private @Nullable HttpUrl accepted;
@@ -121,9 +122,8 @@ final class EndpointCall {
   }
 
   private Duration pause() {
-    Duration taken = pause;
-    Duration twice = pause.multipliedBy(2);
-    pause = twice.compareTo(PAUSE_MAX) < 0 ? twice : PAUSE_MAX;
+    Duration taken = pause.delay();
+    pause = pause.next();
     return taken;
   }
 

@@ -66,12 +66,6 @@ public final class HandlerRunner implements JobRunner {
   private final AtomicInteger abandoned = new AtomicInteger();
   private volatile boolean closed;
 
-  /** Available at any time, and without traces. */
-  public HandlerRunner(
-      HandlerCatalog catalog, Map<WorkType, Integer> concurrency, RunnerConfig config) {
-    this(catalog, concurrency, config, Availability.ALWAYS, JobTracing.NONE);
-  }
-
   /**
    * @param concurrency the enabled types, each with a handler, and the number of runs at once
    */

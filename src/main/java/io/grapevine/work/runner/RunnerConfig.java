@@ -14,8 +14,8 @@ import java.time.Duration;
 public record RunnerConfig(
     int resultSizeMax, Duration stopGrace, Duration progressInterval, int abandonedMax) {
 
-  /** 8 MiB of result, 5 s of grace, progress 4 times a second, 16 abandoned threads. */
-  public static RunnerConfig defaults() {
-    return new RunnerConfig(8 << 20, Duration.ofSeconds(5), Duration.ofMillis(250), 16);
+  /** 5 s of grace, progress 4 times a second, 16 abandoned threads. */
+  public static RunnerConfig of(int resultSizeMax) {
+    return new RunnerConfig(resultSizeMax, Duration.ofSeconds(5), Duration.ofMillis(250), 16);
   }
 }

@@ -10,10 +10,10 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WorkType;
+import io.grapevine.testing.Runners;
 import io.grapevine.work.Runs;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
-import io.grapevine.work.runner.RunnerConfig;
 import io.grapevine.worker.WorkerEffect.StartRun;
 import java.time.Duration;
 import java.util.List;
@@ -28,8 +28,7 @@ class EchoHandlerTest {
   private static final WorkType ECHO = new WorkType("echo");
 
   private final HandlerCatalog catalog = new HandlerCatalog(List.of(new EchoHandler(8)));
-  private final HandlerRunner runner =
-      new HandlerRunner(catalog, Map.of(ECHO, 8), RunnerConfig.defaults());
+  private final HandlerRunner runner = Runners.of(catalog, Map.of(ECHO, 8));
   private final Runs heard = new Runs();
 
   @AfterEach

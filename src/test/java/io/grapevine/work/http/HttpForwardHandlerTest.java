@@ -10,13 +10,13 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.WorkType;
+import io.grapevine.testing.Runners;
 import io.grapevine.work.Runs;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
-import io.grapevine.work.runner.RunnerConfig;
 import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -230,8 +230,7 @@ class HttpForwardHandlerTest {
       HttpForwardHandler handler = handler(raw.url("/"));
       Runs heard = new Runs();
       try (HandlerRunner runner =
-          new HandlerRunner(
-              new HandlerCatalog(List.of(handler)), Map.of(TYPE, 1), RunnerConfig.defaults())) {
+          Runners.of(new HandlerCatalog(List.of(handler)), Map.of(TYPE, 1))) {
         runner.start(
             new StartRun(Runs.assignment(1), TYPE, Runs.json("1"), Duration.ofMinutes(1), null),
             heard);

@@ -7,10 +7,10 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.Progress;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.DocumentedCode;
+import io.grapevine.testing.Runners;
 import io.grapevine.work.Runs;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
-import io.grapevine.work.runner.RunnerConfig;
 import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -52,12 +52,11 @@ class PythonExampleTest {
     BufferedReader printed = server.inputReader();
     client = new BoundedHttpClient(SSLContext.getDefault(), Duration.ofSeconds(5), 8);
     runner =
-        new HandlerRunner(
+        Runners.of(
             new HandlerCatalog(
                 List.of(
                     handler(WORD_COUNT, printed.readLine()), handler(PRINT, printed.readLine()))),
-            Map.of(WORD_COUNT, 4, PRINT, 4),
-            RunnerConfig.defaults());
+            Map.of(WORD_COUNT, 4, PRINT, 4));
   }
 
   static boolean hasPython() throws InterruptedException {

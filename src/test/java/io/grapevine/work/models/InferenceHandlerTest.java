@@ -11,6 +11,7 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
+import io.grapevine.testing.Runners;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.Runs;
 import io.grapevine.work.TestContext;
@@ -20,7 +21,6 @@ import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
-import io.grapevine.work.runner.RunnerConfig;
 import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
@@ -333,10 +333,7 @@ class InferenceHandlerTest {
     InferenceHandler handler = handler(server);
     Runs heard = new Runs();
     try (HandlerRunner runner =
-        new HandlerRunner(
-            new HandlerCatalog(List.of(handler)),
-            Map.of(InferenceHandler.TYPE, 1),
-            RunnerConfig.defaults())) {
+        Runners.of(new HandlerCatalog(List.of(handler)), Map.of(InferenceHandler.TYPE, 1))) {
       runner.start(
           new StartRun(
               Runs.assignment(1),

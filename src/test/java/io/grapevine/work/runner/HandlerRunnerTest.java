@@ -14,6 +14,7 @@ import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
+import io.grapevine.testing.Runners;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.Runs;
 import io.grapevine.work.WorkException;
@@ -66,7 +67,7 @@ class HandlerRunnerTest {
 
   private HandlerRunner runner(TestHandler handler, Duration progressInterval) {
     HandlerRunner runner =
-        new HandlerRunner(
+        Runners.of(
             new HandlerCatalog(List.of(handler)),
             Map.of(TestHandler.TYPE, 2),
             new RunnerConfig(RESULT_SIZE_MAX, GRACE, progressInterval, 2));
@@ -545,7 +546,7 @@ class HandlerRunnerTest {
         new HandlerRunner(
             new HandlerCatalog(List.of(TestHandler.of(_ -> WorkResult.json(1)))),
             Map.of(TestHandler.TYPE, 2),
-            RunnerConfig.defaults(),
+            RunnerConfig.of(8 << 20),
             new Availability(later, false, Clock.systemUTC(), () -> 0),
             JobTracing.NONE);
     made.set(runner);

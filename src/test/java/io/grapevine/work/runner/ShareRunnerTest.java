@@ -11,6 +11,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.testing.Runners;
 import io.grapevine.work.Runs;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
@@ -61,7 +62,7 @@ class ShareRunnerTest {
 
   private HandlerRunner start(Assignment share, TestHandler handler, Content payload) {
     HandlerRunner runner =
-        new HandlerRunner(
+        Runners.of(
             new HandlerCatalog(List.of(handler)),
             Map.of(TestHandler.TYPE, 2),
             new RunnerConfig(RESULT_SIZE_MAX, Duration.ofSeconds(2), Duration.ofNanos(1), 2));

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.testing.Runners;
 import io.grapevine.work.Runs;
 import io.grapevine.work.http.RawServer;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
-import io.grapevine.work.runner.RunnerConfig;
 import io.grapevine.worker.WorkerEffect.StartRun;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -232,8 +232,7 @@ class WebScrapeHandlerTest extends ScrapeFixture {
             });
     Runs heard = new Runs();
     try (HandlerRunner runner =
-        new HandlerRunner(
-            new HandlerCatalog(List.of(handler())), Map.of(TYPE, 1), RunnerConfig.defaults())) {
+        Runners.of(new HandlerCatalog(List.of(handler())), Map.of(TYPE, 1))) {
       runner.start(
           new StartRun(
               Runs.assignment(1), TYPE, Runs.json(payload(server.url("/"))), FETCH_TIMEOUT, null),
