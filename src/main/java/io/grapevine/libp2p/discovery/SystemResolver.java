@@ -2,16 +2,14 @@ package io.grapevine.libp2p.discovery;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Hashtable;
 import java.util.List;
 import javax.naming.Context;
-import javax.naming.NamingEnumeration;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
 import javax.naming.directory.DirContext;
 import javax.naming.directory.InitialDirContext;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves names as the operating system does, and reads TXT records from its name servers. The JDK
@@ -41,7 +39,13 @@ final class SystemResolver implements DnsResolver {
     try {
       DirContext servers = new InitialDirContext(settings);
       try {
-        return read(servers.getAttributes("dns:/" + name, new String[] {TXT}).get(TXT));
+        Attribute records = servers.getAttributes("dns:/" + name, new String[] {TXT}).get(TXT);
+        return records == null
+            ? List.of()
+            : Collections.list(records.getAll()).stream()
+                .limit(BootstrapAddress.RESOLVED_MAX)
+                .map(text -> unquoted(String.valueOf(text)))
+                .toList();
       } finally {
         servers.close();
       }
@@ -51,18 +55,6 @@ final class SystemResolver implements DnsResolver {
       failure.initCause(e);
       throw failure;
     }
-  }
-
-  private static List<String> read(@Nullable Attribute records) throws NamingException {
-    List<String> texts = new ArrayList<>();
-    if (records == null) {
-      return texts;
-    }
-    NamingEnumeration<?> all = records.getAll();
-    while (all.hasMore() && texts.size() < BootstrapAddress.RESOLVED_MAX) {
-      texts.add(unquoted(String.valueOf(all.next())));
-    }
-    return texts;
   }
 
   /** A text with special characters comes in quotes. */

@@ -10,16 +10,16 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionService;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Dials peers. Callers that dial the same peer at the same time share one dial. The addresses of a
@@ -120,9 +120,8 @@ final class Dialer {
     private final Optional<PeerId> peer;
     private final Deadline deadline;
     private final AtomicBoolean decided = new AtomicBoolean();
-    private final BlockingQueue<Result> results = new LinkedBlockingQueue<>();
-
-    private record Result(@Nullable PeerLink link, @Nullable IOException failure) {}
+    private final CompletionService<PeerLink> results =
+        new ExecutorCompletionService<>(Thread.ofVirtual().name("libp2p-dial-address")::start);
 
     Race(Optional<PeerId> peer, Deadline deadline) {
       this.peer = peer;
@@ -142,37 +141,29 @@ final class Dialer {
       try {
         while (!deadline.over() && failed < addresses.size()) {
           if (started < addresses.size()) {
-            start(addresses.get(started++));
+            Multiaddr address = addresses.get(started++);
+            var _ = results.submit(() -> connector.dial(peer, address, deadline, decided));
           }
           boolean more = started < addresses.size();
           long nanos =
               (more ? deadline.atMost(host.times().addressStagger()) : deadline.left()).toNanos();
-          Result result = results.poll(nanos, TimeUnit.NANOSECONDS);
-          if (result != null && result.link != null) {
-            return result.link;
+          Future<PeerLink> ended = results.poll(nanos, TimeUnit.NANOSECONDS);
+          if (ended != null && ended.state() == Future.State.SUCCESS) {
+            return ended.resultNow();
           }
-          if (result != null && result.failure != null) {
+          if (ended != null) {
             failed++;
-            failure = isMismatch(failure) ? failure : result.failure;
+            Throwable cause = ended.exceptionNow();
+            failure =
+                isMismatch(failure)
+                    ? failure
+                    : cause instanceof IOException own ? own : new IOException(cause);
           }
         }
         throw failure;
       } finally {
         decided.set(true);
       }
-    }
-
-    private void start(Multiaddr address) {
-      Thread.ofVirtual()
-          .name("libp2p-dial-address")
-          .start(
-              () -> {
-                try {
-                  results.add(new Result(connector.dial(peer, address, deadline, decided), null));
-                } catch (IOException e) {
-                  results.add(new Result(null, e));
-                }
-              });
     }
 
     /** Another peer that answered is a better reason than an address that did not. */

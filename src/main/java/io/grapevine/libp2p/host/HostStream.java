@@ -11,19 +11,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** A stream with its protocol. */
-final class HostStream implements Stream {
+record HostStream(MuxStream mux, String protocol, InputStream input) implements Stream {
   /** Room for the negotiation of the protocol, which is written first. */
   private static final int AGREEMENT_BYTES = 512;
-
-  private final MuxStream mux;
-  private final String protocol;
-  private final InputStream input;
-
-  HostStream(MuxStream mux, String protocol, InputStream input) {
-    this.mux = mux;
-    this.protocol = protocol;
-    this.input = input;
-  }
 
   @Override
   public PeerId remotePeer() {
@@ -31,18 +21,8 @@ final class HostStream implements Stream {
   }
 
   @Override
-  public String protocol() {
-    return protocol;
-  }
-
-  @Override
   public Optional<PreSharedKey> networkKey() {
     return mux.connection().networkKey();
-  }
-
-  @Override
-  public InputStream input() {
-    return input;
   }
 
   @Override

@@ -41,9 +41,11 @@ public final class KeyFile {
       throw new KeyFileException(
           "The key file %s is not a regular file. Configure the path of a file.".formatted(file));
     }
-    requireOwnerOnly(file);
-    try {
-      return KeyPair.decodePrivateKey(read(file));
+    try (InputStream in = Files.newInputStream(file)) {
+      requireOwnerOnly(file);
+      return KeyPair.decodePrivateKey(in.readNBytes(KeyMessage.MAX_BYTES + 1));
+    } catch (KeyFileException e) {
+      throw e;
     } catch (MalformedException e) {
       throw new KeyFileException(
           ("The key file %s is broken: %s. Restore it from a backup, or move it away and start"
@@ -58,29 +60,16 @@ public final class KeyFile {
     }
   }
 
-  private static byte[] read(Path file) throws IOException {
-    try (InputStream in = Files.newInputStream(file)) {
-      return in.readNBytes(KeyMessage.MAX_BYTES + 1);
-    }
-  }
-
-  private static void requireOwnerOnly(Path file) throws KeyFileException {
+  private static void requireOwnerOnly(Path file) throws IOException {
     if (!SecretFile.isPosix(file)) {
       return;
     }
-    try {
-      Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(file);
-      if (permissions.stream().anyMatch(OTHERS::contains)) {
-        throw new KeyFileException(
-            ("The key file %s has the mode %s, so others than its owner have access to the private"
-                    + " key. Run: chmod 600 %s")
-                .formatted(file, PosixFilePermissions.toString(permissions), file));
-      }
-    } catch (KeyFileException e) {
-      throw e;
-    } catch (IOException e) {
+    Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(file);
+    if (permissions.stream().anyMatch(OTHERS::contains)) {
       throw new KeyFileException(
-          "The mode of the key file %s cannot be read: %s.".formatted(file, reason(e)), e);
+          ("The key file %s has the mode %s, so others than its owner have access to the private"
+                  + " key. Run: chmod 600 %s")
+              .formatted(file, PosixFilePermissions.toString(permissions), file));
     }
   }
 

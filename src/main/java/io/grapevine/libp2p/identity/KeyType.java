@@ -1,6 +1,7 @@
 package io.grapevine.libp2p.identity;
 
 import io.grapevine.libp2p.multiformats.MalformedException;
+import java.util.Arrays;
 
 /** Kinds of keys and their numbers (libp2p specification "Peer Ids and Keys"). */
 public enum KeyType {
@@ -20,11 +21,9 @@ public enum KeyType {
   }
 
   static KeyType ofCode(int code) throws MalformedException {
-    for (KeyType type : values()) {
-      if (type.code == code) {
-        return type;
-      }
-    }
-    throw new MalformedException("key type is unknown: " + code);
+    return Arrays.stream(values())
+        .filter(type -> type.code == code)
+        .findFirst()
+        .orElseThrow(() -> new MalformedException("key type is unknown: " + code));
   }
 }

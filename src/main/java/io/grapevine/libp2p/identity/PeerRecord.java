@@ -98,13 +98,8 @@ public record PeerRecord(PeerId peerId, long sequence, List<Multiaddr> addresses
   private static void addAddress(ProtobufReader reader, List<byte[]> addresses)
       throws MalformedException {
     while (reader.next()) {
-      if (reader.field() != MULTIADDR) {
-        reader.skip();
-        continue;
-      }
-      byte[] encoded = reader.bytes(SignedEnvelope.MAX_BYTES);
-      if (addresses.size() < MAX_ADDRESSES) {
-        addresses.add(encoded);
+      if (reader.field() == MULTIADDR && addresses.size() < MAX_ADDRESSES) {
+        addresses.add(reader.bytes(SignedEnvelope.MAX_BYTES));
       }
     }
   }

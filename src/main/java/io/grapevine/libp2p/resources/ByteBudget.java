@@ -90,11 +90,6 @@ public final class ByteBudget {
     return used.get();
   }
 
-  /** What they may hold together. */
-  public long max() {
-    return max;
-  }
-
   int peers() {
     return peers.size();
   }

@@ -46,18 +46,14 @@ final class UnfinishedJob {
     if (!(history.getFirst() instanceof JobEvent.Submitted first)) {
       throw new DamagedJobException("The history of a job does not begin with its submission");
     }
-    Job job = Job.submitted(first);
-    for (JobEvent event : history.subList(1, history.size())) {
-      if (!event.job().equals(job.id())) {
-        throw new DamagedJobException("The history of a job has an event of job " + event.job());
-      }
-      try {
-        job = job.apply(event);
-      } catch (IllegalStateException | IllegalArgumentException outOfPlace) {
-        throw new DamagedJobException("The history of a job has a gap", outOfPlace);
-      }
+    if (history.stream().anyMatch(event -> !event.job().equals(first.spec().id()))) {
+      throw new DamagedJobException("The history of a job has an event of another job");
     }
-    return job;
+    try {
+      return Job.of(history);
+    } catch (IllegalStateException | IllegalArgumentException outOfPlace) {
+      throw new DamagedJobException("The history of a job has a gap", outOfPlace);
+    }
   }
 
   /** Empty if the history is damaged. */

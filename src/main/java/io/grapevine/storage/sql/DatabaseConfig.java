@@ -22,29 +22,15 @@ public record DatabaseConfig(
     Duration patience,
     int queueMax,
     long queueBytesMax) {
-  private static final int READERS = 4;
-  private static final Duration PATIENCE = Duration.ofSeconds(3);
-  private static final int QUEUE_MAX = 32_768;
-  private static final long QUEUE_BYTES_MAX = 128L << 20;
 
-  /** With the default limits of the queue. */
-  public DatabaseConfig(
-      String url,
-      @Nullable String user,
-      @Nullable String password,
-      int readers,
-      Duration patience) {
-    this(url, user, password, readers, patience, QUEUE_MAX, QUEUE_BYTES_MAX);
-  }
-
-  /** The defaults. */
+  /** Four readers, 3 s of patience, and a queue of 32 768 writes and 128 MiB. */
   public static DatabaseConfig of(String url) {
     return of(url, null, null);
   }
 
-  /** The defaults, with an account. */
+  /** The same with an account. */
   public static DatabaseConfig of(String url, @Nullable String user, @Nullable String password) {
-    return new DatabaseConfig(url, user, password, READERS, PATIENCE);
+    return new DatabaseConfig(url, user, password, 4, Duration.ofSeconds(3), 32_768, 128L << 20);
   }
 
   /** Without the password. */

@@ -1,7 +1,7 @@
 package io.grapevine.storage.sql;
 
+import java.util.Arrays;
 import java.util.StringJoiner;
-import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Connections to a PostgreSQL server. Every wait has a timeout. */
@@ -58,18 +58,12 @@ final class Postgres {
   /** Servers and database for an operator, without user and password. */
   static String name(PGSimpleDataSource source) {
     String[] hosts = source.getServerNames();
-    int[] ports = source.getPortNumbers();
+    int[] ports = Arrays.copyOf(source.getPortNumbers(), hosts.length);
     StringJoiner servers = new StringJoiner(",");
-    for (int i = 0; hosts != null && i < hosts.length; i++) {
-      servers.add(hosts[i] + ":" + port(ports, i));
+    for (int i = 0; i < hosts.length; i++) {
+      // The driver uses 0 for the default port.
+      servers.add(hosts[i] + ":" + (ports[i] == 0 ? DEFAULT_PORT : ports[i]));
     }
     return servers + "/" + source.getDatabaseName();
-  }
-
-  /** The driver uses 0 for the default port. */
-  private static int port(int @Nullable [] ports, int index) {
-    return ports == null || index >= ports.length || ports[index] == 0
-        ? DEFAULT_PORT
-        : ports[index];
   }
 }

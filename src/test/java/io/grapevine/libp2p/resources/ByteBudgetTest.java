@@ -94,7 +94,7 @@ class ByteBudgetTest {
                   held[who] = more;
                   accounts.get(who).settle(more);
                 }
-                assertThat(shared.used()).isLessThanOrEqualTo(shared.max());
+                assertThat(shared.used()).isLessThanOrEqualTo(1000 * KIB);
               }
               giveWay(shared, accounts, held);
               assertThat(shared.open(peer(holders)).allows(1000 * KIB / 8))

@@ -40,7 +40,13 @@ class BrokenConnectionTest {
   void open() {
     DatabaseConfig config =
         new DatabaseConfig(
-            "jdbc:sqlite:" + directory.resolve("store.db"), null, null, 4, Duration.ofMillis(300));
+            "jdbc:sqlite:" + directory.resolve("store.db"),
+            null,
+            null,
+            4,
+            Duration.ofMillis(300),
+            32_768,
+            128L << 20);
     database = Database.open(config, unreliable::around);
     journal =
         SqlJobJournal.open(database, StoredJobs.SELF, StoredJobs.CONFIG, InstantSource.system());

@@ -42,7 +42,8 @@ class PostgresLateCommitTest {
   @Test
   void jobWhoseCommitOutlivedItsConnectionIsFound() throws Exception {
     String url = TestPostgres.freshUrl();
-    DatabaseConfig config = new DatabaseConfig(url, null, null, 4, Duration.ZERO);
+    DatabaseConfig config =
+        new DatabaseConfig(url, null, null, 4, Duration.ZERO, 32_768, 128L << 20);
     try (Database database = Database.open(config, this::cut);
         SqlJobJournal journal =
             SqlJobJournal.open(

@@ -8,7 +8,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -87,8 +86,7 @@ class SqliteDatabaseTest extends DatabaseContract {
 
   @Test
   void passwordIsNotInTheText() {
-    assertThat(
-            new DatabaseConfig("jdbc:postgresql://h/d", "u", "secret", 4, Duration.ZERO).toString())
+    assertThat(DatabaseConfig.of("jdbc:postgresql://h/d", "u", "secret").toString())
         .doesNotContain("secret");
   }
 
