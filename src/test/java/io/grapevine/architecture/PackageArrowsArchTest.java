@@ -5,6 +5,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -296,6 +297,26 @@ class PackageArrowsArchTest {
   @ArchTest
   static void everyNamedPackageHasClasses(JavaClasses all) {
     assertThat(NAMED).allSatisfy(name -> assertThat(all.containPackage(name)).as(name).isTrue());
+  }
+
+  /**
+   * An interface with one implementation in its own package hides nothing: use the class. A port is
+   * implemented in another package, which its own must not know.
+   */
+  @ArchTest
+  static void interfaceWithOneImplementationIsAPort(JavaClasses all) {
+    List<String> besideTheirImplementation =
+        all.stream()
+            .filter(type -> type.isInterface() && !type.reflect().isSealed())
+            .filter(type -> !type.isAnnotatedWith(FunctionalInterface.class))
+            .filter(type -> type.getAllSubclasses().size() == 1)
+            .filter(type -> type.getPackage().getClasses().containsAll(type.getAllSubclasses()))
+            .map(JavaClass::getSimpleName)
+            .toList();
+
+    assertThat(besideTheirImplementation)
+        .as("only the ports that the adapter in src/jvm-libp2p implements a second time")
+        .containsExactlyInAnyOrder("Swarm", "Stream", "GossipService");
   }
 
   /** A package of ours, which has to be there. */

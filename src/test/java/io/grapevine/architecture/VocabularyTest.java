@@ -6,9 +6,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -22,6 +25,22 @@ class VocabularyTest {
           "(?i)\\b(crawl\\w*|scrap\\w+|(web)?sites?|web"
               + " pages?|sitemaps?|robots|html|models?|inference|ollama|open"
               + " ?ai|chat|echo|shell|process builder)\\b");
+
+  /** A nested class is named by the class around it as well, so its own name may recur. */
+  @Test
+  void classNameIsUsedOnce() throws IOException {
+    try (Stream<Path> files = Files.walk(Path.of("src/main/java"))) {
+      Set<String> seen = new HashSet<>();
+      List<String> again =
+          files
+              .map(file -> file.getFileName().toString())
+              .filter(name -> name.endsWith(".java") && !name.equals("package-info.java"))
+              .filter(name -> !seen.add(name))
+              .toList();
+
+      assertThat(again).as("one name means one thing: rename the newer class").isEmpty();
+    }
+  }
 
   @ParameterizedTest
   @ValueSource(

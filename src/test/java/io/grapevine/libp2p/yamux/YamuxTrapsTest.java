@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
  *   <li>late frames for a stream that is gone
  *   <li>order of locks: a session has none, the connection a single one ({@code ManyStreamsTest})
  *   <li>half-closed streams that the other side forgets ({@code
- *       StreamsTest.resetsAClosedStreamWhoseRemoteDoesNotFinish})
+ *       StreamsTest.hostResetsAClosedStreamWhoseRemoteDoesNotFinish})
  *   <li>floods of streams, acknowledged too early
  *   <li>stream ids that run out
  *   <li>abuse of pings

@@ -1,0 +1,85 @@
+package io.grapevine.architecture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A package grows by a decision, and the table keeps the reason for it. */
+class LineBudgetTest {
+  private static final Path SOURCES = Path.of("src/main/java/io/grapevine");
+
+  /**
+   * Lines as {@code wc -l} counts them, with the packages below. The rows of a package add up: a
+   * raise is a new row at the end. When code goes, lower its row.
+   */
+  private static final String BUDGETS =
+      """
+      cli             1000  commands for operators, which talk to a peer
+      config          2700  settings, and a peer from its parts
+      coordination    5600  the service for clients, the ports, the event loop
+      doctor           400  findings for operators
+      job             2800  the values that all share
+      ledger           400  signed outcomes and totals
+      libp2p         17200  a network stack of its own, from Noise to gossip
+      limits           200  memory, waits, rates
+      membership       750  who belongs to the private network
+      network         5900  messages and streams between peers
+      observability   1400  meters, log lines, traces
+      rest            8400  the front doors
+      scheduler       6700  all jobs and batches of a requester
+      storage         4000  jobs, results and ledger in two databases
+      work           10700  the interface of work types, its runner, four built-in types
+      worker          2550  bids, slots, kept results
+      """;
+
+  @ParameterizedTest
+  @MethodSource("packages")
+  void packageStaysWithinItsBudget(String name) throws IOException {
+    long lines = linesOf(name);
+    long budget = budgetOf(name);
+
+    assertThat(lines)
+        .withFailMessage(
+            """
+            The package %s has %d lines, and its budget is %d. Look for something that can go. \
+            If the lines are worth it, add a row to BUDGETS in LineBudgetTest:
+              %s  %d  <what users get for them>\
+            """,
+            name, lines, budget, name, Math.ceilDiv(lines - budget, 50) * 50)
+        .isLessThanOrEqualTo(budget);
+  }
+
+  static List<String> packages() throws IOException {
+    try (Stream<Path> folders = Files.list(SOURCES)) {
+      return folders.filter(Files::isDirectory).map(it -> it.getFileName().toString()).toList();
+    }
+  }
+
+  private static long budgetOf(String name) {
+    long budget = 0;
+    for (String row : BUDGETS.lines().toList()) {
+      assertThat(row).as("a row has a package, lines and a reason").matches("\\w+ +\\d+ +\\w.*");
+      String[] cells = row.split(" +", 3);
+      if (cells[0].equals(name)) {
+        budget += Long.parseLong(cells[1]);
+      }
+    }
+    return budget;
+  }
+
+  private static long linesOf(String name) throws IOException {
+    long lines = 0;
+    try (Stream<Path> files = Files.walk(SOURCES.resolve(name))) {
+      for (Path file : files.filter(it -> it.toString().endsWith(".java")).toList()) {
+        lines += Files.readAllLines(file).size();
+      }
+    }
+    return lines;
+  }
+}
