@@ -6,13 +6,11 @@ import java.util.Optional;
 /** Reads the results of a batch: one line for each item, share by share. For one thread. */
 public interface BatchResults {
   /**
-   * The next lines, each with its line break.
+   * The next lines, each with its line break. Waits for no share to end.
    *
-   * @param limit longest wait for a share to end
    * @return no bytes if there is nothing yet; empty at the end
-   * @throws InterruptedException if the caller is interrupted
    */
-  Optional<byte[]> next(Duration limit) throws InterruptedException;
+  Optional<byte[]> next();
 
   /**
    * Waits until there is more to read, or the end is reached.

@@ -88,13 +88,15 @@ record BatchClient(TestPeer requester) {
   Map<Integer, String> results(JobId batch, int after) throws InterruptedException {
     Map<Integer, String> byItem = new LinkedHashMap<>();
     BatchResults lines = requester.coordination.batches().results(batch, after).orElseThrow();
-    Optional<byte[]> block = lines.next(PATIENCE);
+    lines.await(PATIENCE);
+    Optional<byte[]> block = lines.next();
     while (block.isPresent()) {
       for (String line : new String(block.get(), UTF_8).lines().toList()) {
         String before = byItem.put(ItemResult.parse(line.getBytes(UTF_8)).item(), line);
         assertThat(before).as("an earlier line of the same item").isNull();
       }
-      block = lines.next(PATIENCE);
+      lines.await(PATIENCE);
+      block = lines.next();
     }
     return byItem;
   }

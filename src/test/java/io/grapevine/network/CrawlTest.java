@@ -221,7 +221,7 @@ class CrawlTest {
   private static Map<String, JsonNode> results(TestPeer requester, JobId crawl) throws Exception {
     Map<String, JsonNode> pages = new TreeMap<>();
     BatchResults lines = requester.coordination.batches().results(crawl, 0).orElseThrow();
-    Optional<byte[]> block = lines.next(Duration.ZERO);
+    Optional<byte[]> block = lines.next();
     while (block.isPresent() && (block.get().length > 0 || !lines.isCaughtUp())) {
       for (String text : new String(block.get(), UTF_8).lines().toList()) {
         JsonNode line = JsonMapper.shared().readTree(text);
@@ -231,7 +231,7 @@ class CrawlTest {
             .as("%s is item %s and %s", url, line.path("item"), earlier)
             .isTrue();
       }
-      block = lines.next(Duration.ZERO);
+      block = lines.next();
     }
     return pages;
   }

@@ -21,7 +21,6 @@ import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -143,10 +142,10 @@ class GrowingBatchTest {
       assertThat(peer.finished(batch).status()).isEqualTo(expected);
       List<String> lines = new ArrayList<>();
       BatchResults results = peer.coordination.batches().results(batch, 0).orElseThrow();
-      Optional<byte[]> block = results.next(Duration.ZERO);
+      Optional<byte[]> block = results.next();
       while (block.isPresent()) {
         lines.addAll(new String(block.get(), UTF_8).lines().toList());
-        block = results.next(Duration.ZERO);
+        block = results.next();
       }
       return lines;
     }

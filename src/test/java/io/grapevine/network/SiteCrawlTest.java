@@ -184,14 +184,14 @@ class SiteCrawlTest {
       throws InterruptedException {
     Map<String, JsonNode> pages = new TreeMap<>();
     BatchResults lines = peer.coordination.batches().results(crawl, 0).orElseThrow();
-    Optional<byte[]> block = lines.next(Duration.ZERO);
+    Optional<byte[]> block = lines.next();
     while (block.isPresent()) {
       for (String text : new String(block.get(), UTF_8).lines().toList()) {
         JsonNode line = JsonMapper.shared().readTree(text);
         String url = line.at(line.has("result") ? "/result/url" : "/url").asString();
         pages.put(url.substring(origin.length()), line.at("/failure/code"));
       }
-      block = lines.next(Duration.ZERO);
+      block = lines.next();
     }
     return pages;
   }

@@ -35,7 +35,7 @@ public final class FakeBatchService implements BatchService {
     BatchResults results =
         new BatchResults() {
           @Override
-          public Optional<byte[]> next(Duration limit) {
+          public Optional<byte[]> next() {
             return Optional.ofNullable(left.poll()).map(block -> block.getBytes(UTF_8));
           }
 

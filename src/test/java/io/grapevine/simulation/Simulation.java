@@ -410,16 +410,12 @@ final class Simulation {
     JournalBatchResults results =
         new JournalBatchResults(journal, job, BatchPlan.FIXED, items, shares, 0);
     List<Integer> seen = new ArrayList<>();
-    try {
-      Optional<byte[]> lines = results.next(Duration.ZERO);
-      while (lines.isPresent()) {
-        for (byte[] line : ShareFormat.lines(Content.of(Content.JSON, lines.get()))) {
-          seen.add(ItemResult.parse(line).item());
-        }
-        lines = results.next(Duration.ZERO);
+    Optional<byte[]> lines = results.next();
+    while (lines.isPresent()) {
+      for (byte[] line : ShareFormat.lines(Content.of(Content.JSON, lines.get()))) {
+        seen.add(ItemResult.parse(line).item());
       }
-    } catch (InterruptedException impossible) {
-      throw new IllegalStateException(impossible);
+      lines = results.next();
     }
     require(
         seen.size() == items && Set.copyOf(seen).size() == items,

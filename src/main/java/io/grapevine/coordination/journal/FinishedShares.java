@@ -47,16 +47,16 @@ public final class FinishedShares {
     return shares.size();
   }
 
-  /**
-   * The share at this place, from 0; empty if none comes there within the limit, or ever.
-   *
-   * @throws InterruptedException if the caller is interrupted
-   */
-  public synchronized Optional<JobId> await(int place, Duration limit) throws InterruptedException {
+  /** The share at this place, from 0; empty if none is there yet. */
+  synchronized Optional<JobId> at(int place) {
+    return place < shares.size() ? Optional.of(shares.get(place)) : Optional.empty();
+  }
+
+  /** Waits until a share is at this place, or none will come. */
+  synchronized void await(int place, Duration limit) throws InterruptedException {
     long end = System.nanoTime() + limit.toNanos();
     while (shares.size() <= place && !complete && end - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
     }
-    return place < shares.size() ? Optional.of(shares.get(place)) : Optional.empty();
   }
 }

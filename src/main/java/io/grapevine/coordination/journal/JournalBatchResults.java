@@ -62,11 +62,11 @@ public final class JournalBatchResults implements BatchResults {
   }
 
   @Override
-  public Optional<byte[]> next(Duration limit) throws InterruptedException {
+  public Optional<byte[]> next() {
     if (over) {
       return Optional.empty();
     }
-    Optional<JobId> share = shares.await(place, after > 0 ? Duration.ZERO : limit);
+    Optional<JobId> share = shares.at(place);
     if (share.isPresent()) {
       place++;
       return Optional.of(

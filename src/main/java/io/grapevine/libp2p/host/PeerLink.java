@@ -12,37 +12,25 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A connection in the table, with its address and its permit. */
-final class PeerLink {
-  private final MuxConnection connection;
-  private final Multiaddr address;
-  private final PeerId self;
-  private final Permit reserved;
-
-  /** When draining began, by the monotonic clock; 0 before. */
-  private final AtomicLong drainingSince = new AtomicLong();
-
-  /**
-   * @param reserved the permit of the connection; {@link #release} closes it
-   */
+/**
+ * A connection in the table, with its address and its permit.
+ *
+ * @param reserved the permit of the connection; {@link #release} closes it
+ * @param drainingSince when draining began, by the monotonic clock; 0 before
+ */
+record PeerLink(
+    MuxConnection connection,
+    Multiaddr address,
+    PeerId self,
+    Permit reserved,
+    AtomicLong drainingSince) {
   PeerLink(MuxConnection connection, Multiaddr address, PeerId self, Permit reserved) {
-    this.reserved = reserved;
-    this.connection = connection;
-    this.address = address;
-    this.self = self;
+    this(connection, address, self, reserved, new AtomicLong());
   }
 
   /** The connection has ended. */
   void release() {
     reserved.close();
-  }
-
-  MuxConnection connection() {
-    return connection;
-  }
-
-  Multiaddr address() {
-    return address;
   }
 
   PeerId peer() {

@@ -13,9 +13,6 @@ import java.util.function.LongPredicate;
  */
 public record BufferBudget(LongPredicate room, BooleanSupplier pressure) {
 
-  /** Only the session's own limits apply. */
-  static final BufferBudget UNLIMITED = new BufferBudget(any -> true, () -> false);
-
   boolean allows(long bytes) {
     return room.test(bytes);
   }

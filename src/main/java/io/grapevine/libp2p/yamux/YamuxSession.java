@@ -46,11 +46,6 @@ public final class YamuxSession {
   /** Streams wait for credit that was held back under pressure. */
   private boolean creditHeldBack;
 
-  /** A session with nothing but its own limits. */
-  public YamuxSession(boolean dialer, YamuxConfig config) {
-    this(dialer, config, BufferBudget.UNLIMITED);
-  }
-
   /** A session that shares its memory with others. */
   public YamuxSession(boolean dialer, YamuxConfig config, BufferBudget budget) {
     this.config = config;

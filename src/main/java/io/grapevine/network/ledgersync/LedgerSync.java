@@ -98,7 +98,8 @@ public final class LedgerSync implements AutoCloseable {
     }
   }
 
-  private LedgerSync(
+  /** Starts at once. */
+  LedgerSync(
       PeerNetwork network,
       OutcomeLedger ledger,
       InstantSource clock,
@@ -116,7 +117,8 @@ public final class LedgerSync implements AutoCloseable {
             .findFirst()
             .orElse(now.minus(FIRST_WINDOW));
     this.window = new Window(since, now);
-    this.thread = Thread.ofVirtual().name("grapevine-ledger-sync").unstarted(this::run);
+    network.host().register(new LedgerServer(ledger, clock).binding(observer));
+    this.thread = Thread.ofVirtual().name("grapevine-ledger-sync").start(this::run);
   }
 
   /**
@@ -126,20 +128,7 @@ public final class LedgerSync implements AutoCloseable {
    */
   public static LedgerSync start(
       PeerNetwork network, OutcomeLedger ledger, InstantSource clock, NetworkObserver observer) {
-    return start(network, ledger, clock, InstantSource.system(), observer, READ_LIMIT);
-  }
-
-  static LedgerSync start(
-      PeerNetwork network,
-      OutcomeLedger ledger,
-      InstantSource clock,
-      InstantSource wall,
-      NetworkObserver observer,
-      Duration readLimit) {
-    network.host().register(new LedgerServer(ledger, clock).binding(observer));
-    LedgerSync sync = new LedgerSync(network, ledger, clock, wall, observer, readLimit);
-    sync.thread.start();
-    return sync;
+    return new LedgerSync(network, ledger, clock, InstantSource.system(), observer, READ_LIMIT);
   }
 
   private void run() {

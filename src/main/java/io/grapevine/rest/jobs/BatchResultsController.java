@@ -16,7 +16,6 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpMethod;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -33,9 +32,6 @@ final class BatchResultsController {
 
   /** Longest wait for memory that other clients use. */
   private static final Duration WAIT_MAX = Duration.ofSeconds(20);
-
-  private static final Pattern FAILURE =
-      Pattern.compile("\\{\"item\":[0-9]+,(\"url\":\"[^\"]*\",)?\"failure\":");
 
   private final BatchService batches;
   private final Semaphore streams;
@@ -64,15 +60,11 @@ final class BatchResultsController {
     send(
         JobId.parse(id)
             .flatMap(batch -> batches.results(batch, last))
-            .map(all -> failed ? new MappedResults(all, BatchResultsController::ifFailed) : all)
+            .map(all -> failed ? new FailedResults(all) : all)
             .orElseThrow(() -> Parameters.batchNotFound(id)),
         // Nothing is written to such a client, so its stream would not notice that it has left.
         follow && !request.getMethod().equals(HttpMethod.HEAD.name()),
         response);
-  }
-
-  private static Optional<String> ifFailed(String line) {
-    return FAILURE.matcher(line).lookingAt() ? Optional.of(line) : Optional.empty();
   }
 
   /**

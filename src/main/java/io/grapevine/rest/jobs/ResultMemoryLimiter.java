@@ -46,7 +46,7 @@ final class ResultMemoryLimiter {
     Optional<byte[]> block;
     int units = 0;
     try {
-      block = results.next(Duration.ZERO);
+      block = results.next();
       int wanted = block.map(bytes -> Math.min(size, Math.ceilDiv(bytes.length, UNIT))).orElse(0);
       enter(memory, wanted);
       units = wanted;

@@ -25,7 +25,6 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.JobSamples;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -47,17 +46,17 @@ class JournalBatchResultsTest {
     conclude(CoordinationSamples.succeeded(SHARE, peer(1), retryableFailure()), retryableFailure());
     shares.add(SHARE, false);
 
-    assertThat(lines.next(Duration.ZERO)).hasValueSatisfying(none -> assertThat(none).isEmpty());
+    assertThat(lines.next()).hasValueSatisfying(none -> assertThat(none).isEmpty());
     assertThat(lines.isCaughtUp()).as("while the batch goes on").isTrue();
 
     conclude(expired(), null);
     shares.complete();
     assertThat(lines.isCaughtUp()).as("after the end of the batch").isFalse();
-    assertThat(lines.next(Duration.ZERO))
+    assertThat(lines.next())
         .hasValueSatisfying(
             last -> assertThat(new String(last, UTF_8)).contains("\"item\":1", "out of time"));
     assertThat(lines.isCaughtUp()).isTrue();
-    assertThat(lines.next(Duration.ZERO)).isEmpty();
+    assertThat(lines.next()).isEmpty();
   }
 
   @Test
@@ -100,7 +99,7 @@ class JournalBatchResultsTest {
     BatchResults lines = new JournalBatchResults(journal, batch, BatchPlan.FIXED, 3, shares, after);
     List<Integer> items = new ArrayList<>();
     while (!lines.isCaughtUp()) {
-      new String(lines.next(Duration.ZERO).orElseThrow(), UTF_8)
+      new String(lines.next().orElseThrow(), UTF_8)
           .lines()
           .forEach(line -> items.add(ItemResult.parse(line.getBytes(UTF_8)).item()));
     }

@@ -3,6 +3,7 @@ package io.grapevine.libp2p.fuzz;
 import io.grapevine.libp2p.yamux.YamuxConfig;
 import io.grapevine.libp2p.yamux.YamuxEvent;
 import io.grapevine.libp2p.yamux.YamuxSession;
+import io.grapevine.libp2p.yamux.YamuxSessions;
 import io.grapevine.libp2p.yamux.YamuxStream;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -43,7 +44,7 @@ final class YamuxModel {
   private boolean broken;
 
   YamuxModel(boolean dialer) {
-    this.session = new YamuxSession(dialer, CONFIG);
+    this.session = YamuxSessions.alone(dialer, CONFIG);
   }
 
   /** Passes the bytes on in pieces of this size. */

@@ -12,7 +12,7 @@ class YamuxBudgetTest {
 
   private int most = Integer.MAX_VALUE;
   private boolean isPressed;
-  private final YamuxSession dialer = new YamuxSession(true, YamuxConfig.DEFAULT);
+  private final YamuxSession dialer = YamuxSessions.alone(true, YamuxConfig.DEFAULT);
   private final YamuxSession listener =
       new YamuxSession(
           false, YamuxConfig.DEFAULT, new BufferBudget(bytes -> bytes <= most, () -> isPressed));

@@ -131,7 +131,7 @@ class YamuxFrameTableTest {
   @ParameterizedTest
   @MethodSource("rows")
   void sessionAnswersAsTheTableSays(Row row) {
-    YamuxSession session = new YamuxSession(false, YamuxConfig.DEFAULT);
+    YamuxSession session = YamuxSessions.alone(false, YamuxConfig.DEFAULT);
     byte[] received = row.received.bytes();
 
     assertThat(names(session.receive(received, 0, received.length))).isEqualTo(row.events);
@@ -143,7 +143,7 @@ class YamuxFrameTableTest {
   void sessionAnswersTheSameWhereverTheBytesAreCut(Row row) {
     byte[] received = row.received.bytes();
     for (int cut = 1; cut < received.length; cut++) {
-      YamuxSession session = new YamuxSession(false, YamuxConfig.DEFAULT);
+      YamuxSession session = YamuxSessions.alone(false, YamuxConfig.DEFAULT);
       List<YamuxEvent> events = new ArrayList<>(session.receive(received, 0, cut));
       events.addAll(session.receive(received, cut, received.length - cut));
 

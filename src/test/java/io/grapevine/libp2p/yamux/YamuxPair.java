@@ -11,8 +11,8 @@ final class YamuxPair {
   final List<YamuxEvent> listenerEvents = new ArrayList<>();
 
   YamuxPair(YamuxConfig config) {
-    dialer = new YamuxSession(true, config);
-    listener = new YamuxSession(false, config);
+    dialer = YamuxSessions.alone(true, config);
+    listener = YamuxSessions.alone(false, config);
   }
 
   /** Carries bytes both ways until neither side has anything to send. */

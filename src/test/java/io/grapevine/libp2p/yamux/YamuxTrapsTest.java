@@ -40,14 +40,14 @@ class YamuxTrapsTest {
 
   @Test
   void sessionTakesCombinedFlagsAsASetOnStreamsOfBothSides() {
-    YamuxSession listener = new YamuxSession(false, YamuxConfig.DEFAULT);
+    YamuxSession listener = YamuxSessions.alone(false, YamuxConfig.DEFAULT);
     YamuxStream opened =
         opened(receive(listener, frames().data(Frame.SYN | Frame.FIN, 1, (byte) 7)));
     assertThat(opened.read(buffer, 0, 10)).isOne();
     assertThat(opened.remoteFinished()).isTrue();
 
     for (int frameType : new int[] {Frame.DATA, Frame.WINDOW_UPDATE}) {
-      YamuxSession dialer = new YamuxSession(true, YamuxConfig.DEFAULT);
+      YamuxSession dialer = YamuxSessions.alone(true, YamuxConfig.DEFAULT);
       YamuxStream ours = dialer.open().orElseThrow();
       ours.flush();
       Frames.drain(dialer);
@@ -61,7 +61,7 @@ class YamuxTrapsTest {
 
   @Test
   void sessionTakesAnAcknowledgementThatComesWithData() {
-    YamuxSession dialer = new YamuxSession(true, YamuxConfig.DEFAULT);
+    YamuxSession dialer = YamuxSessions.alone(true, YamuxConfig.DEFAULT);
     YamuxStream ours = dialer.open().orElseThrow();
     ours.flush();
     Frames.drain(dialer);
@@ -73,7 +73,7 @@ class YamuxTrapsTest {
 
   @Test
   void sessionOpensNoStreamForASynWithAnOversizedBodyAndReservesNoMemoryForIt() {
-    YamuxSession session = new YamuxSession(false, YamuxConfig.DEFAULT);
+    YamuxSession session = YamuxSessions.alone(false, YamuxConfig.DEFAULT);
     List<YamuxEvent> events =
         receive(session, frames().header(Frame.DATA, Frame.SYN, 1, WINDOW + 1));
 
@@ -85,7 +85,7 @@ class YamuxTrapsTest {
 
   @Test
   void sessionEndsWhenAWindowExceedsThirtyTwoBits() {
-    YamuxSession session = new YamuxSession(false, YamuxConfig.DEFAULT);
+    YamuxSession session = YamuxSessions.alone(false, YamuxConfig.DEFAULT);
     Frames many = frames().data(Frame.SYN, 1);
     for (int i = 0; i < 3; i++) {
       many.window(0, 1, 0x7fff_ffffL);
@@ -170,7 +170,7 @@ class YamuxTrapsTest {
 
   @Test
   void sessionResetsStreamsBeyondTheUnacceptedBacklog() {
-    YamuxSession session = new YamuxSession(false, YamuxConfig.DEFAULT);
+    YamuxSession session = YamuxSessions.alone(false, YamuxConfig.DEFAULT);
     int backlog = YamuxConfig.DEFAULT.maxUnacknowledged();
     Frames flood = frames();
     for (int i = 0; i <= backlog; i++) {
@@ -197,7 +197,7 @@ class YamuxTrapsTest {
 
   @Test
   void sessionAnswersABoundedNumberOfPingsAndIgnoresUnrequestedAnswers() {
-    YamuxSession session = new YamuxSession(false, YamuxConfig.DEFAULT);
+    YamuxSession session = YamuxSessions.alone(false, YamuxConfig.DEFAULT);
     Frames pings = frames().ping(Frame.ACK, 5);
     for (int i = 0; i < 1000; i++) {
       pings.ping(Frame.SYN, i);

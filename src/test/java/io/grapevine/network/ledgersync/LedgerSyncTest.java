@@ -156,7 +156,7 @@ class LedgerSyncTest {
     heard(theirs, 10, evening);
     try (LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE);
         LedgerSync _ =
-            LedgerSync.start(
+            new LedgerSync(
                 away, own, processor, wall::get, NetworkObserver.NONE, Duration.ofMinutes(1))) {
       away.host()
           .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));
@@ -208,8 +208,7 @@ class LedgerSyncTest {
     away.host().connect(hostile.id(), hostile.host.addresses(), Duration.ofSeconds(5));
     heard(theirs, 30, Instant.now());
     try (LedgerSync _ =
-            LedgerSync.start(
-                away, own, CLOCK, CLOCK, NetworkObserver.NONE, Duration.ofMillis(500));
+            new LedgerSync(away, own, CLOCK, CLOCK, NetworkObserver.NONE, Duration.ofMillis(500));
         LedgerSync _ = LedgerSync.start(neighbour, theirs, CLOCK, NetworkObserver.NONE)) {
       away.host()
           .connect(neighbour.host().peerId(), neighbour.host().addresses(), Duration.ofSeconds(5));

@@ -28,7 +28,7 @@ class ResultMemoryLimiterTest {
     private boolean isRead;
 
     @Override
-    public Optional<byte[]> next(Duration limit) {
+    public Optional<byte[]> next() {
       if (isRead) {
         return Optional.empty();
       }

@@ -6,25 +6,22 @@ import static java.util.stream.Collectors.joining;
 import io.grapevine.coordination.BatchResults;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * The results of a batch with each line replaced while it is read.
- *
- * @param mapping gives the new line without its line break; empty to leave the line out
- */
-record MappedResults(BatchResults all, Function<String, Optional<String>> mapping)
-    implements BatchResults {
+/** The results of a batch, without the lines of items that succeeded. */
+record FailedResults(BatchResults all) implements BatchResults {
+  private static final Pattern FAILURE =
+      Pattern.compile("\\{\"item\":[0-9]+,(\"url\":\"[^\"]*\",)?\"failure\":");
 
   @Override
-  public Optional<byte[]> next(Duration limit) throws InterruptedException {
-    return all.next(limit).map(this::map);
+  public Optional<byte[]> next() {
+    return all.next().map(FailedResults::failures);
   }
 
-  private byte[] map(byte[] lines) {
+  private static byte[] failures(byte[] lines) {
     return Stream.of(new String(lines, UTF_8).split("\n", -1))
-        .flatMap(line -> mapping.apply(line).stream())
+        .filter(line -> FAILURE.matcher(line).lookingAt())
         .map(line -> line + "\n")
         .collect(joining())
         .getBytes(UTF_8);
