@@ -1,7 +1,6 @@
 package io.grapevine.libp2p.gossip;
 
 import io.grapevine.libp2p.peer.PeerId;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +35,8 @@ final class MessageCache {
   }
 
   void put(GossipMessage message) {
-    if (entries.putIfAbsent(message.id(), new Entry(message, window, new HashMap<>())) != null) {
+    Entry entry = new Entry(message, window, new LinkedHashMap<>());
+    if (entries.putIfAbsent(message.id(), entry) != null) {
       return;
     }
     bytes += message.size();
