@@ -3,7 +3,6 @@ package io.grapevine.work.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.work.WorkException;
-import java.net.IDN;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -32,7 +31,7 @@ public record HttpUrl(URI uri) {
   private static final Pattern FORM =
       Pattern.compile("(?i)(https?)://([^/?#\\\\]*)([^#]*)(?:#.*)?", Pattern.DOTALL);
   private static final Pattern AUTHORITY =
-      Pattern.compile("(\\[[0-9a-fA-F:.]+(?:%[0-9a-zA-Z._-]+)?]|[^:\\[\\]@%]+)(?::([0-9]{0,5}))?");
+      Pattern.compile("(\\[[0-9a-fA-F:.]+(?:%[0-9a-zA-Z._-]+)?]|[^:\\[\\]@]+)(?::([0-9]{0,5}))?");
   private static final Pattern ABSOLUTE = Pattern.compile("(?is)([a-z][a-z0-9+.-]*):(.*)");
   private static final Pattern SLASHES = Pattern.compile("^[/\\\\]+");
   private static final Pattern FORBIDDEN =
@@ -101,8 +100,9 @@ public record HttpUrl(URI uri) {
   }
 
   private static String ascii(String host) {
-    return (host.startsWith("[") ? host : IDN.toASCII(host, IDN.ALLOW_UNASSIGNED))
-        .toLowerCase(Locale.ROOT);
+    return host.startsWith("[")
+        ? host.toLowerCase(Locale.ROOT)
+        : HostName.ascii(host).orElseThrow(IllegalArgumentException::new);
   }
 
   /** Escapes what RFC 3986 does not allow in a path and query; valid escapes stay. */

@@ -1,5 +1,6 @@
 package io.grapevine.work.web;
 
+import io.grapevine.work.http.HostName;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -8,11 +9,14 @@ import java.util.regex.Pattern;
 
 /**
  * URLs in one form, so that a page is fetched once (RFC 3986 section 6.2): scheme and host in lower
- * case, without a default port and a fragment. Such a URL needs no escapes in JSON.
+ * case and ASCII, without a default port and a fragment. Such a URL needs no escapes in JSON.
  */
 public final class PageUrl {
   /** Path of the file that names the sitemaps of a site. */
   static final String ROBOTS = "/robots.txt";
+
+  /** Usual path of a sitemap. */
+  static final String SITEMAP = "/sitemap.xml";
 
   /** Longest URL that {@code web-scrape} fetches. */
   private static final int LENGTH_MAX = 2_048;
@@ -39,13 +43,12 @@ public final class PageUrl {
     String port = form.group(3) == null ? "" : form.group(3);
     boolean isDefault = port.isEmpty() || port.equals(scheme.equals("http") ? "80" : "443");
     String rest = form.group(4).replace('\\', '/').replace("\"", "%22").replace(" ", "%20");
-    return Optional.of(
-            scheme
-                + "://"
-                + form.group(2).toLowerCase(Locale.ROOT)
-                + (isDefault ? "" : ":" + port)
-                + (rest.startsWith("/") ? "" : "/")
-                + rest)
+    String tail = (isDefault ? "" : ":" + port) + (rest.startsWith("/") ? "" : "/") + rest;
+    String host = form.group(2);
+    return (host.startsWith("[")
+            ? Optional.of(host.toLowerCase(Locale.ROOT))
+            : HostName.ascii(host))
+        .map(name -> scheme + "://" + name + tail)
         .filter(url -> url.length() <= LENGTH_MAX);
   }
 
@@ -55,9 +58,13 @@ public final class PageUrl {
     return LABEL_OF_WEB.matcher(url.substring(start, url.indexOf('/', start))).replaceFirst("");
   }
 
+  /** The scheme, host and port of a URL in normal form. */
+  static String origin(String url) {
+    return url.substring(0, url.indexOf('/', url.indexOf("//") + 2));
+  }
+
   /** Where the site of a URL in normal form names its pages (sitemaps.org). */
   public static List<String> sitemaps(String url) {
-    String origin = url.substring(0, url.indexOf('/', url.indexOf("//") + 2));
-    return List.of(origin + ROBOTS, origin + "/sitemap.xml");
+    return List.of(origin(url) + ROBOTS, origin(url) + SITEMAP);
   }
 }

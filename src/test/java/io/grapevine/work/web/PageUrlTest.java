@@ -18,7 +18,7 @@ class PageUrlTest {
     "https://example.com/A?B=C#D#E, https://example.com/A?B=C",
     "http://[::1]:8080/a, http://[::1]:8080/a",
     "http://a.example/\"x\" y, http://a.example/%22x%22%20y",
-    "https://bücher.example/ü, https://bücher.example/ü",
+    "https://bücher.example/ü, https://xn--bcher-kva.example/ü",
   })
   void sameAddressHasOneForm(String text, String url) {
     assertThat(PageUrl.normalised(text)).contains(url);
