@@ -20,6 +20,9 @@ final class ShareRunner {
   /** No item starts after this time, so that results arrive soon and work is spread. */
   static final Duration SLICE = Duration.ofMillis(500);
 
+  /** No item starts when one of so many parts of the room is used. The rest is for one result. */
+  private static final int PARTS = 8;
+
   private final HandlerRun run;
   private final int roomMax;
   private final Function<RunContext, RunResult> step;
@@ -45,7 +48,7 @@ final class ShareRunner {
     List<BatchItem> items = items();
     int done = 0;
     for (BatchItem item : items) {
-      if (done > 0 && (run.elapsed().compareTo(SLICE) > 0 || lines.size() > roomMax / 2)) {
+      if (done > 0 && (run.elapsed().compareTo(SLICE) > 0 || lines.size() > roomMax / PARTS)) {
         add(ItemResult.deferred(item.number(), Duration.ZERO));
         continue;
       }
@@ -78,16 +81,16 @@ final class ShareRunner {
     };
   }
 
-  /** A result takes at most the half of the room that is always left. */
+  /** A result takes at most the room that is always left. */
   private ItemResult result(BatchItem item, Content result) {
     ItemResult line = ItemResult.succeeded(item.number(), result);
-    if (line.text().size() <= roomMax / 2 - ShareFormat.OVERHEAD_MAX) {
+    if (line.text().size() <= roomMax - roomMax / PARTS - ShareFormat.OVERHEAD_MAX) {
       return line;
     }
     WorkException tooLarge =
         WorkException.permanent(
-            "the result has %d bytes; an item of a batch may have about half of %d"
-                .formatted(result.size(), roomMax));
+            "the result has %d bytes; an item of a batch may have about %d"
+                .formatted(result.size(), roomMax - roomMax / PARTS));
     return ItemResult.failed(item.number(), tooLarge.failure());
   }
 

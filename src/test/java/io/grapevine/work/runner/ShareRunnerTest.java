@@ -168,8 +168,8 @@ class ShareRunnerTest {
 
   @Test
   void itemsThatDoNotFitAreDeferred() throws Exception {
-    String half = "\"" + "x".repeat(1_500) + "\"";
-    start(TestHandler.of(job -> new WorkResult(job.payload())), half, half, half);
+    String tenth = "\"" + "x".repeat(RESULT_SIZE_MAX / 10) + "\"";
+    start(TestHandler.of(job -> new WorkResult(job.payload())), tenth, tenth, tenth);
     List<String> lines = lines();
     assertThat(lines.get(0)).contains("\"result\":");
     assertThat(lines.get(1)).contains("\"result\":");
@@ -193,9 +193,15 @@ class ShareRunnerTest {
   }
 
   @Test
+  void resultMayTakeMostOfTheRoomOfAShare() throws Exception {
+    start(TestHandler.of(job -> WorkResult.json("x".repeat(job.payloadTree().asInt()))), "3200");
+    assertThat(lines().getFirst()).contains("\"result\"");
+  }
+
+  @Test
   void itemWithATooLargeResultFails() throws Exception {
     start(
-        TestHandler.of(job -> WorkResult.of("text/plain", new byte[RESULT_SIZE_MAX / 2])),
+        TestHandler.of(job -> WorkResult.of("text/plain", new byte[RESULT_SIZE_MAX * 3 / 4])),
         "1",
         "2");
     assertThat(lines()).allMatch(line -> line.contains("\"retryable\":false"));
