@@ -21,6 +21,8 @@ record PageRequest(
     @Nullable Map<String, String> headers,
     @Nullable Integer maxBytes,
     @Nullable Boolean render) {
+  private static final int LIST_FACTOR = 4;
+
   /** Headers that describe the connection, which is the worker's. */
   private static final Set<String> RESERVED =
       Set.of(
@@ -35,6 +37,11 @@ record PageRequest(
           "upgrade",
           "expect",
           "range");
+
+  /** Bytes of a sitemap or feed, which are larger than pages and cheaper to read. */
+  int listSizeMax(ScrapeConfig config) {
+    return maxBytes == null ? LIST_FACTOR * config.bodySizeMax() : maxBytes;
+  }
 
   int sizeMax(ScrapeConfig config) {
     return maxBytes == null ? config.bodySizeMax() : maxBytes;

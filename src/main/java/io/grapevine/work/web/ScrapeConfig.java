@@ -38,7 +38,7 @@ public record ScrapeConfig(
           List.of(),
           5 << 20,
           Duration.ofSeconds(20),
-          new HtmlContent.Limits(200_000, 1_000, 500),
+          new HtmlContent.Limits(200_000, 50_000, 500),
           new Manners("", Duration.ofSeconds(1), true),
           "");
 

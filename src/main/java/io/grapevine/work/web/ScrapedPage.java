@@ -4,6 +4,7 @@ import io.grapevine.work.web.page.Body;
 import io.grapevine.work.web.page.DocumentKind;
 import io.grapevine.work.web.page.DocumentReader;
 import io.grapevine.work.web.page.HtmlContent;
+import io.grapevine.work.web.page.Omission;
 import io.grapevine.work.web.page.PlainText;
 import io.grapevine.work.web.page.WebDocument;
 import org.apache.hc.core5.http.HttpHeaders;
@@ -13,7 +14,7 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * The result of {@code web-scrape}: the members of {@link HtmlContent} and {@link WebDocument},
  * beside those of the final response, after redirects. A missing text is empty; only {@code etag},
- * {@code entries} and {@code json} are left out if there are none.
+ * {@code leftOut}, {@code entries} and {@code json} are left out if there are none.
  */
 final class ScrapedPage {
   private static final int HEADER_LENGTH_MAX = 2_000;
@@ -37,7 +38,15 @@ final class ScrapedPage {
         .put("byteCount", page.size())
         .put("truncated", document.truncated())
         .setAll(JsonMapper.shared().<ObjectNode>valueToTree(document.content()))
-        .put("text", document.text());
+        .put("text", document.text())
+        .remove("leftOut");
+    for (Omission omission : document.leftOut()) {
+      result
+          .withArrayProperty("leftOut")
+          .addObject()
+          .put("reason", omission.name())
+          .put("detail", omission.detail());
+    }
     if (document.content().language().isEmpty()) {
       result.put("language", header(page, HttpHeaders.CONTENT_LANGUAGE));
     }

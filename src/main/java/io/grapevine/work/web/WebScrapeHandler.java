@@ -62,7 +62,7 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
             "additionalProperties": {"type": "string", "maxLength": 8192, "pattern": "^[\\t -~]*$"}
           },
           "maxBytes": {
-            "description": "Bytes of the page that are read; the rest is cut off. 5 MiB if absent.",
+            "description": "Bytes of the page that are read; the rest is cut off. If absent 5 MiB, and 20 MiB of a sitemap or feed.",
             "type": "integer",
             "minimum": 1,
             "maximum": 20971520

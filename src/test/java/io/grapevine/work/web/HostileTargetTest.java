@@ -277,4 +277,17 @@ class HostileTargetTest extends ScrapeFixture {
       assertThat(server.disconnected().await(10, TimeUnit.SECONDS)).isTrue();
     }
   }
+
+  @ParameterizedTest
+  @CsvSource({"false, 2, ''", "true, 2, ''", "false, 5, BYTES", "true, 5, BYTES"})
+  void sitemapMayBeLargerThanAPage(boolean isPacked, int pages, String reason) throws Exception {
+    String entry = "<url><loc>http://s.example/%d</loc></url>";
+    byte[] xml =
+        ("<urlset>" + entry.formatted(1) + " ".repeat(pages * BODY_SIZE_MAX) + entry.formatted(2))
+            .getBytes(UTF_8);
+    RawServer server = serverOf("200 OK\r\nContent-Type: text/xml", isPacked ? gzip(xml) : xml);
+    JsonNode result = scrape(handler(), server.url("/"));
+    assertThat(result.path("links")).hasSize(reason.isEmpty() ? 2 : 1);
+    assertThat(result.at("/leftOut/0/reason").asString("")).isEqualTo(reason);
+  }
 }

@@ -33,8 +33,14 @@ public enum DocumentKind {
 
   /** Whether each line is a URL, as in the simplest sitemaps (sitemaps.org). */
   private static boolean isSitemap(String text) {
-    return text.stripTrailing().indexOf('\n') > 0
-        && text.lines().allMatch(line -> URL.matcher(line).matches());
+    // The last line may be cut off within its scheme.
+    int last = text.lastIndexOf('\n') + 1;
+    String whole =
+        "https://".startsWith(text.substring(last)) || "http://".startsWith(text.substring(last))
+            ? text.substring(0, last)
+            : text;
+    return whole.stripTrailing().indexOf('\n') > 0
+        && whole.lines().allMatch(line -> URL.matcher(line).matches());
   }
 
   /** Tells the kind of a text. */
@@ -61,6 +67,9 @@ public enum DocumentKind {
         }
         if (type.isXml()) {
           yield name.equals("html") ? HTML : TEXT;
+        }
+        if (isSitemap(text)) {
+          yield SITEMAP;
         }
         yield start.startsWith("<") ? HTML : start.startsWith("{") ? JSON : TEXT;
       }

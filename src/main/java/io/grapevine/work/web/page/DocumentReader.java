@@ -1,6 +1,9 @@
 package io.grapevine.work.web.page;
 
+import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jsoup.Jsoup;
@@ -10,19 +13,23 @@ import org.jsoup.nodes.Entities;
 import org.jsoup.parser.Parser;
 import org.jsoup.parser.Tag;
 import org.jsoup.parser.TagSet;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Reads the body of an answer as what it is. Everything collected has a limit. */
+/** Reads the body of one answer as what it is. Everything collected has a limit. */
 public final class DocumentReader {
   /** Limit of tags: some cost the parser a hundred times their own size. */
   public static final int TAGS_MAX = 250_000;
 
-  /** What the protocol allows for one sitemap. */
-  private static final int SITEMAP_LINKS_MAX = 50_000;
+  /** Twice what the protocol allows, since not all sites keep to it. */
+  private static final int SITEMAP_LINKS_MAX = 100_000;
+
+  /** Bytes that tell the kind of a document. */
+  private static final int START_SIZE = 8 << 10;
 
   private static final Pattern HEADING = Pattern.compile("(#{1,6})\\s++(.*)");
   private static final Pattern LINK = Pattern.compile("\\[[^\\[\\]]*+\\]\\(\\s*+([^()\\s]++)");
@@ -39,7 +46,10 @@ public final class DocumentReader {
       JsonMapper.builder(
               JsonFactory.builder()
                   .streamReadConstraints(
-                      StreamReadConstraints.builder().maxNestingDepth(100).build())
+                      StreamReadConstraints.builder()
+                          .maxNestingDepth(100)
+                          .maxTokenCount(2L * TAGS_MAX)
+                          .build())
                   .build())
           .build();
 
@@ -52,6 +62,7 @@ public final class DocumentReader {
   private final String address;
   private final MediaType type;
   private final HtmlContent.Limits limits;
+  private final Set<Omission> leftOut = EnumSet.noneOf(Omission.class);
 
   /**
    * @param address against which links are resolved
@@ -63,23 +74,31 @@ public final class DocumentReader {
     this.limits = limits;
   }
 
+  /** Whether the body begins as a sitemap or a feed. */
+  public static boolean isList(Body body, MediaType type) {
+    byte[] start = Arrays.copyOf(body.bytes(), Math.min(body.bytes().length, START_SIZE));
+    DocumentKind kind = DocumentKind.of(type, TextDecoder.decode(start, type));
+    return kind == DocumentKind.SITEMAP || kind == DocumentKind.FEED;
+  }
+
   /** Reads a document; whatever it holds is valid. */
   public WebDocument read(Body body) throws InterruptedException {
     if (PdfText.isPdf(body.bytes(), type)) {
       return pdf(body);
     }
     if (type.isMedia() || (MediaType.isBinary(body.bytes()) && !beginsWithTag(body.bytes()))) {
-      return document(DocumentKind.OTHER, shell(), "", false);
+      return document(DocumentKind.OTHER, shell(), "");
     }
+    note(Omission.BYTES, body.truncated());
     String text = TextDecoder.decode(body.bytes(), type);
     DocumentKind kind = DocumentKind.of(type, text);
     return switch (kind) {
-      case HTML -> html(text, body.truncated());
-      case FEED -> feed(Feed.of(xml(text)), body.truncated());
+      case HTML -> html(text);
+      case FEED -> feed(Feed.of(xml(text)));
       case SITEMAP -> sitemap(text, body.truncated());
-      case JSON -> json(text, body.truncated());
-      case MARKDOWN -> document(kind, outline(text), text.strip(), body.truncated());
-      default -> document(kind, shell(), text.strip(), body.truncated());
+      case JSON -> json(text);
+      case MARKDOWN -> document(kind, outline(text), text.strip());
+      default -> document(kind, shell(), text.strip());
     };
   }
 
@@ -92,24 +111,33 @@ public final class DocumentReader {
     return !type.isPlain() && first < body.length && body[first] == '<';
   }
 
+  private void note(Omission omission, boolean applies) {
+    if (applies) {
+      leftOut.add(omission);
+    }
+  }
+
+  private WebDocument document(DocumentKind kind, Document document, String text) {
+    return document(kind, HtmlContent.of(document, limits), text, List.of(), null);
+  }
+
   private WebDocument document(
-      DocumentKind kind, Document document, String text, boolean truncated) {
-    return new WebDocument(
-        kind,
-        HtmlContent.of(document, limits),
-        PlainText.shorten(text, limits.textLength()),
-        truncated || text.length() > limits.textLength(),
-        List.of(),
-        null);
+      DocumentKind kind,
+      HtmlContent content,
+      String text,
+      List<FeedEntry> entries,
+      @Nullable JsonNode json) {
+    leftOut.addAll(content.leftOut());
+    note(Omission.TEXT, text.length() > limits.textLength());
+    String kept = PlainText.shorten(text, limits.textLength());
+    return new WebDocument(kind, content, kept, leftOut, entries, json);
   }
 
   private WebDocument pdf(Body body) throws InterruptedException {
     PdfText pdf = PdfText.read(body.bytes(), limits.textLength());
-    return document(
-        DocumentKind.PDF,
-        shell(pdf.title(), pdf.language()),
-        pdf.text(),
-        pdf.truncated() || body.truncated());
+    note(Omission.BYTES, body.truncated());
+    note(Omission.TEXT, pdf.truncated());
+    return document(DocumentKind.PDF, shell(pdf.title(), pdf.language()), pdf.text());
   }
 
   private Document shell() {
@@ -146,20 +174,13 @@ public final class DocumentReader {
     return document;
   }
 
-  private WebDocument html(String text, boolean truncated) {
+  private WebDocument html(String text) {
     String parsed = firstTags(text);
     HtmlContent content =
         HtmlContent.of(type.isXml() ? xhtml(parsed) : Jsoup.parse(parsed, address), limits);
-    return new WebDocument(
-        DocumentKind.HTML,
-        content,
-        content.text(),
-        truncated
-            || parsed.length() < text.length()
-            // A text is cut before a surrogate pair, not within it.
-            || content.text().length() >= limits.textLength() - 1,
-        List.of(),
-        null);
+    // A text is cut before a surrogate pair, not within it.
+    note(Omission.TEXT, content.text().length() >= limits.textLength() - 1);
+    return document(DocumentKind.HTML, content, content.text(), List.of(), null);
   }
 
   /**
@@ -197,17 +218,18 @@ public final class DocumentReader {
     return Jsoup.parse(firstTags(text), address, Parser.xmlParser());
   }
 
-  private static String firstTags(String text) {
+  private String firstTags(String text) {
     int tags = 0;
     for (int index = 0; index < text.length(); index++) {
       if (text.charAt(index) == '<' && ++tags > TAGS_MAX) {
+        leftOut.add(Omission.TAGS);
         return text.substring(0, index);
       }
     }
     return text;
   }
 
-  private WebDocument feed(Feed feed, boolean truncated) {
+  private WebDocument feed(Feed feed) {
     Document document = shell(feed.title(), feed.language());
     if (!feed.description().isEmpty()) {
       document
@@ -217,39 +239,36 @@ public final class DocumentReader {
           .attr("content", feed.description());
     }
     feed.entries().forEach(entry -> link(document, entry.url()));
-    WebDocument read = document(DocumentKind.FEED, document, feed.text(), truncated);
-    return new WebDocument(
-        read.kind(), read.content(), read.text(), read.truncated(), feed.entries(), null);
+    List<FeedEntry> entries = feed.fittingEntries();
+    note(Omission.ENTRIES, entries.size() < feed.entries().size());
+    return document(
+        DocumentKind.FEED, HtmlContent.of(document, limits), feed.text(), entries, null);
   }
 
-  private WebDocument sitemap(String text, boolean truncated) {
+  private WebDocument sitemap(String text, boolean isCut) {
     Document document = shell();
-    if (text.stripLeading().startsWith("<")) {
-      for (Element location : xml(text).select("*|url > *|loc, *|sitemap > *|loc")) {
-        link(document, location.ownText());
-      }
-    } else {
-      text.lines().limit(SITEMAP_LINKS_MAX).map(String::strip).forEach(url -> link(document, url));
-    }
+    List<String> addresses = Sitemap.addresses(text, isCut, SITEMAP_LINKS_MAX + 1);
+    note(Omission.LINKS, addresses.size() > SITEMAP_LINKS_MAX);
+    addresses.forEach(url -> link(document, url));
     HtmlContent.Limits wide = new HtmlContent.Limits(limits.textLength(), SITEMAP_LINKS_MAX, 0);
-    return new WebDocument(
-        DocumentKind.SITEMAP, HtmlContent.of(document, wide), "", truncated, List.of(), null);
+    return document(DocumentKind.SITEMAP, HtmlContent.of(document, wide), "", List.of(), null);
   }
 
-  private WebDocument json(String text, boolean truncated) {
-    if (text.length() > limits.textLength()) {
-      return document(DocumentKind.JSON, shell(), text, true);
+  private WebDocument json(String text) {
+    boolean isLong = text.length() > limits.textLength();
+    JsonNode json = isLong && !Feed.isNamedIn(text) ? JSON.missingNode() : parse(text);
+    if (Feed.isFeed(json)) {
+      return feed(Feed.of(json));
     }
-    JsonNode json = parse(text);
+    if (isLong) {
+      return document(DocumentKind.JSON, shell(), text);
+    }
     if (json.isMissingNode()) {
       return type.essence().equals("text/html")
-          ? html(text, truncated)
-          : document(DocumentKind.TEXT, shell(), text.strip(), truncated);
+          ? html(text)
+          : document(DocumentKind.TEXT, shell(), text.strip());
     }
-    return Feed.isFeed(json)
-        ? feed(Feed.of(json), truncated)
-        : new WebDocument(
-            DocumentKind.JSON, HtmlContent.of(shell(), limits), "", truncated, List.of(), json);
+    return document(DocumentKind.JSON, HtmlContent.of(shell(), limits), "", List.of(), json);
   }
 
   private static JsonNode parse(String text) {

@@ -1,18 +1,22 @@
 package io.grapevine.work.web.page;
 
-import java.time.DateTimeException;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeFormatter;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jsoup.Jsoup;
 import org.jsoup.nodes.Document;
 import org.jsoup.nodes.Element;
 import org.jsoup.nodes.TextNode;
+import org.jsoup.parser.Parser;
+import org.jsoup.select.NodeFilter.FilterResult;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -23,26 +27,31 @@ import tools.jackson.databind.JsonNode;
  * @param entries in the order of the feed
  */
 record Feed(String title, String description, String language, List<FeedEntry> entries) {
-  private static final int ENTRIES_MAX = 1_000;
+  /** Entries that are read: more than fit into a result. */
+  private static final int ENTRIES_MAX = 50_000;
+
+  /** Bytes of the entries in a result. */
+  private static final int ENTRIES_SIZE_MAX = 3 << 20;
+
+  /** Bytes of an entry in JSON beside its texts. */
+  private static final int ENTRY_OVERHEAD = 64;
+
   private static final int TITLE_LENGTH_MAX = 300;
   private static final int SUMMARY_LENGTH_MAX = 1_000;
+  private static final int DEPTH_MAX = 32;
+  private static final Set<String> ENTRY_NAMES = Set.of("item", "entry");
+  private static final Set<String> ATOM_PARENTS = Set.of("feed", "entry");
+  private static final Pattern JSON_FEED = Pattern.compile("jsonfeed\\.org\\\\?/version");
+  private static final Pattern ENTITY = Pattern.compile("&#?\\w{1,32};");
 
-  private static final int NODES_MAX = 1_000;
+  /** An element with its end tag. A title that speaks of a tag seldom has both. */
+  private static final Pattern HTML_IN_TITLE =
+      Pattern.compile("(?i)<(a|b|i|em|strong|span|code|su[bp])(?:\\s[^<>]*+)?>[^<]++</\\1>");
 
-  /** Offsets of the names that RFC 822 has for time zones. */
-  private static final Map<String, String> ZONES =
-      Map.ofEntries(
-          Map.entry("UT", "GMT"),
-          Map.entry("UTC", "GMT"),
-          Map.entry("Z", "GMT"),
-          Map.entry("EST", "-0500"),
-          Map.entry("EDT", "-0400"),
-          Map.entry("CST", "-0600"),
-          Map.entry("CDT", "-0500"),
-          Map.entry("MST", "-0700"),
-          Map.entry("MDT", "-0600"),
-          Map.entry("PST", "-0800"),
-          Map.entry("PDT", "-0700"));
+  /** An end tag, a comment, a tag with an attribute, or one that needs no end. */
+  private static final Pattern HTML_IN_SUMMARY =
+      Pattern.compile(
+          "(?i)<(?:/[a-z]\\w*+>|!--|[a-z]\\w*+\\s++[a-z-]++=[^<>]*+>|(?:br|hr|p|li)\\s*+/?>)");
 
   /** Markup read for a summary. */
   private static final int MARKUP_LENGTH_MAX = 20_000;
@@ -56,13 +65,35 @@ record Feed(String title, String description, String language, List<FeedEntry> e
       xml.setBaseUri(base.absUrl("xml:base"));
     }
     return new Feed(
-        text(source, "title"),
-        text(source, "description", "subtitle"),
-        PlainText.first(Stream.of(text(source, "language"), source.attr("xml:lang"))),
-        xml.select("*|item, *|entry, outline[xmlUrl]").stream()
-            .limit(ENTRIES_MAX)
-            .map(Feed::entry)
-            .toList());
+        title(source, "title"),
+        PlainText.shorten(summary(source, "description", "subtitle"), TITLE_LENGTH_MAX),
+        PlainText.first(Stream.of(title(source, "language"), source.attr("xml:lang"))),
+        entries(xml).stream().map(Feed::entry).toList());
+  }
+
+  /** Not entries within entries, whose text would be read once for each of them. */
+  private static List<Element> entries(Document xml) {
+    List<Element> entries = new ArrayList<>();
+    xml.filter(
+        (node, depth) -> {
+          if (!(node instanceof Element element) || depth > DEPTH_MAX) {
+            return FilterResult.SKIP_ENTIRELY;
+          }
+          boolean isOutline = element.hasAttr("xmlUrl") && name(element).equals("outline");
+          if (isOutline || ENTRY_NAMES.contains(name(element))) {
+            entries.add(element);
+            if (entries.size() == ENTRIES_MAX) {
+              return FilterResult.STOP;
+            }
+            return isOutline ? FilterResult.CONTINUE : FilterResult.SKIP_ENTIRELY;
+          }
+          return FilterResult.CONTINUE;
+        });
+    return entries;
+  }
+
+  private static String name(Element element) {
+    return element.tag().localName().toLowerCase(Locale.ROOT);
   }
 
   private static FeedEntry entry(Element entry) {
@@ -71,10 +102,10 @@ record Feed(String title, String description, String language, List<FeedEntry> e
       return new FeedEntry(name, entry.absUrl("xmlUrl"), "", "");
     }
     return new FeedEntry(
-        text(entry, "title"),
+        title(entry, "title"),
         url(entry),
         date(raw(entry, "pubdate", "published", "date", "updated")),
-        summary(raw(entry, "description", "summary", "encoded", "content")));
+        summary(entry, "description", "summary", "encoded", "content"));
   }
 
   /** The content of the first child that has one of these names without its prefix. */
@@ -85,10 +116,8 @@ record Feed(String title, String description, String language, List<FeedEntry> e
 
   /** Text or escaped HTML; of the elements that Atom allows there, only the text. */
   private static String content(Element element) {
-    // Elements may be nested so that each entry holds all others.
     return element
         .nodeStream()
-        .limit(NODES_MAX)
         .filter(TextNode.class::isInstance)
         .map(text -> ((TextNode) text).getWholeText())
         .collect(Collectors.joining())
@@ -98,20 +127,60 @@ record Feed(String title, String description, String language, List<FeedEntry> e
   /** The children with this name; those of extensions, such as {@code media:title}, come last. */
   private static Stream<Element> children(Element parent, String name) {
     return parent.children().stream()
-        .filter(child -> child.tag().localName().toLowerCase(Locale.ROOT).equals(name))
+        .filter(child -> name(child).equals(name))
         .sorted(Comparator.comparing(child -> child.tagName().contains(":")));
   }
 
-  private static String text(Element parent, String... names) {
-    return PlainText.shorten(plain(raw(parent, names)), TITLE_LENGTH_MAX);
+  private static String title(Element parent, String name) {
+    return text(children(parent, name), HTML_IN_TITLE, TITLE_LENGTH_MAX);
   }
 
-  private static String summary(String markup) {
-    return PlainText.shorten(plain(markup), SUMMARY_LENGTH_MAX);
+  private static String summary(Element parent, String... names) {
+    Stream<Element> candidates = Stream.of(names).flatMap(name -> children(parent, name));
+    return text(candidates, HTML_IN_SUMMARY, SUMMARY_LENGTH_MAX);
   }
 
-  private static String plain(String markup) {
-    return Jsoup.parse(PlainText.shorten(markup, MARKUP_LENGTH_MAX)).text();
+  private static String text(Stream<Element> candidates, Pattern html, int lengthMax) {
+    return line(PlainText.first(candidates.map(element -> text(element, html))), lengthMax);
+  }
+
+  /**
+   * The text without markup. Atom says whether it has any (RFC 4287 section 3.1); RSS does not.
+   *
+   * @param html what shows that a text of RSS is HTML
+   */
+  private static String text(Element element, Pattern html) {
+    String content = PlainText.shorten(content(element), MARKUP_LENGTH_MAX);
+    String type = element.attr("type").toLowerCase(Locale.ROOT);
+    if (type.equals("html") || type.startsWith("text/html") || name(element).equals("encoded")) {
+      return withoutMarkup(content);
+    }
+    if (!type.isEmpty() || isOfAtom(element)) {
+      return content;
+    }
+    return html.matcher(content).find()
+        ? withoutMarkup(content)
+        : ENTITY
+            .matcher(content)
+            .replaceAll(
+                found -> Matcher.quoteReplacement(Parser.unescapeEntities(found.group(), true)));
+  }
+
+  private static boolean isOfAtom(Element element) {
+    Element parent = element.parent();
+    return parent != null
+        && ATOM_PARENTS.contains(name(parent))
+        && parent.tag().prefix().equals(element.tag().prefix());
+  }
+
+  private static String withoutMarkup(String html) {
+    return Jsoup.parse(PlainText.shorten(html, MARKUP_LENGTH_MAX)).text();
+  }
+
+  private static String line(String text, int lengthMax) {
+    PlainText line = new PlainText(lengthMax);
+    line.append(text);
+    return line.toString();
   }
 
   /** Atom has the URL in an attribute, RSS as text, and some RSS only as a permanent identifier. */
@@ -131,18 +200,13 @@ record Feed(String title, String description, String language, List<FeedEntry> e
   }
 
   private static String date(String text) {
-    int zone = text.lastIndexOf(' ') + 1;
-    String numbered =
-        text.substring(0, zone) + ZONES.getOrDefault(text.substring(zone), text.substring(zone));
-    for (DateTimeFormatter format :
-        List.of(DateTimeFormatter.ISO_OFFSET_DATE_TIME, DateTimeFormatter.RFC_1123_DATE_TIME)) {
-      try {
-        return OffsetDateTime.parse(numbered, format).toString();
-      } catch (DateTimeException otherFormat) {
-        // The next one may fit.
-      }
-    }
-    return PlainText.shorten(text, TITLE_LENGTH_MAX);
+    String kept = PlainText.shorten(text, TITLE_LENGTH_MAX);
+    return FeedDate.iso(kept).orElse(kept);
+  }
+
+  /** Whether a JSON text may be a JSON Feed. */
+  static boolean isNamedIn(String json) {
+    return JSON_FEED.matcher(json).find();
   }
 
   /** Whether this is a JSON Feed. */
@@ -164,7 +228,11 @@ record Feed(String title, String description, String language, List<FeedEntry> e
   }
 
   private static FeedEntry entry(JsonNode item) {
-    Stream<String> summaries = Stream.of("summary", "content_text", "content_html");
+    String plain =
+        PlainText.first(
+            Stream.of("summary", "content_text").map(name -> item.path(name).asString("")));
+    String summary =
+        plain.isEmpty() ? withoutMarkup(item.path("content_html").asString("")) : plain;
     return new FeedEntry(
         text(item, "title"),
         Stream.of("url", "external_url", "id")
@@ -173,7 +241,21 @@ record Feed(String title, String description, String language, List<FeedEntry> e
             .findFirst()
             .orElse(""),
         date(item.path("date_published").asString("")),
-        summary(PlainText.first(summaries.map(name -> item.path(name).asString("")))));
+        line(summary, SUMMARY_LENGTH_MAX));
+  }
+
+  /** The first entries, as far as they fit into a result. */
+  List<FeedEntry> fittingEntries() {
+    long size = 0;
+    for (int count = 0; count < entries.size(); count++) {
+      FeedEntry entry = entries.get(count);
+      String texts = entry.title() + entry.url() + entry.published() + entry.summary();
+      size += texts.getBytes(UTF_8).length + ENTRY_OVERHEAD;
+      if (size > ENTRIES_SIZE_MAX) {
+        return entries.subList(0, count);
+      }
+    }
+    return entries;
   }
 
   /** The entries for a reader: titles and summaries, one per line. */

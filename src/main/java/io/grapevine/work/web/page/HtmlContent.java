@@ -2,10 +2,12 @@ package io.grapevine.work.web.page;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jsoup.nodes.Document;
 import org.jsoup.nodes.Element;
@@ -30,6 +32,7 @@ import tools.jackson.databind.JsonNode;
  * @param relations pages that this one names as related, such as its translations
  * @param structuredData blocks of JSON-LD, and items of microdata in the same form
  * @param needsScripts whether there is hardly any text because scripts would write it
+ * @param leftOut the limits that links and images have met
  */
 public record HtmlContent(
     String title,
@@ -45,7 +48,8 @@ public record HtmlContent(
     List<String> images,
     List<Relation> relations,
     List<JsonNode> structuredData,
-    boolean needsScripts) {
+    boolean needsScripts,
+    Set<Omission> leftOut) {
   private static final int TITLE_LENGTH_MAX = 1_000;
   private static final int TITLES_MAX = 100;
   private static final int VALUE_LENGTH_MAX = 2_000;
@@ -91,6 +95,15 @@ public record HtmlContent(
     Byline byline = Byline.of(metadata, structuredData);
     MainContent main = MainContent.of(document);
     ContentWriter content = ContentWriter.of(main, limits.textLength());
+    PageLinks.Found links = PageLinks.of(document, limits.links());
+    PageLinks.Found images = PageImages.of(document, limits.images());
+    Set<Omission> leftOut = EnumSet.noneOf(Omission.class);
+    if (links.isCut()) {
+      leftOut.add(Omission.LINKS);
+    }
+    if (images.isCut()) {
+      leftOut.add(Omission.IMAGES);
+    }
     return new HtmlContent(
         title(document, metadata, headings),
         language(document),
@@ -101,11 +114,12 @@ public record HtmlContent(
         headings,
         content.text(),
         content.markdown(),
-        PageLinks.of(document, limits.links()),
-        PageImages.of(document, limits.images()),
+        links.urls(),
+        images.urls(),
         Relation.of(document),
         structuredData,
-        main.length() < TEXT_LENGTH_WITH_SCRIPTS_MAX && asksForScripts(document));
+        main.length() < TEXT_LENGTH_WITH_SCRIPTS_MAX && asksForScripts(document),
+        leftOut);
   }
 
   /** Adds the documents that frames have in an attribute. */

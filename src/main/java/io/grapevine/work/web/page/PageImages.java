@@ -20,7 +20,7 @@ final class PageImages {
 
   private PageImages() {}
 
-  static List<String> of(Document document, int max) {
+  static PageLinks.Found of(Document document, int max) {
     return PageLinks.addresses(document, "img, amp-img", max, PageImages::address);
   }
 

@@ -1,6 +1,8 @@
 package io.grapevine.work.web.page;
 
-import java.net.IDN;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.work.http.HostName;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -20,14 +22,26 @@ final class PageLinks {
   private static final Pattern WEB = Pattern.compile("(?i)https?://[^\\s\\p{Cntrl}]");
 
   /** Groups: scheme, host. */
-  private static final Pattern HOST = Pattern.compile("(?i)(https?://)([^/?#:@]++)");
+  private static final Pattern HOST = Pattern.compile("(?i)(https?://)(?!\\[)([^/?#:@\\\\]++)");
 
-  private static final Pattern ASCII = Pattern.compile("\\p{ASCII}*+");
+  private static final Pattern ASCII = Pattern.compile("[\\p{ASCII}&&[^%]]*+");
+
+  /** Bytes of all addresses for each one that may be kept, so that they fit into a result. */
+  private static final int BYTES_PER_URL = 64;
+
+  private static final int BYTES_MIN = 1 << 20;
+
+  /**
+   * Addresses, each once.
+   *
+   * @param isCut whether the document has more
+   */
+  record Found(List<String> urls, boolean isCut) {}
 
   private PageLinks() {}
 
   /** Links and frames. */
-  static List<String> of(Document document, int max) {
+  static Found of(Document document, int max) {
     return addresses(document, "a[href], area[href], iframe, frame", max, PageLinks::address);
   }
 
@@ -39,18 +53,23 @@ final class PageLinks {
   }
 
   /** The addresses of the selected elements, each once. */
-  static List<String> addresses(
+  static Found addresses(
       Document document, String selector, int max, Function<Element, String> address) {
     Set<String> addresses = new LinkedHashSet<>();
     int misses = 0;
+    long room = Math.max(BYTES_MIN, (long) BYTES_PER_URL * max);
     for (Element element : document.select(selector)) {
-      if (addresses.size() == max || misses > MISSES_PER_URL * max) {
-        break;
-      }
       String found = address.apply(element);
-      misses += found.isEmpty() || !addresses.add(found) ? 1 : 0;
+      boolean isNew = !found.isEmpty() && !addresses.contains(found);
+      room -= isNew ? found.getBytes(UTF_8).length : 0;
+      if (isNew ? addresses.size() == max || room < 0 : ++misses > MISSES_PER_URL * max) {
+        return new Found(List.copyOf(addresses), true);
+      }
+      if (isNew) {
+        addresses.add(found);
+      }
     }
-    return List.copyOf(addresses);
+    return new Found(List.copyOf(addresses), false);
   }
 
   /** The absolute http or https URL in an attribute, or an empty text. */
@@ -67,11 +86,8 @@ final class PageLinks {
     if (!start.lookingAt() || ASCII.matcher(start.group(2)).matches()) {
       return url;
     }
-    try {
-      String host = IDN.toASCII(start.group(2), IDN.ALLOW_UNASSIGNED);
-      return start.group(1) + host + url.substring(start.end());
-    } catch (IllegalArgumentException invalid) {
-      return "";
-    }
+    return HostName.ascii(start.group(2))
+        .map(host -> start.group(1) + host + url.substring(start.end()))
+        .orElse("");
   }
 }

@@ -1,6 +1,7 @@
 package io.grapevine.work.web.page;
 
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -9,8 +10,7 @@ import tools.jackson.databind.JsonNode;
  *
  * @param content title, links and whatever else it says of itself
  * @param text what a person reads; of JSON only the beginning of a value that is too long
- * @param truncated whether a part of the document is missing: the body was cut or damaged, or is
- *     longer than a limit
+ * @param leftOut why parts of the document are missing
  * @param entries of a feed
  * @param json the value of a JSON document
  */
@@ -18,6 +18,11 @@ public record WebDocument(
     DocumentKind kind,
     HtmlContent content,
     String text,
-    boolean truncated,
+    Set<Omission> leftOut,
     List<FeedEntry> entries,
-    @Nullable JsonNode json) {}
+    @Nullable JsonNode json) {
+  /** Whether a part of the document is missing. */
+  public boolean truncated() {
+    return !leftOut.isEmpty();
+  }
+}

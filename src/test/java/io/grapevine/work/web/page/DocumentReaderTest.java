@@ -272,6 +272,8 @@ class DocumentReaderTest {
         "text/xml|<rss>|<item><title>x</title>",
         "text/xml|<rss>|<item><link>x",
         "text/xml|<urlset>|<url><loc>",
+        "text/xml|<urlset>|<loc><![CDATA[",
+        "text/xml|<urlset>|<!--",
         "text/xml|<html>|<![CDATA[",
         "text/xml|<html>|<!DOCTYPE a [",
         "text/markdown||[",
@@ -340,5 +342,60 @@ class DocumentReaderTest {
               }
               assertThat(read(types[random.nextInt(types.length)], body.toString())).isNotNull();
             });
+  }
+
+  private static String many(int count, String form) {
+    return IntStream.range(0, count)
+        .mapToObj(number -> form.replace("#", "http://s.example/" + number))
+        .collect(Collectors.joining());
+  }
+
+  @Test
+  void fullSitemapIsReadWhole() throws Exception {
+    String entry =
+        "<url><loc>#</loc><lastmod>2026</lastmod><changefreq>daily</changefreq><priority>1</priority></url>";
+    WebDocument sitemap = read("text/xml", "<urlset>" + many(50_000, entry));
+    assertThat(sitemap.content().links()).hasSize(50_000);
+    assertThat(sitemap.leftOut()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "<urlset><!-- <url><loc>http://no/</loc>"
+            + " --><url><loc><![CDATA[http://s/1]]></loc></url><url><loc>http://s/2</loc></url><url><loc>http://s/3",
+        "<s:urlset><s:url><s:loc>http://s/1</s:loc></s:url><s:url><i:loc>http://no/</i:loc><s:loc>http://s/2</s:loc></s:url>",
+        "http://s/1\nhttp://s/2\nhttp://s/3",
+        "http://s/1\nhttp://s/2\nhtt"
+      })
+  void cutSitemapGivesItsWholeAddresses(String text) throws Exception {
+    WebDocument sitemap =
+        new DocumentReader("http://s/", MediaType.parse("application/gzip"), LIMITS)
+            .read(new Body(text.getBytes(UTF_8), true));
+    assertThat(sitemap.content().links()).containsExactly("http://s/1", "http://s/2");
+    assertThat(sitemap.leftOut()).containsExactly(Omission.BYTES);
+  }
+
+  @Test
+  void documentSaysWhichLimitItHasMet() throws Exception {
+    assertThat(read("text/html", many(100, "<a href=#></a>").repeat(2)).leftOut()).isEmpty();
+    assertThat(read("text/html", many(101, "<a href=#></a>")).leftOut())
+        .containsExactly(Omission.LINKS);
+    assertThat(read("text/html", many(101, "<img src=#>")).leftOut())
+        .containsExactly(Omission.IMAGES);
+    String entry = "<item><description>" + "x".repeat(1_000) + "</description></item>";
+    assertThat(read("text/xml", "<rss>" + entry.repeat(3_000)).leftOut())
+        .contains(Omission.ENTRIES);
+  }
+
+  @Test
+  void longFeedIsReadWhole() throws Exception {
+    assertThat(read("text/xml", "<rss>" + many(3_000, "<item><link>#</link></item>")).entries())
+        .hasSize(3_000);
+    String json =
+        "{\"version\":\"https://jsonfeed.org/version/1\",\"items\":["
+            + many(3_000, "{\"id\":\"#\"},")
+            + "{}]}";
+    assertThat(read("application/json", json).entries()).hasSize(3_001);
   }
 }
