@@ -1505,6 +1505,10 @@ components:
           type: integer
           format: int32
           description: Workers that delivered results.
+        leftOut:
+          type: array
+          description: What a crawl, or another batch that grows, has found and left out. Empty if it has met no limit.
+          items: {$ref: "#/components/schemas/LeftOut"}
         waitsFor:
           type: string
           description: Why items wait, as a sentence for people.
@@ -1516,8 +1520,27 @@ components:
           $ref: "#/components/schemas/Failure"
           description: Why not every item has a result.
       required:
-        [crawl, failed, id, items, labels, queued, refusals, requester, running, shares, status, submittedAt, succeeded,
-        type, workers]
+        [crawl, failed, id, items, labels, leftOut, queued, refusals, requester, running, shares, status, submittedAt,
+        succeeded, type, workers]
+
+    LeftOut:
+      type: object
+      description: What a batch has left out for one reason.
+      properties:
+        reason:
+          type: string
+          description: MAX_ITEMS, MAX_DEPTH or MEMORY; in a crawl also REPETITION or TRUNCATED. Work types can add others.
+        count:
+          type: integer
+          format: int32
+          description: Number of different items or pages; a lower bound if they are very many.
+        example:
+          type: string
+          description: The first of them, in a crawl its URL.
+        detail:
+          type: string
+          description: The reason and what to do, for people.
+      required: [count, detail, example, reason]
 
     BatchPage:
       type: object

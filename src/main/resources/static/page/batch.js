@@ -71,6 +71,7 @@ function head(batch, button) {
     progress(batch),
     h('p', null, plural(batch.items, batch.crawl ? 'page' : 'item'), batch.crawl && isOpen(batch) && ' so far', ': ',
       Object.entries(counts).filter(([, number]) => number).map(([name, number]) => `${count(number)} ${name}`).join(', ')),
+    batch.leftOut.map(part => h('p', { class: 'note plain' }, `At least ${count(part.count)} left out, such as ${part.example}. ${part.detail}`)),
   ];
 }
 

@@ -1,6 +1,7 @@
 package io.grapevine.job;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a work type says about the items of one batch: which of them take turns, and which further
@@ -52,10 +53,36 @@ public interface BatchPlan {
    * @param key the item is left out if it has more than {@value #KEY_LENGTH_MAX} characters
    * @param isDeeper false if it has the depth of the item from which it follows, as the next part
    *     of a list has
+   * @param isAlias see {@link #alias}
+   * @param omission see {@link #leftOut}
    */
-  record Further(String key, boolean isDeeper) {
+  record Further(String key, boolean isDeeper, boolean isAlias, @Nullable String omission) {
     /** Longest key. */
     public static final int KEY_LENGTH_MAX = 65_536;
+
+    /**
+     * @throws IllegalArgumentException if the omission is no reason of a {@link LeftOut}
+     */
+    public Further {
+      if (omission != null) {
+        LeftOut.checkReason(omission);
+      }
+    }
+
+    /** An item to add. */
+    public Further(String key, boolean isDeeper) {
+      this(key, isDeeper, false, null);
+    }
+
+    /** Another key of the item that gave the result. The batch adds no item for it any more. */
+    public static Further alias(String key) {
+      return new Further(key, false, true, null);
+    }
+
+    /** Something that the batch lacks. Its progress counts the key under this reason. */
+    public static Further leftOut(String key, String reason) {
+      return new Further(key, false, false, reason);
+    }
   }
 
   /**

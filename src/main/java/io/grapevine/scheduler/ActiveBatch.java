@@ -325,7 +325,8 @@ final class ActiveBatch {
         tally.succeeded(),
         tally.failed(),
         finished + open.size(),
-        workers.size());
+        workers.size(),
+        frontier.leftOut());
   }
 
   /** Lets items run whose pause is over, and ends the batch when all items are settled. */

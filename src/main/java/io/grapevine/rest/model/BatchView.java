@@ -37,6 +37,7 @@ public record BatchView(
     int failed,
     int shares,
     int workers,
+    List<LeftOutView> leftOut,
     @Nullable String waitsFor,
     List<RefusalView> refusals,
     @Nullable FailureView failure) {
@@ -56,10 +57,11 @@ public record BatchView(
     Outcome outcome = batch.outcome();
     Map<PeerId, Refusal> latest = new LinkedHashMap<>();
     refusals.forEach(refusal -> latest.put(refusal.worker(), refusal));
+    boolean isCrawl = CrawlPlan.isCrawl(batch.spec().payload());
     return new BatchView(
         batch.id().toString(),
         batch.spec().type().name(),
-        CrawlPlan.isCrawl(batch.spec().payload()),
+        isCrawl,
         begun ? JobStatus.RUNNING : batch.status(),
         batch.spec().options().labels(),
         batch.submittedAt(),
@@ -74,6 +76,7 @@ public record BatchView(
         progress.failed(),
         progress.shares(),
         progress.workers(),
+        progress.leftOut().stream().map(part -> LeftOutView.of(part, isCrawl)).toList(),
         waitsFor,
         latest.values().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
         outcome == null || outcome.failure() == null ? null : FailureView.of(outcome.failure()));

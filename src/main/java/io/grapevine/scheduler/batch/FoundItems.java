@@ -6,6 +6,7 @@ import io.grapevine.job.BatchItem;
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.BatchPlan.Further;
 import io.grapevine.job.ItemResult;
+import io.grapevine.job.LeftOut;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,11 +26,12 @@ public final class FoundItems {
   static final int LENGTH_MAX = 16 << 20;
 
   /** What an item costs beside its key, as characters. */
-  private static final int OVERHEAD = 100;
+  static final int OVERHEAD = 100;
 
   private final BatchPlan plan;
   private final NavigableMap<Long, Found> byPlace = new TreeMap<>();
   private final Map<Found, Long> places = new LinkedHashMap<>();
+  private final LeftOutKeys dropped = new LeftOutKeys();
   private long length;
 
   private record Found(Further item, String parentGroup) {
@@ -67,12 +69,20 @@ public final class FoundItems {
     for (Further item : plan.further(payload, result)) {
       if (item.key().length() <= Further.KEY_LENGTH_MAX) {
         put(place++, new Found(item, group));
+      } else {
+        dropped.add(LeftOut.MEMORY, item.key().substring(0, Further.KEY_LENGTH_MAX));
       }
     }
   }
 
   void addAll(FoundItems others) {
     others.byPlace.forEach(this::put);
+    others.dropped.drain(dropped::add);
+  }
+
+  /** The keys for which there was no room. */
+  LeftOutKeys dropped() {
+    return dropped;
   }
 
   private void put(long place, Found found) {
@@ -87,7 +97,7 @@ public final class FoundItems {
     byPlace.put(place, found);
     length += found.length();
     while (length > LENGTH_MAX) {
-      remove(byPlace.lastKey());
+      dropped.add(LeftOut.MEMORY, remove(byPlace.lastKey()).key());
     }
   }
 

@@ -6,6 +6,7 @@ import io.grapevine.job.BatchItem;
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.JsonText;
+import io.grapevine.job.LeftOut;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -35,6 +36,7 @@ public final class Frontier {
   private final List<Integer> depths = new ArrayList<>();
   private final Map<String, Integer> numbers = new LinkedHashMap<>();
   private final FoundItems waiting;
+  private final LeftOutKeys leftOut = new LeftOutKeys();
 
   /** Items whose results were not followed, by group. */
   private final Map<String, Queue<Integer>> unfollowed = new LinkedHashMap<>();
@@ -54,6 +56,11 @@ public final class Frontier {
   /** The payloads of all items so far. The list grows. */
   public List<Bytes> items() {
     return Collections.unmodifiableList(items);
+  }
+
+  /** What was found so far and not added. */
+  public List<LeftOut> leftOut() {
+    return leftOut.summary();
   }
 
   /** The group of the item with this number. */
@@ -92,10 +99,15 @@ public final class Frontier {
    * @param isOver whether the item with this number is over
    */
   public void follow(FoundItems found, IntPredicate isOver) {
-    if (isFull()) {
-      return;
-    }
     waiting.addAll(found);
+    waiting
+        .dropped()
+        .drain(
+            (reason, key) -> {
+              if (!numbers.containsKey(key)) {
+                leftOut.add(isFull() ? LeftOut.MAX_ITEMS : reason, key);
+              }
+            });
     // In the order of all items, since an item has its depth from an earlier one.
     Queue<Integer> next = new PriorityQueue<>();
     unfollowed.values().forEach(group -> next.add(group.element()));
@@ -111,7 +123,13 @@ public final class Frontier {
   private Optional<Integer> follow(int item) {
     int depth = depths.get(item - 1);
     for (BatchPlan.Further next : waiting.removeOf(item)) {
-      visit(next.key(), next.isDeeper() ? depth + 1 : depth);
+      if (next.omission() != null) {
+        leftOut.add(next.omission(), next.key());
+      } else if (next.isAlias()) {
+        name(next.key(), item);
+      } else {
+        visit(next.key(), next.isDeeper() ? depth + 1 : depth);
+      }
     }
     String group = group(item);
     Queue<Integer> rest = unfollowed.getOrDefault(group, new ArrayDeque<>());
@@ -126,9 +144,13 @@ public final class Frontier {
     Integer number = numbers.get(key);
     if (number != null) {
       depths.set(number - 1, Math.min(depth, depths.get(number - 1)));
-    } else if (depth <= plan.growth().depthMax()
-        && !isFull()
-        && length + key.length() <= FoundItems.LENGTH_MAX) {
+    } else if (depth > plan.growth().depthMax()) {
+      leftOut.add(LeftOut.MAX_DEPTH, key);
+    } else if (isFull()) {
+      leftOut.add(LeftOut.MAX_ITEMS, key);
+    } else if (length + key.length() > FoundItems.LENGTH_MAX) {
+      leftOut.add(LeftOut.MEMORY, key);
+    } else {
       add(Bytes.wrap(JsonText.onOneLine(plan.item(key).getBytes(UTF_8))), depth);
     }
   }
@@ -144,10 +166,15 @@ public final class Frontier {
     String text = item.text();
     groups.add(plan.group(text));
     if (plan.growth().isAllowed()) {
-      String key = plan.key(text);
-      numbers.putIfAbsent(key, items.size());
+      name(plan.key(text), items.size());
       unfollowed.computeIfAbsent(groups.getLast(), _ -> new ArrayDeque<>()).add(items.size());
+    }
+  }
+
+  private void name(String key, int item) {
+    if (numbers.putIfAbsent(key, item) == null) {
       length += key.length();
+      leftOut.remove(key);
     }
   }
 }

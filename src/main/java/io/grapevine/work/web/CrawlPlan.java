@@ -7,22 +7,37 @@ import io.grapevine.job.Content;
 import io.grapevine.work.HostPlan;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * A crawl: a batch of pages that grows by their links. Its payload has the start pages, one per
  * line, and its media type has the limits. The key of a page is its URL in normal form.
+ *
+ * <p>A start page that redirects to another site brings that site into the scope. The plan keeps no
+ * state for that: links within the site of a page are followed, and only such a start page leads
+ * out of the scope.
  */
 public final class CrawlPlan extends HostPlan {
   /** Most pages of any crawl. Also more links than any page can be away from a start page. */
   public static final int PAGES_MAX = Growth.ITEMS_MAX;
+
+  /** Reason for a link that seems endless. */
+  public static final String REPETITION = "REPETITION";
+
+  /** Reason for a page that was read in part. */
+  public static final String TRUNCATED = "TRUNCATED";
 
   private static final String TYPE = "application/vnd.grapevine.crawl+x-ndjson";
   private static final Pattern FORM =
@@ -42,25 +57,60 @@ public final class CrawlPlan extends HostPlan {
           "(?i)(?![^?]*\\.xml\\.gz(?:\\?|$))[^?]*\\.(?:avi|bmp|bz2|css|dmg|exe|gif|gz|ico|iso|jpe?g|js|m4a|m4v|mov|mp3|mp4|mpe?g"
               + "|ogg|png|rar|svg|tar|tiff?|wav|webm|webp|woff2?|xz|zip|7z)(?:\\?.*)?");
 
+  /** Sitemaps name packed sitemaps. */
+  private static final Pattern PACKED = Pattern.compile("(?i)[^?]*(?<!\\.tar)\\.gz(?:\\?.*)?");
+
   private final Growth growth;
   private final Scope scope;
 
-  /** The sites of the start pages, and whether all of these have https URLs. */
+  /** The URLs of the start pages, their origins, and their sites. */
+  private final Set<String> starts;
+
+  private final Set<String> origins;
   private final Set<String> sites;
 
-  private final boolean https;
+  /** The sites that have a start page with an https URL. */
+  private final Set<String> secureSites;
 
-  /** What each page has after its URL. */
+  /** What a page has after its URL: at the host of a start page, and elsewhere. */
   private final String tail;
+
+  private final String tailWithoutSecrets;
+
+  /** What a result says about further pages. URLs are in normal form. */
+  private static final class Result {
+    final List<String> links = new ArrayList<>();
+    Optional<String> finalUrl = Optional.empty();
+    String kind = "";
+    boolean isTruncated;
+  }
 
   private CrawlPlan(Matcher form, List<String> start) {
     // Sites have dead links, so a page that cannot be fetched does not make a crawl fail.
     this.growth =
         new Growth(Integer.parseInt(form.group(2)), Integer.parseInt(form.group(1)), "url", true);
     this.scope = Scope.valueOf(form.group(3));
-    this.sites = start.stream().map(this::key).map(PageUrl::site).collect(Collectors.toSet());
-    this.https = start.stream().allMatch(page -> key(page).startsWith("https:"));
+    this.starts = start.stream().map(this::key).collect(Collectors.toSet());
+    this.origins = starts.stream().map(PageUrl::origin).collect(Collectors.toSet());
+    this.sites = starts.stream().map(PageUrl::site).collect(Collectors.toSet());
+    this.secureSites =
+        starts.stream().filter(CrawlPlan::isSecure).map(PageUrl::site).collect(Collectors.toSet());
     this.tail = start.isEmpty() ? "" : start.getFirst().substring(urlEnd(start.getFirst()));
+    this.tailWithoutSecrets = start.isEmpty() ? "" : withoutSecrets(tail);
+  }
+
+  private static String withoutSecrets(String tail) {
+    JsonNode page = JsonMapper.shared().readTree(HEAD + tail);
+    if (page.path("headers") instanceof ObjectNode headers) {
+      headers.retain(
+          headers.propertyNames().stream()
+              .filter(
+                  name ->
+                      WebScrapeHandler.HEADERS_FOR_ALL_SITES.contains(
+                          name.toLowerCase(Locale.ROOT)))
+              .toList());
+    }
+    return page.toString().substring(HEAD.length());
   }
 
   /** The plan for a batch of pages, which may be a crawl. */
@@ -106,67 +156,110 @@ public final class CrawlPlan extends HostPlan {
     return page.indexOf('"', HEAD.length());
   }
 
+  /** Secret headers go only where the client has sent them, or to the same host over https. */
   @Override
   public String item(String url) {
-    return HEAD + url + tail;
+    String origin = PageUrl.origin(url);
+    boolean isTrusted =
+        origins.contains(origin) || origins.contains(origin.replace("https:", "http:"));
+    return HEAD + url + (isTrusted ? tail : tailWithoutSecrets);
   }
 
   /** The links of a page. Those of a sitemap are no deeper than the sitemap. */
   @Override
-  public List<Further> further(String page, String result) {
-    boolean isRobots = key(page).endsWith(PageUrl.ROBOTS);
-    boolean isSitemap = isRobots;
-    List<String> links = new ArrayList<>();
+  public List<Further> further(String page, String json) {
+    String url = key(page);
+    boolean isRobots = url.endsWith(PageUrl.ROBOTS);
+    Result result = read(json, isRobots);
+    boolean isSitemap = isRobots || result.kind.equals("SITEMAP");
+    String address = SessionIds.removedFrom(List.of(result.finalUrl.orElse(url))).getFirst();
+    // A site without these files may redirect to any page.
+    boolean isMissing = (isRobots || url.endsWith(PageUrl.SITEMAP)) && result.kind.equals("HTML");
+    boolean isStart = starts.contains(url) && !isMissing;
+    String home = PageUrl.site(isStart ? address : url);
+    List<String> links =
+        SessionIds.removedFrom(result.links).stream()
+            .map(link -> secured(link, address))
+            .filter(link -> isInScope(PageUrl.site(link), home))
+            .filter(
+                link ->
+                    !MEDIA.matcher(link).matches() || (isSitemap && PACKED.matcher(link).matches()))
+            .toList();
+    List<Further> further = new ArrayList<>();
+    if (isStart && !address.equals(url)) {
+      further.add(Further.alias(address));
+    }
+    if (result.isTruncated) {
+      further.add(Further.leftOut(url, TRUNCATED));
+    }
+    Predicate<String> isEndless = Repetitions.in(address, links);
+    for (String link : links) {
+      further.add(
+          isEndless.test(link) ? Further.leftOut(link, REPETITION) : new Further(link, !isSitemap));
+    }
+    return further;
+  }
+
+  private static Result read(String text, boolean isRobots) {
+    Result result = new Result();
     // Not as a tree, which a worker could make many times as large as its text.
-    try (JsonParser json = JsonMapper.shared().createParser(result)) {
+    try (JsonParser json = JsonMapper.shared().createParser(text)) {
       json.nextToken();
       while (json.nextToken() == JsonToken.PROPERTY_NAME) {
         String name = json.currentName();
         JsonToken value = json.nextToken();
         if (name.equals("links") && value == JsonToken.START_ARRAY) {
           while (json.nextToken() != JsonToken.END_ARRAY) {
-            follow(json.getString(), links);
+            PageUrl.normalised(json.getString()).ifPresent(result.links::add);
             json.skipChildren();
           }
         } else if (name.equals("kind")) {
-          isSitemap |= json.getString().equals("SITEMAP");
+          result.kind = json.getString();
+        } else if (name.equals("finalUrl")) {
+          result.finalUrl = PageUrl.normalised(json.getString());
+        } else if (name.equals("truncated")) {
+          result.isTruncated = value == JsonToken.VALUE_TRUE;
         } else if (name.equals("text") && isRobots) {
           SITEMAP_LINE
               .matcher(json.getString())
               .results()
-              .forEach(one -> follow(one.group(1), links));
+              .forEach(line -> PageUrl.normalised(line.group(1)).ifPresent(result.links::add));
         }
         json.skipChildren();
       }
     } catch (JacksonException notJson) {
       // What was read until here counts.
     }
-    boolean isDeeper = !isSitemap;
-    return links.stream().map(url -> new Further(url, isDeeper)).toList();
+    return result;
   }
 
-  private void follow(String link, List<String> links) {
-    PageUrl.normalised(link).map(this::secured).filter(this::isFollowed).ifPresent(links::add);
+  private static boolean isSecure(String url) {
+    return url.startsWith("https:");
   }
 
   /**
-   * A link of a site that was entered over https, and now leads back to it over http. It is
-   * followed over https, as browsers do, because the request may have the client's cookies.
+   * A link that leads over http to a site that is known to have https. It is followed over https,
+   * so that the page is fetched once, and with the client's cookies.
    */
-  private String secured(String url) {
-    return https && url.startsWith("http:") && sites.contains(PageUrl.site(url))
-        ? "https" + url.substring("http".length())
-        : url;
+  private String secured(String link, String page) {
+    if (isSecure(link)) {
+      return link;
+    }
+    String site = PageUrl.site(link);
+    return secureSites.contains(site) || (isSecure(page) && site.equals(PageUrl.site(page)))
+        ? "https" + link.substring("http".length())
+        : link;
   }
 
-  /** Whether the crawl follows links to this URL in normal form. */
-  private boolean isFollowed(String url) {
-    return !MEDIA.matcher(url).matches()
-        && switch (scope) {
-          case ANY -> true;
-          case HOST -> sites.contains(PageUrl.site(url));
-          case DOMAIN -> isBelowSite(PageUrl.site(url));
-        };
+  /**
+   * @param home the site of the page that has the link
+   */
+  private boolean isInScope(String site, String home) {
+    return switch (scope) {
+      case ANY -> true;
+      case HOST -> site.equals(home) || sites.contains(site);
+      case DOMAIN -> site.equals(home) || site.endsWith("." + home) || isBelowSite(site);
+    };
   }
 
   private boolean isBelowSite(String site) {

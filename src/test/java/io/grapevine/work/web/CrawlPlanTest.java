@@ -2,16 +2,20 @@ package io.grapevine.work.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.BatchPlan;
+import io.grapevine.job.BatchProgress;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.ItemResult;
+import io.grapevine.job.LeftOut;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.scheduler.batch.FoundItems;
 import io.grapevine.scheduler.batch.Frontier;
 import io.grapevine.testing.Randomised;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
@@ -24,7 +28,12 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.json.JsonMapper;
 
 class CrawlPlanTest {
   private static final String SITE = "https://example.com/";
@@ -50,9 +59,17 @@ class CrawlPlanTest {
     }
 
     void end(int number, String kind, List<String> links) {
+      end(result(number, kind, links));
+    }
+
+    void endAt(int number, String finalUrl, String... links) {
+      end(result(number, Map.of("finalUrl", finalUrl, "kind", "HTML", "links", links)));
+    }
+
+    void end(ItemResult line) {
       FoundItems found = new FoundItems(plan);
-      add(found, frontier, result(number, kind, links));
-      over.set(number);
+      add(found, frontier, line);
+      over.set(line.item());
       frontier.follow(found, over::get);
     }
   }
@@ -60,6 +77,11 @@ class CrawlPlanTest {
   private static void add(FoundItems found, Frontier frontier, ItemResult line) {
     Bytes page = frontier.items().get(line.item() - 1);
     found.add(List.of(new BatchItem(line.item(), 1, page)), List.of(line));
+  }
+
+  private static ItemResult result(int number, Map<String, Object> members) {
+    return ItemResult.succeeded(
+        number, Content.of(Content.JSON, JsonMapper.shared().writeValueAsBytes(members)));
   }
 
   private static ItemResult result(int number, String kind, List<String> links) {
@@ -215,6 +237,9 @@ class CrawlPlanTest {
     Crawl crawl = new Crawl(CrawlPlan.PAGES_MAX, 50, Scope.HOST, SITE, SITE + "trap");
     crawl.end(1, IntStream.range(0, 5_000).mapToObj(i -> SITE + i).toArray(String[]::new));
     assertThat(crawl.pages()).hasSize(50).endsWith(SITE + 47);
+    crawl.end(2, SITE + 1, SITE + 48, SITE + "more");
+    assertThat(crawl.frontier.leftOut())
+        .containsExactly(new LeftOut(LeftOut.MAX_ITEMS, 4_953, SITE + 48));
   }
 
   @Test
@@ -271,6 +296,9 @@ class CrawlPlanTest {
         1, IntStream.range(10_000, 20_000).mapToObj(i -> SITE + i + path).toArray(String[]::new));
     assertThat(crawl.pages().stream().mapToInt(String::length).sum())
         .isBetween((16 << 20) / 10 * 9, 16 << 20);
+    assertThat(crawl.frontier.leftOut())
+        .extracting(LeftOut::reason, LeftOut::count)
+        .containsExactly(tuple(LeftOut.MEMORY, 10_001 - crawl.pages().size()));
   }
 
   @Test
@@ -320,6 +348,7 @@ class CrawlPlanTest {
                 }
               }
               assertThat(crawl.pages()).isEqualTo(plain.pages());
+              assertThat(crawl.frontier.leftOut()).isEqualTo(plain.frontier.leftOut());
             });
   }
 
@@ -369,5 +398,99 @@ class CrawlPlanTest {
     crawl.end(1, SITE + "a", SITE + "b");
     assertThat(crawl.frontier.items().subList(2, 4).stream().map(Bytes::text).map(crawl.plan::key))
         .containsExactly(SITE + "b", SITE + "a");
+  }
+
+  @Test
+  void crawlSaysWhatItHasLeftOutAlsoInItsResult() {
+    Crawl crawl = new Crawl(0, 100, Scope.HOST, SITE, SITE + "sitemap.xml");
+    crawl.end(1, SITE + "listed", SITE + "ü");
+    crawl.end(
+        result(2, Map.of("kind", "SITEMAP", "truncated", true, "links", List.of(SITE + "listed"))));
+    assertThat(crawl.frontier.leftOut())
+        .containsExactly(
+            new LeftOut(LeftOut.MAX_DEPTH, 1, SITE + "ü"),
+            new LeftOut(CrawlPlan.TRUNCATED, 1, SITE + "sitemap.xml"));
+    BatchProgress progress = new BatchProgress(3, 0, 3, 0, 1, 1, crawl.frontier.leftOut());
+    assertThat(BatchProgress.of(progress.toContent())).contains(progress);
+  }
+
+  @Test
+  void startPageThatRedirectsMovesTheScopeAndLaterPagesDoNot() {
+    String moved = "https://new.example/";
+    String other = "https://other.example/";
+    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE);
+    crawl.endAt(1, moved, moved + "a", "http://new.example/b", other);
+    crawl.endAt(2, moved + "a", moved, moved + "c");
+    crawl.endAt(3, other, other + "x");
+    assertThat(crawl.pages()).containsExactly(SITE, moved + "a", moved + "b", moved + "c");
+  }
+
+  @Test
+  void missingSitemapDoesNotMoveTheScope() {
+    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE + "sitemap.xml");
+    crawl.endAt(1, "https://hoster.example/", "https://hoster.example/prices");
+    assertThat(crawl.pages()).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "http://a.example/x, true", "https://a.example/x, true", "http://b.example/x, false",
+    "https://www.a.example/x, false", "http://a.example:81/x, false", "https://new.example/x, false"
+  })
+  void secretHeadersGoOnlyToTheHostsOfTheStartPages(String url, boolean hasSecrets) {
+    String settings = "\"headers\":{\"Cookie\":\"secret\",\"Accept\":\"*/*\"},\"maxBytes\":5";
+    List<String> start = List.of("http://a.example/", "https://b.example/");
+    BatchPlan plan = CrawlPlan.of(CrawlPlan.payload(9, 9, Scope.HOST, start, settings));
+    assertThat(plan.item(url))
+        .isEqualTo(
+            "{\"url\":\""
+                + url
+                + "\","
+                + (hasSecrets ? settings : settings.replace("\"Cookie\":\"secret\",", ""))
+                + "}");
+  }
+
+  /** The site has the same links at every address. A plus stands for the page's own URL. */
+  @ParameterizedTest
+  @CsvSource({
+    "infra/www/index.html, 4", "a/, 4", "1/, 7", "a/b/c/d/e/f/g/, 4", "a/ b/, 69",
+    "news/ shop/ help/ team/ jobs/, 76", "+?a=1, 4", "+&amp;, 4", "+x, 7", "+%3Fto%253D, 5"
+  })
+  void endlessLinksComeToAnEnd(String links, int pages) {
+    Crawl crawl = new Crawl(99, 500, Scope.HOST, SITE + "?");
+    for (int page = 1; page <= crawl.pages().size(); page++) {
+      String url = crawl.pages().get(page - 1);
+      crawl.end(
+          page,
+          Stream.of(links.split(" "))
+              .map(
+                  link ->
+                      link.startsWith("+")
+                          ? url + link.substring(1)
+                          : URI.create(url).resolve(link).toString())
+              .toArray(String[]::new));
+    }
+    assertThat(crawl.pages()).hasSizeBetween(3, pages);
+    assertThat(crawl.frontier.leftOut())
+        .extracting(LeftOut::reason)
+        .containsExactly(CrawlPlan.REPETITION);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "2024/01/ 2024/01/01/",
+        "1/1/1/ 1/1/1/1/",
+        "docs/docs/ docs/docs/docs/",
+        "x a/a/a/a/a/",
+        "a/a/a/a/1 a/a/a/a/2",
+        "?id=1 ?id=1&id=2&id=3&id=4&id=5",
+        "?p=100 ?p=1000"
+      })
+  void linkThatOnlyLooksEndlessIsFollowed(String pageAndLink) {
+    String[] paths = pageAndLink.split(" ", -1);
+    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE + paths[0]);
+    crawl.end(1, SITE + paths[1]);
+    assertThat(crawl.pages()).endsWith(SITE + paths[1]);
   }
 }
