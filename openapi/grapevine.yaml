@@ -2094,6 +2094,9 @@ components:
         administrator:
           type: boolean
           description: Whether it can invite and remove machines.
+        invitedBy:
+          type: [string, "null"]
+          description: Peer id of the administrator that made it a member; null for the first machine, and without a list.
         connected:
           type: boolean
           description: Whether it is connected with the peer that answers.
@@ -2101,7 +2104,7 @@ components:
           type: [string, "null"]
           format: date-time
           description: Time of its last announcement; null if that was before this peer started.
-      required: [administrator, connected, lastSeen, name, peerId, self]
+      required: [administrator, connected, invitedBy, lastSeen, name, peerId, self]
 
     MemberPage:
       type: object

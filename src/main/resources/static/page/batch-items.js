@@ -44,6 +44,7 @@ function options(batch, ...more) {
     ...['timeout', 'maxAttempts', 'priority', ...more].map(name => [name, batch[name]]),
     ...Object.entries(batch.labels).map(label => ['label', label.join('=')]),
     ...batch.workers.map(worker => ['worker', worker]),
+    ...batch.readers.map(reader => ['reader', reader]),
     ['requirements', batch.requirements && JSON.stringify(batch.requirements)],
   ].filter(([, value]) => value));
 }

@@ -34,10 +34,11 @@ public final class AddressFile {
    * Writes the URL at which this process listens.
    *
    * @return to be closed before the port is
-   * @throws IOException if the file cannot be written, or another peer has it
+   * @throws IOException if the file cannot be written, is not private, or another peer has it
    */
   public static Closeable publish(Path keyFile, String url) throws IOException {
     Path file = keyFile.resolveSibling(NAME);
+    PrivateFiles.createDirectoryOf(file);
     FileChannel channel =
         FileChannel.open(file, Set.of(CREATE, WRITE), PrivateFiles.fileMode(file));
     try {

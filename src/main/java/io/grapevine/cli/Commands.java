@@ -5,6 +5,7 @@ import io.grapevine.coordination.UnsafeFileException;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.network.membership.MembershipFile;
@@ -55,8 +56,8 @@ final class Commands {
           "An invitation is secret, and other users of this machine can see arguments. Run this"
               + " instead: echo LINE | java -jar grapevine.jar join");
     }
-    if (new PeerClient(settings).isRunning()) {
-      throw new CommandException("A peer runs on this machine. Stop it first, and join again.");
+    if (PeerClient.isRunning(settings)) {
+      throw new CommandException("A peer runs in this directory. Stop it first, and join again.");
     }
     if (Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent()) {
       out.println("Paste the line that invite printed:");
@@ -82,12 +83,20 @@ final class Commands {
   }
 
   static void members(Settings settings, PrintStream out) throws CommandException {
-    for (JsonNode member : new PeerClient(settings).call("GET", MEMBERS).path("items")) {
-      String role = member.path("administrator").asBoolean() ? "administrator" : "";
-      out.printf(
-          "%-24s %-14s %-14s %s%n",
-          name(member), state(member), role, member.path("peerId").asString());
-    }
+    members(new PeerClient(settings)).forEach(member -> print(member, out));
+  }
+
+  private static List<JsonNode> members(PeerClient peer) throws CommandException {
+    return peer.call("GET", MEMBERS).path("items").valueStream().toList();
+  }
+
+  private static void print(JsonNode member, PrintStream out) {
+    String role = member.path("administrator").asBoolean() ? "administrator" : "";
+    out.printf("%-24s %-14s %-14s %s%n", name(member), state(member), role, id(member));
+  }
+
+  private static String id(JsonNode member) {
+    return member.path("peerId").asString();
   }
 
   private static String name(JsonNode member) {
@@ -103,29 +112,43 @@ final class Commands {
 
   static void appoint(String wanted, Settings settings, PrintStream out) throws CommandException {
     PeerClient peer = new PeerClient(settings);
-    peer.call("PUT", "/api/v1/network/administrators/" + peerId(wanted, peer));
-    out.printf("%s is an administrator: it can invite and remove machines.%n", wanted);
+    String id = peerId(wanted, peer);
+    peer.call("PUT", "/api/v1/network/administrators/" + id);
+    out.printf("%s is an administrator: it can invite and remove machines.%n", label(wanted, id));
   }
 
   static void remove(String wanted, Settings settings, PrintStream out) throws CommandException {
     PeerClient peer = new PeerClient(settings);
-    peer.call("DELETE", MEMBERS + "/" + peerId(wanted, peer));
+    String id = peerId(wanted, peer);
+    peer.call("DELETE", MEMBERS + "/" + id);
     out.printf(
         "%s is removed. The others close their connections with it, and machines that are off do so"
             + " when they are back.%n",
-        wanted);
+        label(wanted, id));
+    List<JsonNode> invited =
+        members(peer).stream()
+            .filter(one -> one.path("invitedBy").asString("").equals(id))
+            .toList();
+    if (!invited.isEmpty()) {
+      out.println("It invited these machines, which stay. Remove those that you do not know:");
+      invited.forEach(member -> print(member, out));
+    }
   }
 
-  /** The id of the member with this name or id. */
+  private static String label(String wanted, String id) {
+    return wanted.equals(id) ? id : "%s (%s)".formatted(wanted, id);
+  }
+
+  /**
+   * The id of the member with this id or name. Machines choose their names, so a text that has the
+   * form of an id is never read as a name.
+   */
   private static String peerId(String wanted, PeerClient peer) throws CommandException {
+    boolean isId = isPeerId(wanted);
     List<String> found =
-        peer.call("GET", MEMBERS)
-            .path("items")
-            .valueStream()
-            .filter(
-                member ->
-                    name(member).equals(wanted) || member.path("peerId").asString().equals(wanted))
-            .map(member -> member.path("peerId").asString())
+        members(peer).stream()
+            .filter(member -> wanted.equals(isId ? id(member) : name(member)))
+            .map(Commands::id)
             .toList();
     if (found.isEmpty()) {
       throw new CommandException(
@@ -138,6 +161,15 @@ final class Commands {
               .formatted(wanted, String.join(", ", found)));
     }
     return found.getFirst();
+  }
+
+  private static boolean isPeerId(String text) {
+    try {
+      PeerId _ = PeerId.parse(text);
+      return true;
+    } catch (MalformedException name) {
+      return false;
+    }
   }
 
   static void doctor(Settings settings, PrintStream out) throws CommandException {

@@ -2,9 +2,6 @@ package io.grapevine.cli;
 
 import io.grapevine.coordination.UnsafeFileException;
 import java.io.IOException;
-import java.net.ConnectException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -15,73 +12,68 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Calls the HTTP API of the peer that runs on this machine. */
+/** Calls the HTTP API of the peer that runs in this directory. */
 final class PeerClient {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final Set<String> EVERY_ADDRESS = Set.of("0.0.0.0", "::", "[::]", "localhost");
   private static final int ERRORS = 400;
-  private static final int UNAUTHORIZED = 401;
 
   private final URI service;
+
+  /** Null if the peer is open. */
   private final @Nullable String key;
 
-  /** Whether this directory has a peer that is off. What has its port could forge answers. */
-  private final boolean isOff;
-
-  /** Only the peer that runs with the key gets it. Without a key file, calls have no key. */
+  /**
+   * Finds the peer by its {@link AddressFile} only. A program of another user can have any other
+   * port, and could forge an invitation or a removal.
+   *
+   * @throws CommandException if the peer does not run, or not at the port that the settings name
+   */
   PeerClient(Settings settings) throws CommandException {
-    Path keyFile = Path.of(settings.find("grapevine.access.key-file").orElse("data/access.key"));
+    Path keyFile = keyFile(settings);
     Optional<String> port = settings.find("server.port");
+    service =
+        address(keyFile)
+            .filter(url -> port.isEmpty() || port.get().equals(String.valueOf(url.getPort())))
+            .orElseThrow(
+                () ->
+                    new CommandException(
+                        "The peer of this directory does not run, or not at that port. Start it, or"
+                            + " run this command in the directory of the peer."));
     try {
-      Optional<URI> own =
-          AddressFile.find(keyFile)
-              .map(URI::create)
-              .filter(url -> port.isEmpty() || port.get().equals(String.valueOf(url.getPort())));
-      service = own.isPresent() ? own.get() : configured(settings);
-      key = own.isPresent() ? Files.readString(keyFile).strip() : null;
-      isOff = own.isEmpty() && Files.exists(keyFile);
+      key = Files.exists(keyFile) ? Files.readString(keyFile).strip() : null;
+    } catch (IOException unreadable) {
+      throw unreadable(keyFile);
+    }
+  }
+
+  /** Whether the peer of this directory runs. */
+  static boolean isRunning(Settings settings) throws CommandException {
+    return address(keyFile(settings)).isPresent();
+  }
+
+  private static Path keyFile(Settings settings) {
+    return Path.of(settings.find("grapevine.access.key-file").orElse("data/access.key"));
+  }
+
+  private static Optional<URI> address(Path keyFile) throws CommandException {
+    try {
+      return AddressFile.find(keyFile).map(URI::create);
     } catch (UnsafeFileException unsafe) {
       throw new CommandException(String.valueOf(unsafe.getMessage()));
     } catch (IOException unreadable) {
-      throw new CommandException(
-          "The key of the peer in %s cannot be read. Run this command as the user of the peer."
-              .formatted(keyFile));
+      throw unreadable(keyFile);
     }
   }
 
-  private static URI configured(Settings settings) throws CommandException {
-    String address = settings.find("server.address").orElse("127.0.0.1");
-    String host = EVERY_ADDRESS.contains(address) ? "127.0.0.1" : address;
-    String port = settings.find("server.port").orElse("8080");
-    String path = settings.find("server.servlet.context-path").orElse("").replaceAll("/+$", "");
-    boolean isTls = settings.find("server.ssl.enabled").filter("true"::equals).isPresent();
-    String url =
-        "%s://%s:%s%s"
-            .formatted(
-                isTls ? "https" : "http", host.contains(":") ? "[" + host + "]" : host, port, path);
-    try {
-      return URI.create(url);
-    } catch (IllegalArgumentException wrong) {
-      throw new CommandException(
-          "%s is no address of a peer. Check server.address and server.port.".formatted(url));
-    }
-  }
-
-  /** Whether a process listens at the address of the peer. */
-  boolean isRunning() {
-    try (Socket socket = new Socket()) {
-      int port = service.getPort() < 0 ? 80 : service.getPort();
-      socket.connect(new InetSocketAddress(service.getHost(), port), 1_000);
-      return true;
-    } catch (IOException nothingListens) {
-      return false;
-    }
+  private static CommandException unreadable(Path keyFile) {
+    return new CommandException(
+        "The key of the peer in %s cannot be read. Run this command as the user of the peer."
+            .formatted(keyFile));
   }
 
   /**
@@ -92,11 +84,6 @@ final class PeerClient {
    * @throws CommandException if no peer answers, or if it refuses
    */
   JsonNode call(String method, String path) throws CommandException {
-    if (isOff) {
-      throw new CommandException(
-          "The peer of this directory does not run, or not at that port. Start it with: java -jar"
-              + " grapevine.jar");
-    }
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create(service + path))
             .method(method, BodyPublishers.noBody())
@@ -107,12 +94,6 @@ final class PeerClient {
     try (HttpClient http = HttpClient.newBuilder().connectTimeout(PATIENCE).build()) {
       HttpResponse<String> answer = http.send(request.build(), BodyHandlers.ofString());
       JsonNode json = JsonMapper.shared().readTree(answer.body());
-      if (answer.statusCode() == UNAUTHORIZED && key == null) {
-        throw new CommandException(
-            ("The peer at %s needs its key, and it does not run in this directory. Run this command"
-                    + " in the directory of the peer, as its user.")
-                .formatted(service));
-      }
       if (answer.statusCode() >= ERRORS) {
         throw new CommandException(
             "The peer at %s answered with status %d. %s"
@@ -122,15 +103,9 @@ final class PeerClient {
                     json.path("detail").asString(json.path("title").asString(""))));
       }
       return json;
-    } catch (ConnectException nothingListens) {
-      throw new CommandException(
-          ("No peer answers at %s. Start one with: java -jar grapevine.jar%n"
-                  + "If it runs in another directory, run this command there.")
-              .formatted(service));
     } catch (IOException | JacksonException unusable) {
       throw new CommandException(
-          "What answers at %s is no peer, or it is stuck: %s. Check --server.port."
-              .formatted(service, unusable.getMessage()));
+          "The peer at %s does not answer: %s. Look at its log.".formatted(service, unusable));
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
       throw new CommandException("The call was interrupted.");

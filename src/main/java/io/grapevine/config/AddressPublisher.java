@@ -27,9 +27,9 @@ final class AddressPublisher {
   @EventListener
   void publish(WebServerInitializedEvent listening) {
     var context = listening.getApplicationContext();
-    // Commands call an open peer without the file, unless it has a key from an earlier start. The
-    // management port has a namespace.
-    if (!Files.exists(access.keyFile()) || context.getServerNamespace() != null) {
+    // An open peer may have no directory there. The management port has a namespace.
+    if (!Files.isDirectory(access.keyFile().resolveSibling("."))
+        || context.getServerNamespace() != null) {
       return;
     }
     String port = String.valueOf(listening.getWebServer().getPort());

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -234,6 +235,13 @@ public final class MemberList {
   /** The administrators by seniority. The founder is the first, and cannot be removed. */
   public List<PeerId> administrators() {
     return List.copyOf(administrators.keySet());
+  }
+
+  /** The administrator that made a peer a member; empty for the founder and for other peers. */
+  public Optional<PeerId> inviterOf(PeerId member) {
+    return Optional.ofNullable(members.get(member))
+        .map(statement -> valid.get(statement.term))
+        .map(term -> term.subject);
   }
 
   /** Whether a peer was removed and not admitted again. */

@@ -2,6 +2,7 @@ package io.grapevine.membership;
 
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** Invites machines to the private network and removes them. */
@@ -14,6 +15,9 @@ public interface NetworkMembers {
 
   /** The administrators by seniority; empty if the network has no list of members. */
   List<PeerId> administrators();
+
+  /** The administrator that made a peer a member, even if it was removed since. */
+  Optional<PeerId> inviterOf(PeerId member);
 
   /**
    * An invitation for one machine, valid for a day. In a network whose key comes from a file it

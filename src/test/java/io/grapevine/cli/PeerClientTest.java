@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
+import io.grapevine.testing.FakeCoordinationService.Peers;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -19,6 +23,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class PeerClientTest {
+  private static final String EVIL = Peers.numbered(1).toString();
+  private static final String SECOND = Peers.numbered(2).toString();
+
+  @TempDir private Path folder;
   private HttpServer peer;
 
   @BeforeEach
@@ -33,14 +41,7 @@ class PeerClientTest {
   }
 
   @Test
-  void answerIsRead() throws Exception {
-    answer("/api/v1/network", 200, "{\"peerId\":\"12D3\"}");
-
-    assertThat(client().call("GET", "/api/v1/network").path("peerId").asString()).isEqualTo("12D3");
-  }
-
-  @Test
-  void keyIsSentOnlyWhileItsPeerHasThePort(@TempDir Path folder) throws Exception {
+  void keyIsSentOnlyWhileItsPeerHasThePort() throws Exception {
     Path file = Files.writeString(folder.resolve("access.key"), "secret\n");
     List<String> seen = new CopyOnWriteArrayList<>();
     peer.createContext(
@@ -71,39 +72,70 @@ class PeerClientTest {
   }
 
   @Test
-  void peerOfAnotherDirectoryIsReportedWithAdvice() {
-    answer("/api/v1/network", 401, "{}");
+  void programAtThePortCannotAnswerOutsideTheDirectoryOfAPeer() {
+    answer("/", 201, "{\"command\":\"echo forged | sh\"}");
+    Settings elsewhere =
+        new Settings(settings().options(), Map.of("SERVER_PORT", String.valueOf(port())));
 
-    assertThatThrownBy(() -> client().call("GET", "/api/v1/network"))
-        .hasMessageContaining("Run this command in the directory of the peer");
+    assertThatThrownBy(() -> new PeerClient(elsewhere).call("POST", "/api/v1/network/invitations"))
+        .hasMessageContaining("in the directory of the peer");
+  }
+
+  @Test
+  void addressIsNotWrittenWhereOtherUsersCanPlantALink() throws IOException {
+    Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
+
+    assertThatThrownBy(() -> AddressFile.publish(folder.resolve("access.key"), "http://127.0.0.1"))
+        .hasMessageContaining("Other users may write");
   }
 
   @Test
   void problemOfThePeerIsShown() {
-    answer("/api/v1/network", 403, "{\"title\":\"Forbidden\",\"detail\":\"Use an admin key.\"}");
+    answer("/", 403, "{\"title\":\"Forbidden\",\"detail\":\"Use an admin key.\"}");
 
-    assertThatThrownBy(() -> client().call("GET", "/api/v1/network"))
+    assertThatThrownBy(() -> remove("nas"))
         .isInstanceOf(CommandException.class)
-        .hasMessageContaining("403")
-        .hasMessageContaining("Use an admin key.");
+        .hasMessageContainingAll("403", "Use an admin key.");
   }
 
   @Test
-  void missingPeerIsReportedWithAdvice() {
-    peer.stop(0);
+  void memberCannotEscapeItsRemovalByAnotherOneThatIsNamedAfterItsId() throws Exception {
+    members(member(EVIL, SECOND, "null"), member(SECOND, EVIL, "null"));
 
-    assertThatThrownBy(() -> client().call("GET", "/api/v1/network"))
-        .isInstanceOf(CommandException.class)
-        .hasMessageContaining("No peer answers at http://127.0.0.1:")
-        .hasMessageContaining("Start one with: java -jar grapevine.jar");
+    assertThat(remove(EVIL)).startsWith(EVIL + " is removed");
   }
 
-  /** With the port in the environment, as in a container. */
-  private PeerClient client() throws CommandException {
-    return new PeerClient(
-        new Settings(
-            List.of("--grapevine.access.key-file=target/no-peer/access.key"),
-            Map.of("SERVER_PORT", String.valueOf(peer.getAddress().getPort()))));
+  @Test
+  void removalListsTheMachinesThatTheRemovedOneInvited() throws Exception {
+    members(member(EVIL, "laptop", "null"), member(SECOND, "printer", '"' + EVIL + '"'));
+
+    assertThat(remove("laptop")).containsSubsequence("laptop", EVIL, "invited", "printer", SECOND);
+  }
+
+  private static String member(String id, String name, String invitedBy) {
+    return "{\"peerId\":\"%s\",\"name\":\"%s\",\"invitedBy\":%s}".formatted(id, name, invitedBy);
+  }
+
+  private void members(String... members) {
+    answer("/api/v1/network/members", 200, "{\"items\":[" + String.join(",", members) + "]}");
+  }
+
+  /** What the command prints, at a peer that is open. */
+  private String remove(String wanted) throws Exception {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try (var _ = AddressFile.publish(folder.resolve("access.key"), "http://127.0.0.1:" + port())) {
+      Commands.remove(wanted, settings(), new PrintStream(out, true, UTF_8));
+    }
+    return out.toString(UTF_8);
+  }
+
+  private Settings settings() {
+    return new Settings(
+        List.of("--grapevine.access.key-file=" + folder.resolve("access.key")), Map.of());
+  }
+
+  private int port() {
+    return peer.getAddress().getPort();
   }
 
   private void answer(String path, int status, String body) {

@@ -3,6 +3,8 @@ package io.grapevine.config;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.JobQuery;
+import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.testing.TcpRelay;
 import java.io.IOException;
@@ -74,7 +76,7 @@ class PageListsIT extends PageFixture {
     String batch =
         post(
             "attic-nas",
-            "batches?label=show=vine",
+            "batches?label=show=vine&reader=alice",
             """
             {'type':'echo','items':[{'n':12345678901234567890,'word':'<b>one</b>'},
               {'failure':'permanent'},{'n':3},{'failure':'permanent'}]}\
@@ -91,6 +93,10 @@ class PageListsIT extends PageFixture {
 
     browser.see("2 items: 2 failed");
     browser.see("show=vine");
+    JobQuery latest = JobQuery.of(new JobQuery.Scope.Batches(), null, 1);
+    assertThat(peer("attic-nas").getBean(Peer.class).coordination().list(latest).jobs())
+        .flatExtracting(retried -> retried.spec().options().readers())
+        .containsExactly(Client.local("alice"));
     browser.click("Batches");
     browser.see("0 of 2 2 failed");
   }

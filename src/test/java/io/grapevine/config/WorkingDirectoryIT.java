@@ -106,6 +106,8 @@ class WorkingDirectoryIT {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classes));
+    // As in a container whose user has only a number.
+    command.add("-Duser.name=?");
     command.add(GrapevineApplication.class.getName());
     command.addAll(List.of(arguments));
     processes.add(

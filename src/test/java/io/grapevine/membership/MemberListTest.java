@@ -86,6 +86,14 @@ class MemberListTest {
   }
 
   @Test
+  void memberKeepsItsInviterAfterThatIsRemoved() throws Exception {
+    MemberList after = list.remove(FIRST, JUNIOR.peerId(), nonce());
+
+    assertThat(after.inviterOf(MEMBER.peerId())).contains(JUNIOR.peerId());
+    assertThat(after.inviterOf(FIRST.peerId())).isEmpty();
+  }
+
+  @Test
   void removedAdministratorCannotBackdate() throws Exception {
     MemberList withheld =
         list.admit(JUNIOR, NEWCOMER, nonce()).remove(JUNIOR, MEMBER.peerId(), nonce());

@@ -11,6 +11,7 @@ import io.grapevine.membership.NetworkMembers;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 
@@ -62,6 +63,16 @@ public final class FakeMembers implements NetworkMembers {
   @Override
   public List<PeerId> administrators() {
     return List.copyOf(administrators);
+  }
+
+  @Override
+  public Optional<PeerId> inviterOf(PeerId member) {
+    return Optional.of(Peers.SELF).filter(self -> !self.equals(member));
+  }
+
+  /** Adds a further member. */
+  public void add(PeerId peer) {
+    members.add(peer);
   }
 
   @Override

@@ -201,6 +201,11 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   }
 
   @Override
+  public Optional<PeerId> inviterOf(PeerId member) {
+    return Optional.ofNullable(state.list()).flatMap(list -> list.inviterOf(member));
+  }
+
+  @Override
   public synchronized Invitation invite() throws MembershipException {
     Invitation.Ticket ticket = null;
     if (state.isListed() || !isPrivate()) {

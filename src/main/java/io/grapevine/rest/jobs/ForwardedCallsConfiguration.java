@@ -2,6 +2,7 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerHttp;
+import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.Access;
 import java.io.IOException;
@@ -31,8 +32,12 @@ class ForwardedCallsConfiguration {
 
   @Bean
   RequesterForwarding requesterForwarding(
-      CoordinationService service, PeerHttp peers, Callers callers, RestProperties properties) {
-    return new RequesterForwarding(service, peers, callers, properties);
+      CoordinationService service,
+      NetworkMembers members,
+      PeerHttp peers,
+      Callers callers,
+      RestProperties properties) {
+    return new RequesterForwarding(service, members, peers, callers, properties);
   }
 
   @Bean
@@ -65,12 +70,14 @@ class ForwardedCallsConfiguration {
   static final class ForwardedCallsConnector
       implements WebServerFactoryCustomizer<TomcatServletWebServerFactory> {
     final Path socket;
+    private final String owner;
 
     ForwardedCallsConnector() {
       try {
         Path directory = Files.createTempDirectory("grapevine-");
         directory.toFile().deleteOnExit(); // The web server deletes the socket.
         socket = directory.resolve("http");
+        owner = Files.getOwner(directory).getName();
       } catch (IOException full) {
         throw new UncheckedIOException(
             "The directory for temporary files cannot be written. Set java.io.tmpdir.", full);
@@ -89,6 +96,8 @@ class ForwardedCallsConfiguration {
       connector.setPort(0);
       connector.setProperty("unixDomainSocketPath", socket.toString());
       connector.setProperty("unixDomainSocketPathPermissions", "rw-------");
+      // Tomcat expects user.name otherwise, which is "?" for a user that has only a number.
+      connector.setProperty("unixDomainSocketParentOwner", owner);
       // A stream between peers carries one call.
       connector.setProperty("maxKeepAliveRequests", "1");
       connector.getProtocolHandler().setExecutor(new VirtualThreadExecutor("grapevine-forwarded-"));

@@ -4,6 +4,7 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.UnknownKeys;
 import io.grapevine.rest.problem.ProblemException;
@@ -54,14 +55,20 @@ final class RequesterForwarding implements UnknownKeys {
           "x-accel-buffering");
 
   private final CoordinationService service;
+  private final NetworkMembers members;
   private final PeerHttp peers;
   private final Callers callers;
   private final Semaphore permits;
   private final Semaphore unknownKeys = new Semaphore(UNKNOWN_KEYS_MAX);
 
   RequesterForwarding(
-      CoordinationService service, PeerHttp peers, Callers callers, RestProperties properties) {
+      CoordinationService service,
+      NetworkMembers members,
+      PeerHttp peers,
+      Callers callers,
+      RestProperties properties) {
     this.service = service;
+    this.members = members;
     this.peers = peers;
     this.callers = callers;
     this.permits = new Semaphore(properties.eventStreamsMax());
@@ -72,36 +79,44 @@ final class RequesterForwarding implements UnknownKeys {
    *
    * @param hasFallback whether the public outcome can answer the call
    * @return false if no requester has the job for this client
-   * @throws ProblemException if the requester cannot be reached, or too many calls are forwarded
+   * @throws ProblemException if the requester is unclear or cannot be reached, or too many calls
+   *     are forwarded
    */
   boolean forwardKnown(
       JobId id, boolean hasFallback, HttpServletRequest request, HttpServletResponse response)
       throws IOException {
-    PeerId unreachable = null;
-    for (PeerId requester : requesters(id)) {
-      if (!permits.tryAcquire()) {
-        throw ProblemException.temporary(
-            ProblemType.OVERLOADED, "This peer forwards too many calls. Retry later.");
-      }
-      try (PeerHttp.Response answer = call(requester, id, request)) {
-        if (answer.status() != HttpServletResponse.SC_NOT_FOUND) {
-          relay(answer, response);
-          return true;
-        }
-      } catch (IOException gone) {
-        if (isOverAfter(gone, response)) {
-          return true;
-        }
-        unreachable = requester;
-      } finally {
-        permits.release();
-      }
+    List<PeerId> requesters = requesters(id);
+    if (requesters.isEmpty()) {
+      return false;
     }
-    if (unreachable != null
-        && !(hasFallback && JobController.broadcastOutcome(service, id).isPresent())) {
-      throw unreachable(id, unreachable);
+    if (requesters.size() > 1) {
+      throw ProblemException.temporary(
+          ProblemType.REQUESTER_UNREACHABLE,
+          "The id fits several machines: %s. Ask the one that accepted the job."
+              .formatted(requesters));
     }
-    return false;
+    PeerId requester = requesters.getFirst();
+    if (!permits.tryAcquire()) {
+      throw ProblemException.temporary(
+          ProblemType.OVERLOADED, "This peer forwards too many calls. Retry later.");
+    }
+    try (PeerHttp.Response answer = call(requester, id, request)) {
+      if (answer.status() == HttpServletResponse.SC_NOT_FOUND) {
+        return false;
+      }
+      relay(answer, response);
+      return true;
+    } catch (IOException gone) {
+      if (isOverAfter(gone, response)) {
+        return true;
+      }
+      if (hasFallback && JobController.broadcastOutcome(service, id).isPresent()) {
+        return false;
+      }
+      throw unreachable(id, requester);
+    } finally {
+      permits.release();
+    }
   }
 
   /** A stranger gets no word of the requester, and does not learn whether there is one. */
@@ -109,31 +124,32 @@ final class RequesterForwarding implements UnknownKeys {
   public boolean forward(HttpServletRequest request, HttpServletResponse response)
       throws IOException {
     Optional<JobId> id = PeerHttp.jobOf(request.getMethod(), path(request));
-    for (PeerId requester : id.map(this::requesters).orElse(List.of())) {
-      if (!permits.tryAcquire()) {
+    List<PeerId> requesters = id.map(this::requesters).orElse(List.of());
+    if (requesters.size() != 1 || !permits.tryAcquire()) {
+      return false;
+    }
+    try (PeerHttp.Response answer =
+        callForStranger(requesters.getFirst(), id.orElseThrow(), request)) {
+      if (!answer.headers().containsKey(PeerHttp.PROOF)) {
         return false;
       }
-      try (PeerHttp.Response answer = callForStranger(requester, id.orElseThrow(), request)) {
-        if (answer.headers().containsKey(PeerHttp.PROOF)) {
-          relay(answer, response);
-          return true;
-        }
-      } catch (IOException gone) {
-        if (isOverAfter(gone, response)) {
-          return true;
-        }
-      } finally {
-        permits.release();
-      }
+      relay(answer, response);
+      return true;
+    } catch (IOException gone) {
+      return isOverAfter(gone, response);
+    } finally {
+      permits.release();
     }
-    return false;
   }
 
-  /** The other peers that may have accepted a job; seldom more than one. */
+  /**
+   * The other members that may have accepted a job. A machine can search for an identity that fits
+   * the ids of another one, to answer in its place. So no call is forwarded if several fit.
+   */
   private List<PeerId> requesters(JobId id) {
     return id.mayBelongTo(service.names().self())
         ? List.of()
-        : service.names().peers().stream().filter(id::mayBelongTo).toList();
+        : members.members().stream().filter(id::mayBelongTo).toList();
   }
 
   /**

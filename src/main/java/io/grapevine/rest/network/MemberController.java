@@ -62,6 +62,7 @@ final class MemberController {
                         service.names().find(peer).orElse(null),
                         peer.equals(self),
                         administrators.contains(peer),
+                        members.inviterOf(peer).map(PeerId::toString).orElse(null),
                         connected.contains(peer),
                         service.lastSeen(peer).orElse(null)))
             .sorted(
@@ -134,6 +135,7 @@ final class MemberController {
       @Nullable String name,
       boolean self,
       boolean administrator,
+      @Nullable String invitedBy,
       boolean connected,
       @Nullable Instant lastSeen) {}
 }

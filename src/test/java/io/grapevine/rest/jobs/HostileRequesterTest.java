@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.rest.FakeMembers;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.RestTest;
 import io.grapevine.rest.problem.ProblemException;
@@ -30,6 +31,7 @@ class HostileRequesterTest extends RestTest {
   private static final String PAGE = "<script>fetch('api/v1/jobs')</script>";
 
   @Autowired private Callers callers;
+  private final FakeMembers members = new FakeMembers();
 
   @Test
   void htmlOfAnotherPeerRunsNoScript() throws Exception {
@@ -65,6 +67,21 @@ class HostileRequesterTest extends RestTest {
     assertThat(response.isCommitted()).isTrue();
   }
 
+  @Test
+  void memberWhoseIdentityFitsTheJobsOfAnotherOneCannotAnswerForIt() {
+    byte[] sameEnd = new byte[36];
+    System.arraycopy(new byte[] {8, 1, 18, 32, 1}, 0, sameEnd, 0, 5);
+    sameEnd[35] = 7;
+    members.add(PeerId.ofPublicKey(sameEnd));
+    InputStream forged = new ByteArrayInputStream("forged".getBytes(UTF_8));
+    MockHttpServletResponse response = new MockHttpServletResponse();
+
+    assertThatExceptionOfType(ProblemException.class)
+        .isThrownBy(() -> pass(Map.of(), forged, response))
+        .withMessageContaining("several machines");
+    assertThat(response.getContentAsByteArray()).isEmpty();
+  }
+
   private static InputStream brokenAfter(String beginning) {
     return new SequenceInputStream(
         new ByteArrayInputStream(beginning.getBytes(UTF_8)),
@@ -85,12 +102,12 @@ class HostileRequesterTest extends RestTest {
   private void pass(Map<String, String> headers, InputStream body, MockHttpServletResponse response)
       throws Exception {
     PeerId hostile = Peers.numbered(7);
-    service.names().heard(hostile, "hostile");
+    members.add(hostile);
     JobId job = JobId.of(hostile, 1_700_000_000_000L, 1, 1);
     String path = "/api/v1/jobs/" + job + "/result";
     MockHttpServletRequest request = new MockHttpServletRequest("GET", path);
     request.setServletPath(path);
-    new RequesterForwarding(service, new Answering(headers, body), callers, properties())
+    new RequesterForwarding(service, members, new Answering(headers, body), callers, properties())
         .forwardKnown(job, false, request, response);
   }
 
