@@ -1,6 +1,7 @@
 package io.grapevine.config;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.grapevine.coordination.LocalHostName;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.Attributes;
 import io.grapevine.libp2p.multiformats.Multiaddr;
@@ -8,7 +9,6 @@ import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
-import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -29,11 +29,7 @@ final class LocalMachine {
     if (variable != null && !variable.isBlank()) {
       return peerName(variable);
     }
-    try {
-      return peerName(InetAddress.getLocalHost().getHostName());
-    } catch (UnknownHostException withoutAddress) {
-      return UNKNOWN;
-    }
+    return peerName(LocalHostName.find().orElse(UNKNOWN));
   }
 
   static String peerName(String host) {

@@ -1,5 +1,6 @@
 package io.grapevine.rest.server;
 
+import io.grapevine.coordination.LocalHostName;
 import io.grapevine.rest.problem.Api;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -10,11 +11,9 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -151,17 +150,9 @@ final class ForeignRequestFilter extends OncePerRequestFilter {
 
     /** The host name, its first label, and the name that the machine has in multicast DNS. */
     private static Set<String> find() {
-      String name = nameIn(hostName());
+      String name = nameIn(LocalHostName.find().orElse("localhost"));
       String label = name.split("\\.", 2)[0];
       return Set.copyOf(List.of(name, label, label + ".local"));
-    }
-
-    private static String hostName() {
-      try {
-        return InetAddress.getLocalHost().getHostName();
-      } catch (UnknownHostException withoutAddress) {
-        return Objects.requireNonNullElse(System.getenv("HOSTNAME"), "localhost");
-      }
     }
   }
 }
