@@ -9,7 +9,7 @@ import { action, age, copyable, heading, machine, problem } from './parts.js';
 
 export async function show({ element, signal, may }) {
   const invitation = h('div');
-  const members = h('div');
+  const members = h('div', { class: 'members' });
   render(element, heading('Add a machine'));
   element.append(invitation, members);
 
@@ -62,7 +62,7 @@ function firstSteps() {
     h('p', null, 'This network has no key, and so no invitations: it runs on one machine for trying things out, or is open to all.'),
     h('p', null, 'To begin a network of your own machines, stop this peer. Build the jar and start it:'),
     copyable('./mvnw -q package -Dmaven.test.skip=true && java -jar target/grapevine.jar'),
-    h('p', null, 'Then reload this page. It will make an invitation for the other machines.'),
+    h('p', null, 'Then open the address that it prints, which has its key. Add a machine makes an invitation there.'),
     h('p', { class: 'quiet' }, 'If you set grapevine.network.open, start the new machine with it too, and with an address of this one in grapevine.network.bootstrap.'),
   ];
 }

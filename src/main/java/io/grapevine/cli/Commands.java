@@ -152,8 +152,8 @@ final class Commands {
             .toList();
     if (found.isEmpty()) {
       throw new CommandException(
-          "There is no member '%s'. The members are listed by: java -jar grapevine.jar members"
-              .formatted(wanted));
+          (wanted.isEmpty() ? "Name a member." : "There is no member '%s'.".formatted(wanted))
+              + " The members are listed by: java -jar grapevine.jar members");
     }
     if (found.size() > 1) {
       throw new CommandException(

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -21,6 +22,9 @@ import tools.jackson.databind.json.JsonMapper;
 final class PeerClient {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final int ERRORS = 400;
+
+  /** The detail of such an answer says all that the user needs. */
+  private static final Set<Integer> REFUSALS = Set.of(400, 409);
 
   private final URI service;
 
@@ -94,6 +98,9 @@ final class PeerClient {
     try (HttpClient http = HttpClient.newBuilder().connectTimeout(PATIENCE).build()) {
       HttpResponse<String> answer = http.send(request.build(), BodyHandlers.ofString());
       JsonNode json = JsonMapper.shared().readTree(answer.body());
+      if (REFUSALS.contains(answer.statusCode()) && json.hasNonNull("detail")) {
+        throw new CommandException(json.path("detail").asString());
+      }
       if (answer.statusCode() >= ERRORS) {
         throw new CommandException(
             "The peer at %s answered with status %d. %s"

@@ -175,7 +175,11 @@ public final class NetworkCheck implements Supplier<List<Finding>> {
             "No other peer is connected.",
             "To add a machine, run `java -jar grapevine.jar invite` here, and there the command"
                 + " that it prints. If the network has other machines, start one of them.")
-        : Finding.ok("network", "%d other peers are connected.".formatted(count));
+        : Finding.ok("network", "This peer is connected with %s.".formatted(others(count)));
+  }
+
+  private static String others(long count) {
+    return count == 1 ? "one other peer" : count + " other peers";
   }
 
   /** Compares with the median, so that one wrong clock elsewhere has no effect. */
@@ -188,7 +192,7 @@ public final class NetworkCheck implements Supplier<List<Finding>> {
     Duration median = ahead.get(ahead.size() / 2);
     return Optional.of(
         median.abs().compareTo(CLOCK_TOLERANCE) <= 0
-            ? Finding.ok("clock", "The clock agrees with %d other peers.".formatted(ahead.size()))
+            ? Finding.ok("clock", "The clock agrees with %s.".formatted(others(ahead.size())))
             : Finding.warning(
                 "clock",
                 "The clock of this machine is %d s %s the clocks of the others."

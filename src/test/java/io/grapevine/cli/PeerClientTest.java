@@ -99,6 +99,13 @@ class PeerClientTest {
   }
 
   @Test
+  void refusalOfThePeerIsShownWithoutItsStatus() {
+    answer("/", 409, "{\"detail\":\"The first machine cannot be removed.\"}");
+
+    assertThatThrownBy(() -> remove("nas")).hasMessage("The first machine cannot be removed.");
+  }
+
+  @Test
   void memberCannotEscapeItsRemovalByAnotherOneThatIsNamedAfterItsId() throws Exception {
     members(member(EVIL, SECOND, "null"), member(SECOND, EVIL, "null"));
 

@@ -39,7 +39,8 @@ class AccessTest extends RestTest {
   void wrongKeyIsRefused(String key) throws Exception {
     HttpResponse<String> answer = get("/api/v1/jobs", "Authorization", "Bearer " + key);
 
-    problem(answer, 401, "unauthenticated", "Key needed");
+    assertThat(problem(answer, 401, "unauthenticated", "Key needed").path("detail").asString())
+        .contains("data/access.key");
     assertThat(header(answer, "WWW-Authenticate")).isEqualTo("Bearer error=\"invalid_token\"");
   }
 

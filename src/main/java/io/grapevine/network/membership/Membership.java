@@ -299,9 +299,9 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
               ? "This network has no list of members: its key comes from"
                   + " grapevine.network.key-file. To remove a machine, put a new key there for"
                   + " all others, and restart them."
-              : "This peer has no private network: it listens on loopback only, or it is set to be"
-                  + " open to all. Let it listen at another address without"
-                  + " grapevine.network.open.");
+              : "This peer has no private network: it is for trials, listens on loopback only, or"
+                  + " is open to all. To begin a network, stop it and run java -jar grapevine.jar"
+                  + " without grapevine.network.listen and grapevine.network.open.");
     }
     list = MemberList.found(identity, random());
     for (PeerId peer : known().reversed().stream().skip(1).limit(TAKEN_OVER_MAX).toList()) {

@@ -1,5 +1,6 @@
 package io.grapevine.rest.access;
 
+import io.grapevine.rest.problem.Api;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
@@ -35,7 +36,8 @@ final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHand
           response,
           ProblemException.of(
               ProblemType.UNAUTHENTICATED,
-              "The key is refused: %s.".formatted(token.getError().getDescription())));
+              "The key is refused: %s.%s"
+                  .formatted(token.getError().getDescription(), advice(request, token))));
     } else {
       ProblemWriter.write(
           request,
@@ -45,6 +47,17 @@ final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHand
               "This call needs a key. Send the header Authorization: Bearer KEY. The owner of this"
                   + " peer finds a key in data/access.key."));
     }
+  }
+
+  private static String advice(HttpServletRequest request, OAuth2AuthenticationException refused) {
+    // The cause is what the issuer's token lacks; the description has it.
+    if (refused.getCause() != null) {
+      return "";
+    }
+    return Api.isForModels(request)
+        ? " Use a key with the right submit as API key. For programs on the machine of the peer,"
+            + " its owner can set grapevine.access.open-models=true."
+        : " Each peer has its own keys, such as the one in its data/access.key.";
   }
 
   @Override
