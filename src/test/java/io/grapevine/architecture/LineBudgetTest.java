@@ -36,6 +36,7 @@ class LineBudgetTest {
       storage         4000  jobs, results and ledger in two databases
       work           10700  the interface of work types, its runner, four built-in types
       worker          2550  bids, slots, kept results
+      work             700  crawls that read large sitemaps whole, come to an end, and say what they left out
       """;
 
   @ParameterizedTest
