@@ -277,7 +277,8 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
           administrators.subList(0, rank), "Only a more senior administrator can do this.");
     }
     requireAmong(administrators, "Only an administrator can remove a machine.");
-    commit(state.withList(list.remove(identity, peer, random())));
+    // The removed machine may have a further invitation.
+    commit(state.withList(list.remove(identity, peer, random())).withInvitations(Map.of()));
   }
 
   private void requireAmong(List<PeerId> allowed, String rule) throws MembershipException {

@@ -83,7 +83,8 @@ public final class Newcomer {
               "The invitation was used already. Run invite again: each machine needs its own line."
                   + " If you did not use it, run members there and remove the stranger.";
           case MEMBER_VERDICT_INVITATION_EXPIRED ->
-              "The invitation is not valid any more; it works for a day. Run invite again.";
+              "The invitation is not valid any more; it works for a day, or until a machine is"
+                  + " removed. Run invite again.";
           default -> "The inviting machine cannot store a further member. Its log says why.";
         };
     if (refusal != null) {

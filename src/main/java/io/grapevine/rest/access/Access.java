@@ -26,6 +26,9 @@ public final class Access {
   /** The name of all clients where no key is needed. */
   public static final String EVERYONE = "everyone";
 
+  /** The name of the key that the peer makes. */
+  static final String OWN_NAME = "admin";
+
   /** 32 characters, so each has 5 bits; no letters that look like digits. */
   private static final String ALPHABET = "0123456789abcdefghjkmnpqrstvwxyz";
 
@@ -53,7 +56,7 @@ public final class Access {
             properties.openModels(), !exposed && !issuer && properties.keys().isEmpty());
     properties.keys().forEach((name, key) -> add(name, String.valueOf(key.key()), key.right()));
     if (ownKey != null) {
-      add("admin", ownKey, Right.ADMIN);
+      add(OWN_NAME, ownKey, Right.ADMIN);
     }
   }
 

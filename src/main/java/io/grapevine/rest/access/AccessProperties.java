@@ -48,6 +48,11 @@ public record AccessProperties(
                 "grapevine.access.keys holds the name '%s'; a name is 1 to 63 lower-case letters, digits and hyphens, and not %s"
                     .formatted(name, Access.EVERYONE));
           }
+          if (name.equals(Access.OWN_NAME) && key.right() != Right.ADMIN) {
+            throw new IllegalArgumentException(
+                "grapevine.access.keys.admin.right has to be admin, since this key shares its jobs"
+                    + " with the peer's own key; set it, or use another name");
+          }
           if (key.key() == null || !TOKEN.matcher(key.key()).matches()) {
             throw new IllegalArgumentException(
                 "grapevine.access.keys.%s.key has to be at least 16 letters, digits or characters of -._~+/"

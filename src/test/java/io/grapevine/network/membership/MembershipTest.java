@@ -105,6 +105,17 @@ class MembershipTest {
   }
 
   @Test
+  void removalEndsTheOpenInvitations() throws Exception {
+    Machine anna = founder();
+    Machine bert = invited("bert", anna);
+    Invitation spare = anna.membership.invite();
+
+    anna.membership.remove(bert.id());
+
+    assertThatThrownBy(() -> joined("second", spare)).hasMessageContaining("not valid any more");
+  }
+
+  @Test
   void invitationSurvivesARestartAndEndsAfterADay() throws Exception {
     Machine anna = founder();
     Invitation early = anna.membership.invite();

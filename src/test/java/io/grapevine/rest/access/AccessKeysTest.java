@@ -93,6 +93,14 @@ class AccessKeysTest {
         .hasMessageContaining("grapevine.access.open");
   }
 
+  @Test
+  void keyWithFewerRightsCannotShareTheJobsOfTheOwnKey() {
+    var key = new AccessProperties.Key(KEY, Right.READ);
+
+    assertThatThrownBy(() -> properties(false, Map.of("admin", key)))
+        .hasMessageContaining("grapevine.access.keys.admin.right");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"", "short", "0123456789 abcdef", "0123456789äbcdef"})
   void keyWithIllegalCharactersIsRefused(String key) {
