@@ -414,6 +414,7 @@ paths:
         - $ref: "#/components/parameters/BatchTimeout"
         - $ref: "#/components/parameters/BatchLabel"
         - $ref: "#/components/parameters/BatchMaxAttempts"
+        - $ref: "#/components/parameters/BatchAttemptTimeout"
         - $ref: "#/components/parameters/BatchPriority"
         - $ref: "#/components/parameters/BatchRequirements"
         - $ref: "#/components/parameters/BatchWorker"
@@ -567,6 +568,7 @@ paths:
         - $ref: "#/components/parameters/BatchTimeout"
         - $ref: "#/components/parameters/BatchLabel"
         - $ref: "#/components/parameters/BatchMaxAttempts"
+        - $ref: "#/components/parameters/BatchAttemptTimeout"
         - $ref: "#/components/parameters/BatchPriority"
         - $ref: "#/components/parameters/BatchRequirements"
         - $ref: "#/components/parameters/BatchWorker"
@@ -1079,8 +1081,13 @@ components:
     BatchMaxAttempts:
       name: maxAttempts
       in: query
-      description: How often an item may be started.
+      description: How often an item may fail.
       schema: {type: integer, minimum: 1}
+    BatchAttemptTimeout:
+      name: attemptTimeout
+      in: query
+      description: Time for one attempt of an item, such as PT30S or 2h; 10 minutes by default.
+      schema: {type: string}
     BatchPriority:
       name: priority
       in: query
@@ -1703,7 +1710,7 @@ components:
           description: For programs.
           enum:
             [NO_WORKERS, ALL_REFUSED, ATTEMPTS_EXHAUSTED, DEADLINE_EXCEEDED, CANCELLED, INPUT_REJECTED, WORK_FAILED,
-            UNREACHABLE, POSSIBLY_STARTED, WORKER_STOPPING, INTERNAL]
+            UNREACHABLE, POSSIBLY_STARTED, WORKER_STOPPING, INTERNAL, THROTTLED, DEFERRED]
         detail:
           type: string
           description: "For people: what happened and what to do."

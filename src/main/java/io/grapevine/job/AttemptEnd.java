@@ -20,7 +20,7 @@ public enum AttemptEnd {
   TIMED_OUT,
   /** The worker is about to stop, and gave the job back after it had begun. */
   HANDED_BACK,
-  /** The worker gave the job back before its handler began. */
+  /** The worker gave the job back before its work began: it stops, or met a limit. */
   NOT_BEGUN,
   /** The client cancelled the job, or another attempt delivered first. */
   CANCELLED,

@@ -23,5 +23,14 @@ public enum FailureCode {
   /** The worker is about to stop and gave the job back unfinished. */
   WORKER_STOPPING,
   /** A defect of Grapevine. */
-  INTERNAL
+  INTERNAL,
+  /** Nothing was done, because a limit holds for all jobs of this kind. It uses up no attempt. */
+  THROTTLED,
+  /** Likewise, but the limit holds only for this job, or for the group of this item. */
+  DEFERRED;
+
+  /** Whether the work was not begun, and only has to wait. */
+  public boolean isLimit() {
+    return this == THROTTLED || this == DEFERRED;
+  }
 }

@@ -7,6 +7,7 @@ import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,7 +19,8 @@ import java.util.regex.Pattern;
  *   <li>{@code {"item":7,"result":…}}: a result that is JSON;
  *   <li>{@code {"item":7,"mediaType":"…","base64":"…"}}: any other result;
  *   <li>{@code {"item":7,"failure":{"code":"…","retryable":…,"detail":"…"}}}, with {@code
- *       "retryAfter":"PT30S"} before the detail if the worker says when to try again;
+ *       "retryAfter":"PT30S"} before the detail if the worker says when to try again. With the code
+ *       of a {@linkplain FailureCode#isLimit limit} the item counts as deferred;
  *   <li>{@code {"item":7,"deferred":"PT30S"}}: the worker did not start it, and it can start after
  *       this pause; clients never see this.
  * </ul>
@@ -35,12 +37,17 @@ public record ItemResult(int item, Kind kind, Bytes text) {
   /** Longest pause because of one worker, or before a deferred item is sent again. */
   private static final Duration WORKER_PAUSE_MAX = Duration.ofMinutes(1);
 
-  /** Groups: item; a result; pause of a deferred item; code, retryable, retryAfter of a failure. */
+  private static final Duration LIMIT_PAUSE_MIN = Duration.ofSeconds(1);
+
+  /**
+   * Groups: item; a result; pause of a deferred item; code, retryable, retryAfter and detail of a
+   * failure.
+   */
   private static final Pattern HEAD =
       Pattern.compile(
           "\\{\"item\":([0-9]{1,9}),(?:(\"result\":|\"mediaType\":)|\"deferred\":\"PT([0-9]{1,9})S\"\\}"
               + "|\"failure\":\\{\"code\":\"([A-Z_]+)\",\"retryable\":(true|false),"
-              + "(?:\"retryAfter\":\"PT([0-9]{1,9})S\",)?\"detail\":)");
+              + "(?:\"retryAfter\":\"PT([0-9]{1,9})S\",)?\"detail\":(?:\"((?:[^\"\\\\]|\\\\.)*+))?)");
 
   /** How an item ended at its worker. */
   public enum Kind {
@@ -73,7 +80,7 @@ public record ItemResult(int item, Kind kind, Bytes text) {
                 failure.retryable(),
                 pause == null ? "" : "\"retryAfter\":%s,".formatted(quoted(pause)),
                 JsonText.quoted(failure.detail()));
-    Kind kind = failure.retryable() ? Kind.RETRYABLE : Kind.FAILED;
+    Kind kind = kind(failure.code(), failure.retryable());
     return of(item, kind, "\"failure\":", text.getBytes(UTF_8), "");
   }
 
@@ -124,8 +131,57 @@ public record ItemResult(int item, Kind kind, Bytes text) {
       return Kind.DEFERRED;
     }
     // Throws if there is no such code.
-    FailureCode.valueOf(head.group(4));
-    return head.group(5).equals("true") ? Kind.RETRYABLE : Kind.FAILED;
+    return kind(FailureCode.valueOf(head.group(4)), head.group(5).equals("true"));
+  }
+
+  private static Kind kind(FailureCode code, boolean isRetryable) {
+    if (code.isLimit()) {
+      return Kind.DEFERRED;
+    }
+    return isRetryable ? Kind.RETRYABLE : Kind.FAILED;
+  }
+
+  /**
+   * The limit for all such jobs that ended a share. Only the first line of the result can report
+   * one, so that a requester finds it without reading the rest.
+   *
+   * @param result of a share, which may be anything
+   */
+  public static Optional<Failure> throttling(Content result) {
+    Matcher head = matcher(result.bytes().array());
+    return head.lookingAt() && FailureCode.THROTTLED.name().equals(head.group(4))
+        ? Optional.of(failure(head))
+        : Optional.empty();
+  }
+
+  /** The number of items in the result of a share that the worker did not give back. */
+  public static int begun(Content result) {
+    try {
+      return (int)
+          ShareFormat.lines(result).stream()
+              .filter(line -> kind(head(line)) != Kind.DEFERRED)
+              .count();
+    } catch (IllegalArgumentException malformed) {
+      return 0;
+    }
+  }
+
+  /** The failure of an item that is tried again, with the beginning of its detail. */
+  public Optional<Failure> failure() {
+    return isTriedAgain()
+        ? Optional.of(head(text.array()))
+            .filter(head -> head.group(4) != null)
+            .map(ItemResult::failure)
+        : Optional.empty();
+  }
+
+  private static Failure failure(Matcher head) {
+    String detail = new String(Objects.toString(head.group(7), "").getBytes(ISO_8859_1), UTF_8);
+    return new Failure(
+        FailureCode.valueOf(head.group(4)),
+        detail.replaceAll("\\\\(?:([\"\\\\/])|u.{4}|.)", "$1"),
+        true,
+        head.group(6) == null ? null : Duration.ofSeconds(Integer.parseInt(head.group(6))));
   }
 
   /**
@@ -138,8 +194,11 @@ public record ItemResult(int item, Kind kind, Bytes text) {
       return Duration.ZERO;
     }
     Matcher head = head(text.array());
-    String seconds = head.group(kind == Kind.DEFERRED ? 3 : 6);
+    String seconds = head.group(head.group(3) == null ? 6 : 3);
     Duration asked = Duration.ofSeconds(seconds == null ? 0 : Integer.parseInt(seconds));
+    if (kind == Kind.DEFERRED && head.group(4) != null && asked.isZero()) {
+      return LIMIT_PAUSE_MIN;
+    }
     boolean isUnreachable = FailureCode.UNREACHABLE.name().equals(head.group(4));
     if (isUnreachable && asked.equals(Failure.RETRY_AFTER_MAX)) {
       return Duration.ZERO;
@@ -176,8 +235,12 @@ public record ItemResult(int item, Kind kind, Bytes text) {
     return new ItemResult(item, kind, Bytes.wrap(Arrays.copyOf(line, kept)));
   }
 
+  private static Matcher matcher(byte[] line) {
+    return HEAD.matcher(new String(line, 0, Math.min(line.length, HEAD_MAX), ISO_8859_1));
+  }
+
   private static Matcher head(byte[] line) {
-    Matcher head = HEAD.matcher(new String(line, 0, Math.min(line.length, HEAD_MAX), ISO_8859_1));
+    Matcher head = matcher(line);
     if (!head.lookingAt()) {
       throw new IllegalArgumentException("a line does not have the form of an item's result");
     }

@@ -35,6 +35,8 @@ public record WaitReason(
     TURN,
     /** The work failed, and is tried again after a pause. */
     RETRY,
+    /** Workers have met a limit of what they call; the refusals say which. */
+    THROTTLED,
     /** This requester has as many running jobs as it may. */
     REQUESTER_FULL
   }

@@ -18,6 +18,17 @@ public final class RetryPause {
   private RetryPause() {}
 
   /**
+   * The pause of work that has met a limit. It grows with the wait, so work that is refused for
+   * ever lets other work pass, and is tried about a hundred times in a week.
+   *
+   * @param waited since the work first met a limit
+   */
+  public static Duration atLimit(Duration asked, Duration waited, Duration timeLeft) {
+    Duration more = min(waited.dividedBy(8), timeLeft.minus(asked).dividedBy(2));
+    return asked.plus(max(more, Duration.ZERO));
+  }
+
+  /**
    * The pause after this many failures. It is at most half of the time that is left, but never
    * shorter than {@link #FIRST}.
    */

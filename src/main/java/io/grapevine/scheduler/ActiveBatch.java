@@ -9,11 +9,14 @@ import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.ItemResult;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.RetryPause;
@@ -71,6 +74,15 @@ final class ActiveBatch {
 
   /** Where items have failed that are tried again. */
   private final Map<Integer, PeerId> failedAt = new LinkedHashMap<>();
+
+  /** The worker that a group has refused lately. */
+  private final Map<String, PeerId> refusedAt = new LinkedHashMap<>();
+
+  /** When waiting items first met a limit. */
+  private final Map<Integer, Instant> limitedSince = new LinkedHashMap<>();
+
+  /** The latest limit that an item met, unless all of them have got past it. */
+  private @Nullable Refusal limit;
 
   private int finished;
   private boolean restoring;
@@ -131,13 +143,32 @@ final class ActiveBatch {
             && ending == null
             && !effects.now().isBefore(pausedUntil)
             && effects.now().isBefore(deadline);
-    return mayRun ? queue.size() : 0;
+    if (!mayRun) {
+      return 0;
+    }
+    if (open.isEmpty()) {
+      return Math.max(queue.size(), queue.hasSuspects() ? 1 : 0);
+    }
+    // A suspect's share is the only open one.
+    return tally.isSuspect(open.values().iterator().next().items().getFirst().number())
+        ? 0
+        : queue.size();
+  }
+
+  /** The limit for which all waiting items pause. */
+  Optional<Refusal> limit() {
+    return Optional.ofNullable(limit).filter(_ -> ending == null && queue.size() == 0);
   }
 
   /** Whether each item that can run now failed at this worker. */
   boolean hasFailedAt(PeerId worker) {
-    return queue.size() <= failedAt.size()
-        && queue.allMatch(item -> Objects.equals(failedAt.get(item), worker));
+    return queue.size() > 0
+        && queue.size() <= failedAt.size() + refusedAt.size()
+        && queue.allMatch(item -> hasFailedAt(item, worker));
+  }
+
+  private boolean hasFailedAt(int item, PeerId worker) {
+    return worker.equals(failedAt.get(item)) || worker.equals(refusedAt.get(frontier.group(item)));
   }
 
   /**
@@ -145,10 +176,11 @@ final class ActiveBatch {
    * there only if there are no others.
    *
    * @param slots known for such jobs
+   * @param itemsMax that the pace of such jobs allows
    */
-  JobSpec cut(JobId shareId, PeerId worker, int slots) {
+  JobSpec cut(JobId shareId, PeerId worker, int slots, int itemsMax) {
     Instant now = effects.now();
-    List<BatchItem> items = queue.cut(slots, item -> Objects.equals(failedAt.get(item), worker));
+    List<BatchItem> items = queue.cut(slots, itemsMax, item -> hasFailedAt(item, worker));
     items.forEach(item -> failedAt.remove(item.number()));
     JobSpec share =
         new JobSpec(
@@ -279,7 +311,9 @@ final class ActiveBatch {
       end(
           JobStatus.EXPIRED,
           Failure.transientFailure(
-              FailureCode.DEADLINE_EXCEEDED, "The time of the batch ran out."));
+              FailureCode.DEADLINE_EXCEEDED,
+              "The time of the batch ran out."
+                  + (limit == null ? "" : " A limit held it back: " + limit.detail())));
       started = true;
     }
     if (!now.isBefore(checkAt)) {
@@ -352,7 +386,7 @@ final class ActiveBatch {
       return false;
     }
     result.settle(tally);
-    if (result.failure() == null && share != null) {
+    if (result.failure() == null && share != null && result.done() > 0) {
       // Not the time on the way, which does not depend on the number of items.
       Duration took = Duration.between(share.since(), result.endedAt());
       queue.learn(result.done(), Objects.requireNonNullElse(result.runTime(), took));
@@ -370,31 +404,56 @@ final class ActiveBatch {
 
   /** Items that are not settled wait again, after a pause if they failed or came too early. */
   private void giveBack(ShareResult result, boolean fromHistory) {
-    Map<Integer, Duration> pauses = new LinkedHashMap<>();
-    result.results().forEach(line -> pauses.putIfAbsent(line.item(), line.retryAfter()));
+    Map<Integer, ItemResult> lines = new LinkedHashMap<>();
+    result.results().forEach(line -> lines.putIfAbsent(line.item(), line));
     Duration timeLeft = Duration.between(result.endedAt(), deadline);
     List<BatchItem> untried = new ArrayList<>();
     for (BatchItem item : result.items()) {
-      Duration asked = pauses.getOrDefault(item.number(), Duration.ZERO);
+      ItemResult line = lines.get(item.number());
+      Duration asked = line == null ? Duration.ZERO : line.retryAfter();
       if (tally.isSettled(item.number())) {
         queue.over(item);
+        limitedSince.remove(item.number());
+        refusedAt.remove(frontier.group(item.number()), result.worker());
       } else if (tally.nextAttempt(item.number()) > item.attempt()) {
         // A lost worker says nothing about the items, so another one gets them at once.
         Duration usual =
             result.failure() == null ? RetryPause.after(item.attempt(), timeLeft) : Duration.ZERO;
-        Duration pause = max(asked, usual);
-        queue.giveBack(item, result.endedAt().plus(pause));
+        queue.giveBack(item, result.endedAt().plus(max(asked, usual)));
         if (result.worker() != null) {
           failedAt.put(item.number(), result.worker());
         }
-      } else if (asked.isZero()) {
+      } else if (line == null || asked.isZero()) {
         untried.add(item);
       } else if (!fromHistory) {
-        queue.giveBackWithGroup(item, result.endedAt().plus(asked));
+        defer(item, line, result);
       }
     }
     if (!fromHistory) {
       queue.giveBack(untried);
+    }
+    limit = limitedSince.isEmpty() ? null : limit;
+  }
+
+  /** An item came too early. It pauses with its group, unless the {@link Throttle} paces all. */
+  private void defer(BatchItem item, ItemResult line, ShareResult result) {
+    Instant at = result.endedAt();
+    Failure met = line.failure().orElse(null);
+    PeerId worker = result.worker();
+    if (met == null || worker == null) {
+      queue.giveBackWithGroup(item, at.plus(line.retryAfter()));
+      return;
+    }
+    limit = new Refusal(0, worker, RefusalReason.UNAVAILABLE, met.detail());
+    Duration waited = Duration.between(limitedSince.computeIfAbsent(item.number(), _ -> at), at);
+    Instant end =
+        at.plus(RetryPause.atLimit(line.retryAfter(), waited, Duration.between(at, deadline)));
+    if (met.code() == FailureCode.THROTTLED) {
+      // Another worker may have no limit.
+      queue.giveBack(item, waited.isZero() ? at : end);
+    } else {
+      refusedAt.put(frontier.group(item.number()), worker);
+      queue.giveBackWithGroup(item, end);
     }
   }
 

@@ -24,6 +24,9 @@ import java.util.stream.Collectors;
 final class AttemptBudget {
   static final int DIALS_PER_START = 16;
 
+  /** So many attempts that met a limit do not even count as dials. */
+  static final int LIMITED_MAX = 200;
+
   /** Most workers in the text of an outcome; the latest ones. */
   private static final int WORKERS_TOLD_MAX = 5;
 
@@ -37,6 +40,8 @@ final class AttemptBudget {
 
   /** How the latest attempt at each worker ended, the latest last. */
   private final SequencedMap<PeerId, End> ends = new LinkedHashMap<>();
+
+  private int limited;
 
   private record End(AttemptEnd end, String detail) {
     String at(String workers, int lengthMax) {
@@ -80,8 +85,14 @@ final class AttemptBudget {
     ends.putLast(attempt.worker(), new End(end, detail));
   }
 
+  /** An attempt has met a limit. */
+  void limited() {
+    limited = Math.min(limited + 1, LIMITED_MAX);
+  }
+
   boolean isUsedUp() {
-    return started.size() >= startsMax || attempts.size() >= (long) startsMax * DIALS_PER_START;
+    return started.size() >= startsMax
+        || attempts.size() - limited >= (long) startsMax * DIALS_PER_START;
   }
 
   /** Any attempt of this job, live or not. */

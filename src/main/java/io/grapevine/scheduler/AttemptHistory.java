@@ -113,6 +113,9 @@ final class AttemptHistory {
         attempts.ended(attempt, past.end(), past.detail());
       }
       Failure failure = failures.get(past.id());
+      if (failure != null && failure.code().isLimit()) {
+        attempts.limited();
+      }
       if (failure != null && past.endedAt() != null) {
         // A clock that was set back makes no pause longer.
         Instant failedAt = min(past.endedAt(), now);
@@ -154,7 +157,8 @@ final class AttemptHistory {
   Optional<Decision> decisiveFailure() {
     boolean isRetried = job.spec().options().delivery() == Delivery.AT_LEAST_ONCE;
     return job.attempts().stream()
-        .filter(attempt -> failures.containsKey(attempt.id()))
+        .filter(
+            attempt -> failures.containsKey(attempt.id()) && attempt.end() != AttemptEnd.NOT_BEGUN)
         .map(one -> new Decision(attemptOf(one), Objects.requireNonNull(failures.get(one.id()))))
         .filter(decision -> !(isRetried && decision.failure().retryable()))
         .findFirst();

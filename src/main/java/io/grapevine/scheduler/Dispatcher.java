@@ -265,6 +265,15 @@ final class Dispatcher {
         .filter(worker -> worker.isPresent(now) && job.options().accepts(worker.id()));
   }
 
+  /** What the workers for a job said of their limits; empty if one of them has none. */
+  List<Refusal> limits(JobSpec job, Instant now) {
+    Throttle throttle = pool(Kind.of(job)).throttle();
+    List<KnownWorker> able = present(job, now).filter(one -> one.accepts(job)).toList();
+    List<Refusal> limits =
+        able.stream().flatMap(one -> throttle.reason(one.id(), now).stream()).toList();
+    return limits.size() == able.size() ? limits : List.of();
+  }
+
   int recipients(Kind kind) {
     return offers.recipients(kind);
   }

@@ -10,6 +10,7 @@ import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.ItemResult;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
@@ -18,7 +19,9 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ScoredBid;
+import io.grapevine.job.ShareFormat;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.AttemptState.Dialing;
 import io.grapevine.scheduler.AttemptState.Reconnecting;
@@ -90,6 +93,9 @@ final class JobAttempts implements WaitingJob {
   /** Whether output has left for the client of a live job. */
   private boolean hasOutput;
 
+  /** What the worker of the latest attempt said of a limit; absent if it met none. */
+  private @Nullable Refusal limit;
+
   /**
    * A job without attempts.
    *
@@ -160,6 +166,11 @@ final class JobAttempts implements WaitingJob {
   /** The workers that must not have the job yet. */
   Set<PeerId> pausing(Instant at) {
     return backoff.pausing(at);
+  }
+
+  /** The limit for which the job pauses. */
+  Optional<Refusal> limit(Instant at) {
+    return Optional.ofNullable(limit).filter(met -> backoff.isPausing(met.worker(), at));
   }
 
   /** The job leaves this scheduler without an outcome, and its workers continue. */
@@ -290,7 +301,10 @@ final class JobAttempts implements WaitingJob {
   }
 
   private void expire() {
-    if (attempts.count() > 0) {
+    List<Refusal> limits = limit == null ? dispatcher.limits(spec, now) : List.of(limit);
+    if (live.isEmpty() && attempts.starts() == 0 && !limits.isEmpty()) {
+      end(outcomes.expiredAtLimit(limits.getFirst().detail()), null);
+    } else if (attempts.count() > 0) {
       end(outcomes.expired(endAll(AttemptEnd.EXPIRED, "")), null);
     } else if (pool.workers().stream()
         .anyMatch(worker -> worker.isPresent(now) && worker.accepts(spec))) {
@@ -355,9 +369,12 @@ final class JobAttempts implements WaitingJob {
     isOffered = null;
     isSlow = false;
     lastChance = Instant.MAX;
+    limit = null;
     AttemptId id = attempts.nextId();
     Attempt attempt = new Attempt(id, worker.id(), worker.useSlot());
     pool.started(attempt, now);
+    pool.throttle()
+        .started(attempt, spec.batch() == null ? 1 : ShareFormat.count(spec.payload()), now);
     attempts.add(attempt);
     outbox.record(
         new JobEvent.Awarded(spec.id(), now, id, attempt.worker(), attempt.reservation(), bids));
@@ -517,7 +534,9 @@ final class JobAttempts implements WaitingJob {
       // Its other slots are gone, too.
       pool.worker(attempt.worker()).forgetSlots();
     }
-    if (!event.started()) {
+    if (failure.code().isLimit() && !hasOutput) {
+      limited(failed, failure, event.slotFor());
+    } else if (!event.started()) {
       failOver(failed, AttemptEnd.NOT_BEGUN, failure.detail(), false);
     } else if (failure.code() == FailureCode.WORKER_STOPPING) {
       failOver(failed, AttemptEnd.HANDED_BACK, failure.detail(), true);
@@ -533,6 +552,17 @@ final class JobAttempts implements WaitingJob {
       endOthers(attempt, "attempt " + attempt.id() + " failed for good");
       end(outcomes.workFailed(attempt, failure), null);
     }
+  }
+
+  /** Nothing was done, so the job waits again, whatever its delivery. */
+  private void limited(AttemptState failed, Failure failure, Duration slotFor) {
+    Attempt attempt = failed.attempt();
+    if (failure.code() == FailureCode.THROTTLED) {
+      pool.throttle().refused(attempt, 0, failure, now);
+    }
+    limit = new Refusal(0, attempt.worker(), RefusalReason.UNAVAILABLE, failure.detail());
+    attempts.limited();
+    failOver(failed, AttemptEnd.NOT_BEGUN, failure.detail(), false, failure, slotFor);
   }
 
   /** The client is about to see output of this attempt, so no other worker gets the job. */
@@ -554,6 +584,12 @@ final class JobAttempts implements WaitingJob {
     if (source == null) {
       invalidResult(id, "the receipt is for another attempt, requester or worker");
       return;
+    }
+    if (spec.batch() != null) {
+      // Now, since the slot gets its next share before the batch has read this one.
+      ItemResult.throttling(event.result())
+          .ifPresent(
+              met -> pool.throttle().refused(source, ItemResult.begun(event.result()), met, now));
     }
     endOthers(source, "attempt " + id + " delivered first");
     end(source, AttemptEnd.SUCCEEDED, "", null, event.slotFor());

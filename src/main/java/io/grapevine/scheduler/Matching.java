@@ -22,8 +22,8 @@ import java.util.function.ToDoubleFunction;
  * Decides where the first job of a line goes. This is the whole decision:
  *
  * <ol>
- *   <li>Only workers count that accept the job and did not fail a moment ago. A worker at which
- *       this job failed comes last.
+ *   <li>Only workers count that accept the job and did not fail a moment ago, and that the {@link
+ *       Throttle} does not hold back. A worker at which this job failed comes last.
  *   <li>The slot with the soonest expected result wins. Among equally soon ones the least used
  *       worker does. With the policy {@link SelectionPolicy#FAIR}, the one that has done the least
  *       work wins.
@@ -149,6 +149,13 @@ final class Matching {
     return Optional.empty();
   }
 
+  private boolean isHeldUntil(Instant instant, Instant now) {
+    if (now.isBefore(instant)) {
+      lookAgainAt = min(lookAgainAt, instant);
+    }
+    return now.isBefore(instant);
+  }
+
   private static Duration part(double seconds, int parts) {
     return max(PATIENCE_MIN, min(Duration.ofNanos((long) (seconds * 1e9 / parts)), PATIENCE_MAX));
   }
@@ -158,9 +165,10 @@ final class Matching {
   }
 
   /** The workers that count for this job, free or busy. */
-  private static List<Option> options(WaitingJob job, WorkerPool pool, Instant now) {
+  private List<Option> options(WaitingJob job, WorkerPool pool, Instant now) {
     List<KnownWorker> workers = new ArrayList<>(pool.workers());
     workers.removeIf(one -> !(one.isPresent(now) || one.hasRoom()) || !job.mayStartAt(one, now));
+    workers.removeIf(one -> isHeldUntil(pool.throttle().nextAt(one.id()), now));
     if (workers.stream().anyMatch(one -> !one.isResting(now))) {
       workers.removeIf(one -> one.isResting(now));
     }

@@ -177,6 +177,14 @@ final class OutcomeFactory {
             .formatted(seconds(spec.timeout())));
   }
 
+  /** The deadline passed while the job waited for a limit. */
+  Outcome expiredAtLimit(String limit) {
+    return expired(
+        Optional.empty(),
+        "A limit held the job back for its whole timeout of %s. Submit it with a longer timeout, or later. The worker said: %s"
+            .formatted(seconds(spec.timeout()), limit));
+  }
+
   private Outcome expired(Optional<Attempt> last, String detail) {
     return unsuccessful(JobStatus.EXPIRED, last, retryable(FailureCode.DEADLINE_EXCEEDED, detail));
   }

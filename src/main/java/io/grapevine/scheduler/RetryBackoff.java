@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -43,9 +44,14 @@ final class RetryBackoff {
   private int failures;
   private int declines;
   private Instant commonEnd = Instant.MIN;
+  private Instant limitedSince = Instant.MAX;
 
   /** The work failed at a worker. */
   void failed(PeerId worker, Failure failure, Instant now, Duration timeLeft) {
+    if (failure.code().isLimit()) {
+      limited(worker, failure, now, timeLeft);
+      return;
+    }
     Duration pause = RetryPause.after(++failures, timeLeft);
     Duration requested = failure.retryAfter();
     Instant end = now.plus(requested == null ? pause : max(pause, requested));
@@ -56,6 +62,14 @@ final class RetryBackoff {
         commonEnd = max(Collections.min(ends.values()), now.plus(pause));
       }
     }
+  }
+
+  /** A worker has met a limit. Another one may have none. */
+  private void limited(PeerId worker, Failure failure, Instant now, Duration timeLeft) {
+    limitedSince = min(limitedSince, now);
+    Duration asked = Objects.requireNonNullElse(failure.retryAfter(), RetryPause.FIRST);
+    ends.put(
+        worker, now.plus(RetryPause.atLimit(asked, Duration.between(limitedSince, now), timeLeft)));
   }
 
   /** A worker declined the award, or could not be reached: another one may have a free slot. */

@@ -9,6 +9,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.Refusal;
 import io.grapevine.job.ScoredBid;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
@@ -175,15 +176,32 @@ public final class Scheduler {
    * job here.
    */
   public Optional<WaitReason> waitReason(JobId id, Instant now) {
-    if (batches.containsKey(id)) {
-      return lines.has(id)
-          ? Optional.of(dispatcher.waitReason(batch(id).spec(), now))
-          : Optional.empty();
+    ActiveBatch batch = batches.get(id);
+    if (batch != null) {
+      return throttled(batch.spec(), batch.limit(), now)
+          .or(
+              () ->
+                  lines.has(id)
+                      ? Optional.of(dispatcher.waitReason(batch.spec(), now))
+                      : Optional.empty());
     }
     JobAttempts job = jobs.get(id);
     return job == null || job.hasWorker() || job.isOver()
         ? Optional.empty()
-        : Optional.of(dispatcher.waitReason(job.spec(), now));
+        : throttled(job.spec(), job.limit(now), now)
+            .or(() -> Optional.of(dispatcher.waitReason(job.spec(), now)));
+  }
+
+  /** The limit for which a job pauses itself, or else those that hold for its kind. */
+  private Optional<WaitReason> throttled(JobSpec job, Optional<Refusal> own, Instant now) {
+    List<Refusal> limits =
+        own.map(List::of)
+            .orElseGet(() -> lines.has(job.id()) ? dispatcher.limits(job, now) : List.of());
+    return limits.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new WaitReason(
+                WaitReason.Cause.THROTTLED, List.of(), limits, lines.size(Kind.of(job))));
   }
 
   /** Runs the delayed actions and awards jobs, until nothing is left. */
@@ -621,8 +639,9 @@ public final class Scheduler {
 
   /** Cuts a share of a batch for a slot. It is written together with its award. */
   private JobId startShare(ActiveBatch batch, KnownWorker worker) {
-    int slots = dispatcher.pool(Kind.of(batch.spec())).slots(effects.now());
-    JobSpec share = batch.cut(ids.get(), worker.id(), slots);
+    WorkerPool pool = dispatcher.pool(Kind.of(batch.spec()));
+    int itemsMax = pool.throttle().itemsMax(worker.id(), effects.now());
+    JobSpec share = batch.cut(ids.get(), worker.id(), pool.slots(effects.now()), itemsMax);
     awaitBatch(batch);
     JobEvent.Submitted entry =
         new JobEvent.Submitted(share.id(), effects.now(), share, config.self());

@@ -29,6 +29,8 @@ final class WorkerPool {
   /** The run times as they would have been at a worker of usual speed. */
   private final RunTimes runTimes = new RunTimes();
 
+  private final Throttle throttle = new Throttle();
+
   private @Nullable Run latest;
 
   /** Since when a job has waited for the bid of a better worker than those with a slot. */
@@ -36,6 +38,10 @@ final class WorkerPool {
 
   Collection<KnownWorker> workers() {
     return workers.values();
+  }
+
+  Throttle throttle() {
+    return throttle;
   }
 
   KnownWorker worker(PeerId id) {

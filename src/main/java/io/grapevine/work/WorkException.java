@@ -40,6 +40,24 @@ public final class WorkException extends Exception {
   }
 
   /**
+   * Nothing was done, because a service that all such jobs need has a limit, as with status 429.
+   * This uses up no attempt, also of a job that may run at most once. The requester pauses these
+   * jobs for the time of {@link #after}, or a second, and then finds a pace that the service
+   * allows.
+   */
+  public static WorkException throttled(String detail) {
+    return new WorkException(Failure.transientFailure(FailureCode.THROTTLED, detail));
+  }
+
+  /**
+   * Like {@link #throttled}, but only this job pauses, or the {@linkplain
+   * io.grapevine.job.BatchPlan#group group} of this item.
+   */
+  public static WorkException deferred(String detail) {
+    return new WorkException(Failure.transientFailure(FailureCode.DEFERRED, detail));
+  }
+
+  /**
    * Sets the least pause before this worker gets the job again. Other workers may try immediately.
    * A shorter pause than the usual one has no effect.
    *

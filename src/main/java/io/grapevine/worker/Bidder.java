@@ -519,6 +519,11 @@ final class Bidder {
     known.add(seconds);
   }
 
+  /** How long a job of this attempt's kind takes; absent if it is not known. */
+  @Nullable Duration runTime(Reservation attempt) {
+    return runTime(demandOf(attempt));
+  }
+
   private @Nullable Duration runTime(Demand demand) {
     RunTimes known = runTimes.get(demand.purpose.kind());
     return demand.readiness.runTime() != null || known == null

@@ -18,6 +18,7 @@ final class Capacity {
   private final SortedMap<WorkType, Integer> fixed;
   private final SortedMap<WorkType, AdaptiveLimit> adaptive = new TreeMap<>();
   private final SortedMap<WorkType, Integer> used = new TreeMap<>();
+  private final SortedMap<WorkType, Integer> stalled = new TreeMap<>();
 
   /**
    * @param processors first limit of types without a fixed one
@@ -39,15 +40,26 @@ final class Capacity {
 
   /** How many more slots of the type can be taken now. */
   int room(WorkType type) {
-    int room = limit(type) - used(type);
+    int room = limit(type) - busy(type);
     if (adaptive.containsKey(type)) {
       double free = 1 + ROUNDING;
       for (Map.Entry<WorkType, AdaptiveLimit> each : adaptive.entrySet()) {
-        free -= (double) used(each.getKey()) / each.getValue().limit();
+        free -= (double) busy(each.getKey()) / each.getValue().limit();
       }
       room = Math.min(room, (int) (free * limit(type)));
     }
     return Math.max(0, room);
+  }
+
+  /** Changes the number of slots whose runs are no load. A fixed limit counts them nevertheless. */
+  void stalled(WorkType type, int change) {
+    if (adaptive.containsKey(type)) {
+      stalled.merge(type, change, Integer::sum);
+    }
+  }
+
+  private int busy(WorkType type) {
+    return used(type) - stalled.getOrDefault(type, 0);
   }
 
   int used(WorkType type) {
@@ -61,7 +73,7 @@ final class Capacity {
 
   /** Takes a slot; the type must be below its limit. */
   void take(WorkType type) {
-    if (used(type) >= limit(type)) {
+    if (busy(type) >= limit(type)) {
       throw new IllegalStateException("no slot is free for " + type + ": " + this);
     }
     used.merge(type, 1, Integer::sum);

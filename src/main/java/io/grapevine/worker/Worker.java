@@ -6,6 +6,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.ItemResult;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Load;
 import io.grapevine.job.Progress;
@@ -41,6 +42,7 @@ public final class Worker {
   private final WorkerContext context;
   private final UnacknowledgedResults results;
   private final Bidder bidder;
+  private final StalledShares stalls;
 
   /** Attempts from award to end. The results and the {@link BidLog} know them afterwards. */
   private final Map<Assignment, LiveAttempt> live = new LinkedHashMap<>();
@@ -56,6 +58,7 @@ public final class Worker {
     context = new WorkerContext(self, config);
     results = new UnacknowledgedResults(context);
     bidder = new Bidder(context, random);
+    stalls = new StalledShares(context.capacity);
   }
 
   /**
@@ -125,7 +128,10 @@ public final class Worker {
 
   private void dispatch(WorkerEvent event) {
     switch (event) {
-      case WorkerEvent.OfferReceived offer -> bidder.offerReceived(offer);
+      case WorkerEvent.OfferReceived offer -> {
+        stalls.check(bidder::runTime, context.now());
+        bidder.offerReceived(offer);
+      }
       case WorkerEvent.JobClosed(PeerId requester, JobId job) -> jobClosed(requester, job);
       case WorkerEvent.AwardReceived award -> awardReceived(award);
       case WorkerEvent.PayloadArriving it -> payloadArriving(it.assignment());
@@ -240,6 +246,9 @@ public final class Worker {
     Instant progressAt = now.plus(Running.PROGRESS_PAUSE);
     int items = ShareFormat.isShare(payload) ? ShareFormat.count(payload) : 1;
     live.put(assignment, new Running(award, now, items, true, heartbeatAt, progressAt, null));
+    if (items == 1 && ShareFormat.isShare(payload)) {
+      stalls.started(assignment, award.bid(), now);
+    }
     Duration limit = Duration.between(now, award.endsAt());
     context.emit(
         new WorkerEffect.StartRun(assignment, award.type(), payload, limit, award.submitter()));
@@ -266,7 +275,11 @@ public final class Worker {
 
   private void runCompleted(Assignment assignment, Content result, Usage usage) {
     if (live.get(assignment) instanceof Running running) {
-      bidder.succeeded(running.award().bid(), running.startedAt(), running.items());
+      // A refusal is quick, and says nothing of the run time.
+      if (!result.mediaType().equals(ShareFormat.RESULT_MEDIA_TYPE)
+          || ItemResult.throttling(result).isEmpty()) {
+        bidder.succeeded(running.award().bid(), running.startedAt(), running.items());
+      }
       Duration slotFor = free(assignment);
       context.report(new WorkerReport.RunEnded(assignment, true));
       results.completed(assignment, result, usage, running.isConnected(), slotFor);
@@ -275,7 +288,7 @@ public final class Worker {
 
   private void runFailed(Assignment assignment, Failure failure) {
     if (live.get(assignment) instanceof Running running) {
-      if (failure.retryable()) {
+      if (failure.retryable() && !failure.code().isLimit()) {
         context.capacity.adapt(running.award().type(), limit -> limit.failed(context.now()));
       }
       Duration slotFor = end(assignment);
@@ -375,6 +388,7 @@ public final class Worker {
 
   private void stop(Assignment assignment, LiveAttempt attempt) {
     live.remove(assignment);
+    stalls.ended(assignment);
     bidder.stopped(attempt.award().bid());
     context.bids.end(assignment);
     if (attempt instanceof Running) {
@@ -393,6 +407,7 @@ public final class Worker {
   /** Returns how long the slot is held for the next job of the requester. */
   private Duration free(Assignment assignment) {
     LiveAttempt attempt = live.remove(assignment);
+    stalls.ended(assignment);
     return attempt == null ? Duration.ZERO : bidder.freed(attempt.award().bid());
   }
 }

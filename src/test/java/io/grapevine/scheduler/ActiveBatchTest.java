@@ -8,6 +8,7 @@ import static io.grapevine.testing.JobSamples.spec;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Bytes;
@@ -45,7 +46,7 @@ class ActiveBatchTest {
     batch.start();
     assertThat(batch.ready()).isEqualTo(3);
     for (int number = 1; number <= 3; number++) {
-      assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1))).containsExactly(item(number));
+      assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1, 100))).containsExactly(item(number));
       assertThat(batch.ready()).isEqualTo(3 - number);
     }
   }
@@ -55,7 +56,7 @@ class ActiveBatchTest {
     ActiveBatch batch = batch("1\n2");
     batch.start();
     effects.begin(START.plusSeconds(10));
-    JobSpec share = batch.cut(job(shares++), peer(1), 1);
+    JobSpec share = batch.cut(job(shares++), peer(1), 1, 100);
     assertThat(share.maxAttempts()).isEqualTo(1);
     assertThat(share.timeout()).isEqualTo(Duration.ofSeconds(50));
     assertThat(share.batch()).isEqualTo(BATCH);
@@ -65,14 +66,62 @@ class ActiveBatchTest {
   void itemsOfALostShareWaitAgainAtOnceAndGoToAnotherWorker() {
     ActiveBatch batch = batch("1\n2");
     batch.start();
-    JobSpec lost = batch.cut(job(shares++), peer(1), 1);
+    JobSpec lost = batch.cut(job(shares++), peer(1), 1, 100);
     batch.shareRead(failed(lost, peer(1)), found());
     assertThat(batch.ready()).isEqualTo(2);
-    assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1)))
+    assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1, 100)))
         .as("not this one")
         .containsExactly(item(2));
-    assertThat(itemsOf(batch.cut(job(shares++), peer(2), 1)))
+    assertThat(itemsOf(batch.cut(job(shares++), peer(2), 1, 100)))
         .containsExactly(new BatchItem(1, 2, item(1).payload()));
+  }
+
+  @Test
+  void itemsThatWereBesideOneThatEndsItsWorkersSucceed() {
+    ActiveBatch batch = batch("1\n2\n3\n4\n5\n6");
+    batch.start();
+    int losses = 0;
+    while (outcome == null) {
+      List<JobSpec> running = new ArrayList<>();
+      while (batch.ready() > 0) {
+        running.add(batch.cut(job(shares++), peer(1), 9, 100));
+      }
+      assertThat(running).isNotEmpty();
+      boolean isLost =
+          running.stream()
+              .flatMap(share -> itemsOf(share).stream())
+              .anyMatch(item -> item.number() % 3 == 0);
+      losses += isLost ? 1 : 0;
+      running.forEach(
+          share -> batch.shareRead(isLost ? failed(share, peer(1)) : delivered(share), found()));
+    }
+
+    assertThat(losses).as("two for all, and one for each of the two").isEqualTo(4);
+    assertThat(effects.take())
+        .filteredOn(SchedulerEffect.BatchProgressed.class::isInstance)
+        .last()
+        .asString()
+        .contains("succeeded=4", "failed=2");
+  }
+
+  @Test
+  void itemThatMetALimitKeepsItsAttemptAndTheBatchSaysWhyItWaits() {
+    ActiveBatch batch = batch("1");
+    batch.start();
+    JobSpec share = batch.cut(job(shares++), peer(1), 1, 100);
+    Failure limit = new Failure(FailureCode.DEFERRED, "\"slow\" down", true, Duration.ofSeconds(2));
+    List<ItemResult> lines = List.of(ItemResult.failed(1, limit).withoutContent());
+
+    batch.shareRead(
+        new ShareResult(
+            share.id(), itemsOf(share), lines, null, peer(1), AttemptEnd.SUCCEEDED, START, null),
+        found());
+
+    assertThat(batch.ready()).isZero();
+    assertThat(batch.limit().orElseThrow().detail()).isEqualTo("\"slow\" down");
+    effects.begin(START.plusSeconds(2));
+    batch.deadlineReached();
+    assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1, 100))).containsExactly(item(1));
   }
 
   @Test
@@ -81,7 +130,7 @@ class ActiveBatchTest {
     batch.start();
     for (int number = 1; number <= 2; number++) {
       assertThat(outcome).isNull();
-      batch.shareRead(delivered(batch.cut(job(shares++), peer(1), 1)), found());
+      batch.shareRead(delivered(batch.cut(job(shares++), peer(1), 1, 100)), found());
     }
     assertThat(outcome).isEqualTo(JobStatus.SUCCEEDED);
   }
@@ -90,7 +139,7 @@ class ActiveBatchTest {
   void shareThatWasNotStoredDelaysItsItemsByASecond() {
     ActiveBatch batch = batch("1");
     batch.start();
-    batch.shareRejected(batch.cut(job(shares++), peer(1), 1).id());
+    batch.shareRejected(batch.cut(job(shares++), peer(1), 1, 100).id());
     assertThat(batch.ready()).isZero();
     assertThat(batch.nextDeadline()).contains(START.plusSeconds(1));
     effects.begin(START.plusSeconds(1));
@@ -102,7 +151,7 @@ class ActiveBatchTest {
   void cancelledBatchWaitsForItsOpenSharesOnly() {
     ActiveBatch batch = batch("1\n2\n3");
     batch.start();
-    JobSpec open = batch.cut(job(shares++), peer(1), 1);
+    JobSpec open = batch.cut(job(shares++), peer(1), 1, 100);
     batch.cancel("changed my mind");
     assertThat(batch.ready()).isZero();
     assertThat(cancelled).containsExactly(open.id());
@@ -130,11 +179,11 @@ class ActiveBatchTest {
     Failure refusal = Failure.permanent(FailureCode.ALL_REFUSED, "too large");
     ShareResult first =
         new ShareResult(
-            refused.id(), itemsOf(refused), List.of(), refusal, null, false, START, null);
+            refused.id(), itemsOf(refused), List.of(), refusal, null, null, START, null);
     batch.restored(List.of(first, delivered(delivered)), List.of(), found());
     assertThat(outcome).isNull();
     assertThat(batch.ready()).isEqualTo(1);
-    assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1))).containsExactly(item(3));
+    assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1, 100))).containsExactly(item(3));
   }
 
   private ActiveBatch batch(String items) {
@@ -178,11 +227,20 @@ class ActiveBatchTest {
         itemsOf(share).stream()
             .map(item -> ItemResult.succeeded(item.number(), content("x")))
             .toList();
-    return new ShareResult(share.id(), itemsOf(share), results, null, peer(1), true, START, null);
+    return new ShareResult(
+        share.id(), itemsOf(share), results, null, peer(1), AttemptEnd.SUCCEEDED, START, null);
   }
 
   private static ShareResult failed(JobSpec share, PeerId worker) {
     Failure lost = Failure.transientFailure(FailureCode.ATTEMPTS_EXHAUSTED, "connection lost");
-    return new ShareResult(share.id(), itemsOf(share), List.of(), lost, worker, true, START, null);
+    return new ShareResult(
+        share.id(),
+        itemsOf(share),
+        List.of(),
+        lost,
+        worker,
+        AttemptEnd.CONNECTION_LOST,
+        START,
+        null);
   }
 }

@@ -20,6 +20,7 @@ import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.ItemResult;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -50,6 +51,7 @@ import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -94,7 +96,7 @@ final class SchedulerFixture {
     private @Nullable String refusedClient;
     private boolean isGone;
     private boolean isStalled;
-    private @Nullable Failure failure;
+    private Supplier<@Nullable Failure> failure = () -> null;
 
     private Machine(int number, int slots, Duration runTime) {
       this.number = number;
@@ -109,6 +111,11 @@ final class SchedulerFixture {
 
     /** The worker fails at once what it gets. */
     Machine failing(@Nullable Failure next) {
+      return answering(() -> next);
+    }
+
+    /** The worker asks for the failure of each job; without one it does the job. */
+    Machine answering(Supplier<@Nullable Failure> next) {
       failure = next;
       return this;
     }
@@ -304,8 +311,8 @@ final class SchedulerFixture {
     if (machine == null) {
       return;
     }
-    if (machine.failure != null) {
-      Failure failure = machine.failure;
+    Failure failure = machine.failure.get();
+    if (failure != null) {
       free(attempt);
       news(new AttemptEvent.WorkFailed(attempt, failure, true, HELD));
       return;
@@ -362,7 +369,9 @@ final class SchedulerFixture {
             results,
             outcome.failure(),
             outcome.worker(),
-            history.stream().anyMatch(JobEvent.AttemptStarted.class::isInstance),
+            history.stream().anyMatch(JobEvent.AttemptStarted.class::isInstance)
+                ? Job.of(history).attempts().getLast().end()
+                : null,
             end.at(),
             null);
     handle(new SchedulerEvent.ShareRead(result, new FoundItems(plan)));

@@ -14,6 +14,8 @@ enum Behaviour {
   SILENT,
   /** Fails every run, and says that others need not. */
   CLUMSY,
+  /** Meets a limit in every other run. */
+  LIMITED,
   /** Delivers results that do not fit their receipts. */
   FORGER
 }

@@ -296,7 +296,9 @@ final class Safety {
             awarded,
             watched.live);
         watched.live.add(awarded.attempt());
-        int most = 16 * watched.job.spec().maxAttempts();
+        long limited =
+            watched.job.attempts().stream().filter(one -> one.detail().equals("slow down")).count();
+        long most = 16L * watched.job.spec().maxAttempts() + limited;
         require(watched.job.attempts().size() <= most, "dials are within their budget", awarded);
       }
       case JobEvent.AttemptStarted attempt -> {

@@ -226,6 +226,9 @@ final class SimulatedWorker {
       return new WorkerEvent.RunFailed(
           assignment, Failure.permanent(FailureCode.INPUT_REJECTED, "bad input"));
     }
+    if (behaviour == Behaviour.LIMITED && world.random().nextBoolean()) {
+      return new WorkerEvent.RunFailed(assignment, limit());
+    }
     if (behaviour == Behaviour.CLUMSY) {
       return new WorkerEvent.RunFailed(
           assignment, Failure.transientFailure(FailureCode.WORK_FAILED, "clumsy"));
@@ -247,6 +250,7 @@ final class SimulatedWorker {
             case 2 ->
                 ItemResult.failed(
                     item.number(), Failure.permanent(FailureCode.INPUT_REJECTED, "bad input"));
+            case 3 -> ItemResult.failed(item.number(), limit());
             default ->
                 ItemResult.succeeded(
                     item.number(), Content.of(Content.JSON, item.payload().array()));
@@ -255,6 +259,11 @@ final class SimulatedWorker {
       lines.write('\n');
     }
     return Content.of(ShareFormat.RESULT_MEDIA_TYPE, lines.toByteArray());
+  }
+
+  private Failure limit() {
+    FailureCode code = world.random().nextBoolean() ? FailureCode.THROTTLED : FailureCode.DEFERRED;
+    return new Failure(code, "slow down", true, world.upTo(3_000));
   }
 
   private static WorkerEvent late(Assignment assignment) {

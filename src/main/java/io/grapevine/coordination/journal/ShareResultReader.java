@@ -18,7 +18,9 @@ import io.grapevine.scheduler.batch.ShareResult;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the results of the shares of batches from the journal. Waits for the journal. */
 public final class ShareResultReader {
@@ -51,7 +53,7 @@ public final class ShareResultReader {
                 : List.of(),
             outcome.failure(),
             delivered ? outcome.worker() : null,
-            isStarted(job),
+            endOfStarted(job),
             endedAt,
             outcome.receipt() == null ? null : outcome.receipt().usage().runTime()));
   }
@@ -101,9 +103,12 @@ public final class ShareResultReader {
     return journal.payload(share).flatMap(items -> spec.map(bare -> bare.withPayload(items)));
   }
 
-  private static boolean isStarted(Job job) {
+  private static @Nullable AttemptEnd endOfStarted(Job job) {
     return job.attempts().stream()
-        .anyMatch(attempt -> attempt.startedAt() != null && attempt.end() != AttemptEnd.NOT_BEGUN);
+        .filter(attempt -> attempt.startedAt() != null && attempt.end() != AttemptEnd.NOT_BEGUN)
+        .findFirst()
+        .map(attempt -> Objects.requireNonNullElse(attempt.end(), AttemptEnd.CONNECTION_LOST))
+        .orElse(null);
   }
 
   /** A worker's result that is malformed counts as if it had no line. */

@@ -32,6 +32,9 @@ final class RequestAdmission {
   /** Most bytes of all items of a batch. */
   private static final int BATCH_SIZE_MAX = 32 << 20;
 
+  /** The default time for one attempt of an item, so that one that hangs does not last for days. */
+  private static final Duration ITEM_TIMEOUT = Duration.ofMinutes(10);
+
   /** Most items with an error in one answer. */
   private static final int FAULTS_MAX = 20;
 
@@ -87,6 +90,10 @@ final class RequestAdmission {
         asked.toBuilder()
             .timeout(requireNonNullElse(asked.timeout(), timeout))
             .maxAttempts(requireNonNullElse(asked.maxAttempts(), config.defaultAttempts()))
+            .attemptTimeout(
+                isBatch
+                    ? requireNonNullElse(asked.attemptTimeout(), ITEM_TIMEOUT)
+                    : asked.attemptTimeout())
             .requirements(new Requirements(hard, asked.requirements().soft()))
             .build();
     return new JobSpec(id, request.type(), payload, options, isBatch ? id : null, request.client());

@@ -40,7 +40,8 @@ public record OptionsView(
     @Nullable List<String> workers,
     @Nullable List<String> readers) {
   /** The options that a batch has in its query as plain text. */
-  public static final List<String> IN_QUERY = List.of("timeout", "delivery", "policy", "priority");
+  public static final List<String> IN_QUERY =
+      List.of("timeout", "attemptTimeout", "delivery", "policy", "priority");
 
   /** For a job of which only the outcome is known. */
   static final OptionsView UNKNOWN =

@@ -56,6 +56,7 @@ public final class WaitText {
                   busy(reason));
       case TURN -> "A machine is free. The job waits for its turn.";
       case RETRY -> "The work failed. It is tried again after a pause.";
+      case THROTTLED -> "A limit slows the work down. " + details(reason);
       case REQUESTER_FULL ->
           "This peer has as many running jobs as grapevine.jobs.active-max or its memory for"
               + " payloads allows.";

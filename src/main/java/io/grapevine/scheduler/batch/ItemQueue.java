@@ -65,6 +65,9 @@ public final class ItemQueue {
   /** Items that cannot run yet, by the time of their next attempt. */
   private final Queue<Pause> pauses = new PriorityQueue<>(Comparator.comparing(Pause::end));
 
+  /** Items that can run only while no other one does. */
+  private final NavigableSet<Integer> suspects = new TreeSet<>();
+
   private int size;
   private int added;
   private long doneInAll;
@@ -102,12 +105,15 @@ public final class ItemQueue {
   }
 
   private void add(int item) {
-    if (ready.computeIfAbsent(group(item), _ -> new TreeSet<>()).add(item)) {
+    if (tally.isSuspect(item)) {
+      suspects.add(item);
+    } else if (ready.computeIfAbsent(group(item), _ -> new TreeSet<>()).add(item)) {
       size++;
     }
   }
 
   private void remove(int item) {
+    suspects.remove(item);
     String group = group(item);
     NavigableSet<Integer> items = ready.get(group);
     if (items != null && items.remove(item)) {
@@ -123,7 +129,12 @@ public final class ItemQueue {
     return groups.apply(item);
   }
 
-  /** The number of items that can run now. */
+  /** Whether a {@linkplain ItemTally#isSuspect suspect} waits. {@link #cut} takes them last. */
+  public boolean hasSuspects() {
+    return !suspects.isEmpty();
+  }
+
+  /** The number of items that can run now, without suspects. */
   public int size() {
     return size;
   }
@@ -146,17 +157,23 @@ public final class ItemQueue {
    * unwanted items only keep their turn.
    *
    * @param isUnwanted whether an item with this number is better left to another worker; such items
-   *     are taken only if there are no others
+   *     are taken only if there are no others, and so are slow ones
+   * @param itemsMax at least 1
    */
-  public List<BatchItem> cut(int slots, IntPredicate isUnwanted) {
-    List<BatchItem> wanted = cutWanted(slots, isUnwanted);
-    return wanted.isEmpty() ? cutWanted(slots, _ -> false) : wanted;
+  public List<BatchItem> cut(int slots, int itemsMax, IntPredicate isUnwanted) {
+    if (size == 0) {
+      int suspect = suspects.removeFirst();
+      return List.of(new BatchItem(suspect, tally.nextAttempt(suspect), payloads.get(suspect - 1)));
+    }
+    int count = Math.min(nextShare(slots), itemsMax);
+    List<BatchItem> wanted = cutWanted(count, isUnwanted.or(tally::isSlow));
+    wanted = wanted.isEmpty() ? cutWanted(count, isUnwanted) : wanted;
+    return wanted.isEmpty() ? cutWanted(count, _ -> false) : wanted;
   }
 
-  private List<BatchItem> cutWanted(int slots, IntPredicate isUnwanted) {
+  private List<BatchItem> cutWanted(int count, IntPredicate isUnwanted) {
     List<BatchItem> share = new ArrayList<>();
     SequencedMap<String, NavigableSet<Integer>> others = new LinkedHashMap<>();
-    int count = nextShare(slots);
     long bytes = 0;
     while (share.size() < count && !ready.isEmpty()) {
       Optional<Integer> next =
@@ -170,8 +187,7 @@ public final class ItemQueue {
       int attempt = tally.nextAttempt(item);
       Bytes payload = payloads.get(item - 1);
       bytes += payload.size() + (long) ShareFormat.OVERHEAD_MAX;
-      // A lost share counts as an attempt of each item, though only one of them was under way.
-      boolean isAlone = tally.isLastAttempt(item);
+      boolean isAlone = tally.isAlone(item);
       if (!share.isEmpty() && (isAlone || bytes > BYTES_MAX)) {
         break;
       }
@@ -285,6 +301,7 @@ public final class ItemQueue {
   /** Removes all items. */
   public void clear() {
     ready.clear();
+    suspects.clear();
     waiting.clear();
     pausing.clear();
     size = 0;

@@ -1,5 +1,6 @@
 package io.grapevine.scheduler.batch;
 
+import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
@@ -13,18 +14,37 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of each item of a batch. Decides which results are final, and which items need another
  * attempt. The same shares in the same order give the same results again, so that clients can read
  * them from the journal.
+ *
+ * <p>Only an item's own failures use up its attempts. A loss, such as that of a worker, may be the
+ * fault of any item that was there. After its first loss an item has a share for itself. After the
+ * second it is a suspect, and runs while no other item of its batch does. Only then can a loss end
+ * it.
  */
 public final class ItemTally {
   private static final Failure LEFT_OUT =
       Failure.transientFailure(
           FailureCode.WORK_FAILED, "the worker returned no result for this item");
 
+  private static final Failure TIMED_OUT =
+      Failure.transientFailure(
+          FailureCode.DEADLINE_EXCEEDED,
+          "The item was not done within the time for one attempt. If it needs longer, submit it"
+              + " with a longer attemptTimeout.");
+
+  private static final int LOSSES_OF_SUSPECT = 2;
+
   private final BitSet settled = new BitSet();
+
+  /** Items that were stopped because others of their share waited for them. */
+  private final BitSet slow = new BitSet();
+
+  private int[] losses = new int[0];
   private int[] attempts = new int[0];
   private int highest;
   private int unused;
@@ -46,6 +66,7 @@ public final class ItemTally {
     highest = Math.max(highest, items);
     if (attempts.length <= highest) {
       attempts = Arrays.copyOf(attempts, highest + highest / 2 + 1);
+      losses = Arrays.copyOf(losses, attempts.length);
     }
   }
 
@@ -79,6 +100,8 @@ public final class ItemTally {
       ItemResult line = byItem.get(item.number());
       if (line == null || (idle && line.kind() == ItemResult.Kind.DEFERRED)) {
         settle(ItemResult.failed(item.number(), LEFT_OUT), last);
+      } else if (share.size() > 1 && isOverdue(line)) {
+        slow.set(item.number());
       } else {
         settle(line, last);
       }
@@ -86,16 +109,28 @@ public final class ItemTally {
     return last;
   }
 
+  private static boolean isOverdue(ItemResult line) {
+    return line.failure().filter(one -> one.code() == FailureCode.DEADLINE_EXCEEDED).isPresent();
+  }
+
   /**
    * A share failed as a whole. Its items are tried again, unless the failure is final for them.
    *
-   * @param isStarted whether a worker may have begun; otherwise it was no attempt
+   * @param end of the attempt in which a worker may have begun; absent if none has
    */
-  public List<ItemResult> failed(Collection<BatchItem> share, Failure failure, boolean isStarted) {
+  public List<ItemResult> failed(
+      Collection<BatchItem> share, Failure failure, @Nullable AttemptEnd end) {
+    boolean isOwn =
+        share.size() == 1 && (end == AttemptEnd.TIMED_OUT || end == AttemptEnd.WORK_FAILED);
     List<ItemResult> last = new ArrayList<>();
     for (BatchItem item : share) {
-      if (isStarted || !failure.retryable()) {
-        settle(ItemResult.failed(item.number(), failure), last);
+      int number = item.number();
+      if (!failure.retryable()) {
+        conclude(ItemResult.failed(number, failure), last);
+      } else if (isOwn) {
+        settle(ItemResult.failed(number, end == AttemptEnd.TIMED_OUT ? TIMED_OUT : failure), last);
+      } else if (end != null && ++losses[number] >= attemptsMax) {
+        conclude(ItemResult.failed(number, failure), last);
       }
     }
     return last;
@@ -119,12 +154,22 @@ public final class ItemTally {
 
   /** The number of the next attempt. */
   public int nextAttempt(int item) {
-    return attempts[item] + 1;
+    return attempts[item] + losses[item] + 1;
   }
 
-  /** Whether the item fails for good if its next attempt does. */
-  boolean isLastAttempt(int item) {
-    return nextAttempt(item) >= attemptsMax;
+  /** Whether the item needs a share for itself. */
+  boolean isAlone(int item) {
+    return attemptsMax == 1 || losses[item] > 0 || slow.get(item);
+  }
+
+  /** Whether the item may be what ends its workers, so that no other item may run beside it. */
+  public boolean isSuspect(int item) {
+    return losses[item] >= Math.clamp(attemptsMax - 1L, 1, LOSSES_OF_SUSPECT);
+  }
+
+  /** Whether the item took much longer than the others, so that it may hang. */
+  boolean isSlow(int item) {
+    return slow.get(item);
   }
 
   public int succeeded() {

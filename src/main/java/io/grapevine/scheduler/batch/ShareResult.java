@@ -1,5 +1,6 @@
 package io.grapevine.scheduler.batch;
 
+import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Failure;
 import io.grapevine.job.ItemResult;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param results of the worker; empty if it delivered nothing, or nothing that can be read
  * @param failure why the share failed as a whole; absent if a worker delivered
  * @param worker who delivered, absent if none did
- * @param isStarted whether a worker may have begun the share
+ * @param end of the attempt in which a worker may have begun the share; absent if there was none
  * @param runTime how long the handler ran; absent if it is not known
  */
 public record ShareResult(
@@ -26,21 +27,19 @@ public record ShareResult(
     List<ItemResult> results,
     @Nullable Failure failure,
     @Nullable PeerId worker,
-    boolean isStarted,
+    @Nullable AttemptEnd end,
     Instant endedAt,
     @Nullable Duration runTime) {
 
   /** Counts this share's results, and returns those that are final. */
   public List<ItemResult> settle(ItemTally tally) {
-    return failure == null
-        ? tally.delivered(items, results)
-        : tally.failed(items, failure, isStarted);
+    return failure == null ? tally.delivered(items, results) : tally.failed(items, failure, end);
   }
 
   /** The same without the contents of the results, which may be large. */
   public ShareResult withoutContents() {
     List<ItemResult> bare = results.stream().map(ItemResult::withoutContent).toList();
-    return new ShareResult(share, items, bare, failure, worker, isStarted, endedAt, runTime);
+    return new ShareResult(share, items, bare, failure, worker, end, endedAt, runTime);
   }
 
   /** How many items the worker had time for. */

@@ -1,5 +1,6 @@
 package io.grapevine.work.http;
 
+import io.grapevine.limits.RetryPause;
 import io.grapevine.job.Content;
 import io.grapevine.limits.Backoff;
 import io.grapevine.work.JobContext;
@@ -37,6 +38,7 @@ final class EndpointCall {
   private final BoundedHttpClient client;
   private final JobContext job;
   private Backoff pause = FIRST_PAUSE;
+  private boolean hasBegun;
 
   /** Where the accepted job is polled; null when there is none. */
   private @Nullable HttpUrl accepted;
@@ -58,6 +60,7 @@ final class EndpointCall {
       HttpUrl url = endpoint.url();
       int redirects = 0;
       while (isPending(response) && redirects <= REDIRECTS_MAX) {
+        hasBegun = true;
         url = next(url, response);
         if (response.status() == EndpointResponse.ACCEPTED) {
           accepted = url;
@@ -67,6 +70,11 @@ final class EndpointCall {
           redirects++;
         }
         response = poll(url);
+        // The work has begun, so a limit delays the next poll only.
+        while (response.status() == EndpointResponse.TOO_MANY_REQUESTS) {
+          Thread.sleep(response.retryAfter().filter(Duration::isPositive).orElse(RetryPause.FIRST));
+          response = poll(url);
+        }
       }
       accepted = null;
       return response;
@@ -75,6 +83,11 @@ final class EndpointCall {
         cancel(accepted);
       }
     }
+  }
+
+  /** Whether the endpoint took the job, so that a later response tells how the work ended. */
+  boolean hasBegun() {
+    return hasBegun;
   }
 
   /** An endpoint that has accepted the job need not repeat the {@code Location}. */

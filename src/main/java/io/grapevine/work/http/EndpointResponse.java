@@ -2,6 +2,7 @@ package io.grapevine.work.http;
 
 import io.grapevine.job.Content;
 import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -32,6 +33,7 @@ public record EndpointResponse(
 
   static final int ACCEPTED = 202;
   static final int SEE_OTHER = 303;
+  static final int TOO_MANY_REQUESTS = 429;
 
   /** The URL or the key in the worker's configuration is wrong. */
   private static final Set<Integer> MISCONFIGURED = Set.of(401, 403, 404, 405, 407, 410);
@@ -93,6 +95,22 @@ public record EndpointResponse(
   /** Whether the same request may succeed later or at another worker. */
   public boolean isRetryable() {
     return status >= 500 || status < 400 || TEMPORARY.contains(status) || isMisconfigured();
+  }
+
+  /** Whether nothing was done because of a limit. A 503 that names no pause may be a defect. */
+  public boolean isLimit() {
+    return Responses.isLimit(status, retryAfter);
+  }
+
+  /**
+   * The exception for a response that {@linkplain #isRetryable is retryable}.
+   *
+   * @param hasBegun whether an earlier request started the work
+   */
+  public WorkException retry(String detail, boolean hasBegun) {
+    WorkException failure =
+        isLimit() && !hasBegun ? WorkException.throttled(detail) : WorkException.retryable(detail);
+    return retryAfter.map(failure::after).orElse(failure);
   }
 
   /** Whether the cause is the worker's configuration and not the payload. */

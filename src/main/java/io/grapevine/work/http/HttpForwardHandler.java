@@ -60,9 +60,10 @@ public final class HttpForwardHandler implements WorkHandler {
 
   @Override
   public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+    EndpointCall call = new EndpointCall(endpoint, client, job);
     EndpointResponse response;
     try {
-      response = new EndpointCall(endpoint, client, job).await();
+      response = call.await();
       health.reached();
     } catch (BodyTooLargeException tooLarge) {
       throw WorkException.permanent("%s: %s".formatted(endpoint, tooLarge.getMessage()));
@@ -73,10 +74,10 @@ public final class HttpForwardHandler implements WorkHandler {
     if (response.isSuccess()) {
       return response.isWritten() ? WorkResult.WRITTEN : new WorkResult(response.content());
     }
-    throw failure(response);
+    throw failure(response, call.hasBegun());
   }
 
-  private WorkException failure(EndpointResponse response) {
+  private WorkException failure(EndpointResponse response, boolean hasBegun) {
     String detail = endpoint + " " + response.describe();
     if (!response.isRetryable()) {
       return WorkException.badInput(detail);
@@ -84,8 +85,6 @@ public final class HttpForwardHandler implements WorkHandler {
     if (response.isMisconfigured()) {
       detail += " (check the URL and the headers that its worker has for it)";
     }
-    WorkException failure = WorkException.retryable(detail);
-    response.retryAfter().ifPresent(failure::after);
-    return failure;
+    return response.retry(detail, hasBegun);
   }
 }

@@ -50,6 +50,12 @@ public final class Responses {
     return content == null ? InputStream.nullInputStream() : content;
   }
 
+  /** Whether a response says that its request came too early: 429, or 503 with a pause. */
+  public static boolean isLimit(int status, Optional<Duration> retryAfter) {
+    return status == EndpointResponse.TOO_MANY_REQUESTS
+        || (status == 503 && retryAfter.isPresent());
+  }
+
   /**
    * The pause that a {@code Retry-After} header asks for (RFC 9110 section 10.2.3), never negative;
    * empty if it is missing or unreadable.

@@ -152,7 +152,7 @@ final class ServerCall {
 
   private WorkResult result(EndpointResponse response) throws WorkException {
     if (!response.isSuccess()) {
-      if (response.isRetryable()) {
+      if (response.isRetryable() && !response.isLimit()) {
         server
             .server()
             .failed(response.status() == 503 ? new StartingException() : new IOException());
@@ -195,11 +195,8 @@ final class ServerCall {
     if (!response.isRetryable()) {
       return WorkException.badInput(message(body));
     }
-    WorkException failure =
-        WorkException.retryable(
-            "the model server answered %d: %s".formatted(response.status(), message(body)));
-    response.retryAfter().ifPresent(failure::after);
-    return failure;
+    return response.retry(
+        "the model server answered %d: %s".formatted(response.status(), message(body)), false);
   }
 
   /** The text of an error, which OpenAI's and Ollama's servers wrap differently. */

@@ -4,7 +4,6 @@ import io.grapevine.coordination.JobRunner.RunListener;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
-import io.grapevine.job.Failure;
 import io.grapevine.job.Progress;
 import io.grapevine.job.TraceParent;
 import io.grapevine.worker.Assignment;
@@ -46,7 +45,7 @@ final class HandlerRun {
 
   private final List<Future<?>> scheduled = new ArrayList<>();
   private @Nullable Thread working;
-  private @Nullable Failure stopReason;
+  private @Nullable RunResult stopReason;
   private boolean over;
   private @Nullable Progress withheld;
   private boolean releaseDue;
@@ -134,8 +133,12 @@ final class HandlerRun {
     working = null;
   }
 
-  /** Interrupts the handler; false if the run was stopped before or is over. */
-  synchronized boolean stop(Failure reason) {
+  /**
+   * Interrupts the handler; false if the run was stopped before or is over.
+   *
+   * @param reason is reported in place of what the handler returns
+   */
+  synchronized boolean stop(RunResult reason) {
     if (isCancelled()) {
       return false;
     }
@@ -183,7 +186,7 @@ final class HandlerRun {
     }
     over = true;
     scheduled.forEach(action -> action.cancel(false));
-    return stopReason == null ? byHandler : new RunResult.Failed(stopReason);
+    return stopReason == null ? byHandler : stopReason;
   }
 
   /** Waits until the end was reported; false if it takes longer. */

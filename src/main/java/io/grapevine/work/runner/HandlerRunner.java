@@ -134,7 +134,7 @@ public final class HandlerRunner implements JobRunner {
     if (runs.putIfAbsent(assignment, run) != null) {
       throw new IllegalStateException(assignment + " runs already");
     }
-    run.schedule(() -> stop(run, outOfTime(limit)), limit);
+    run.schedule(() -> stop(run, new RunResult.Failed(outOfTime(limit))), limit);
     threads.execute(() -> carryOut(run, start.type()));
   }
 
@@ -198,7 +198,8 @@ public final class HandlerRunner implements JobRunner {
         new ShareRunner(
             run,
             config.resultSizeMax(),
-            item -> guarded(run, type, () -> result(item, type, handler)));
+            item -> guarded(run, type, () -> result(item, type, handler)),
+            lines -> stop(run, guarded(run, type, () -> lines)));
     return guarded(run, type, share::work);
   }
 
@@ -258,11 +259,11 @@ public final class HandlerRunner implements JobRunner {
   public void stop(Assignment assignment) {
     HandlerRun run = runs.get(assignment);
     if (run != null) {
-      stop(run, CANCELLED);
+      stop(run, new RunResult.Failed(CANCELLED));
     }
   }
 
-  private void stop(HandlerRun run, Failure reason) {
+  private void stop(HandlerRun run, RunResult reason) {
     if (run.stop(reason)) {
       run.schedule(() -> abandon(run), config.stopGrace());
     }
@@ -287,7 +288,7 @@ public final class HandlerRunner implements JobRunner {
   public void close() {
     closed = true;
     List<HandlerRun> left = List.copyOf(runs.values());
-    left.forEach(run -> run.stop(SHUTTING_DOWN));
+    left.forEach(run -> run.stop(new RunResult.Failed(SHUTTING_DOWN)));
     long until = System.nanoTime() + config.stopGrace().toNanos();
     try {
       for (HandlerRun run : left) {

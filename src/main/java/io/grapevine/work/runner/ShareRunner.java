@@ -3,18 +3,21 @@ package io.grapevine.work.runner;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.work.WorkException;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
  * Runs the handler for each item of a share (a part of a batch), one after the other in one slot. A
  * failed item does not end the share. Items that do not fit into the time or size of a share are
- * returned as deferred.
+ * returned as deferred, and so are those after one that met a limit for all.
  */
 final class ShareRunner {
   /** No item starts after this time, so that results arrive soon and work is spread. */
@@ -23,19 +26,31 @@ final class ShareRunner {
   /** No item starts when one of so many parts of the room is used. The rest is for one result. */
   private static final int PARTS = 8;
 
+  /** After this time a share of several items ends, so that one that hangs holds up no other. */
+  static final Duration OVERDUE = Duration.ofSeconds(2);
+
+  private static final Failure STOPPED =
+      Failure.transientFailure(
+          FailureCode.DEADLINE_EXCEEDED, "the item was stopped, since others waited for it");
+
   private final HandlerRun run;
   private final int roomMax;
   private final Function<RunContext, RunResult> step;
-  private final ByteArrayOutputStream lines = new ByteArrayOutputStream();
+  private final Consumer<Content> stop;
+  private final List<ItemResult> lines = new ArrayList<>();
+  private long size;
 
   /**
    * @param roomMax most bytes of results
    * @param step runs the handler for one item, as if it were a job
+   * @param stop interrupts the handler, and ends the run with this result
    */
-  ShareRunner(HandlerRun run, int roomMax, Function<RunContext, RunResult> step) {
+  ShareRunner(
+      HandlerRun run, int roomMax, Function<RunContext, RunResult> step, Consumer<Content> stop) {
     this.run = run;
     this.roomMax = roomMax;
     this.step = step;
+    this.stop = stop;
   }
 
   /**
@@ -46,20 +61,49 @@ final class ShareRunner {
    */
   Content work() throws WorkException, InterruptedException {
     List<BatchItem> items = items();
+    if (items.size() > 1) {
+      run.schedule(() -> stop.accept(result(items, true)), OVERDUE);
+    }
     int done = 0;
     for (BatchItem item : items) {
-      if (done > 0 && (run.elapsed().compareTo(SLICE) > 0 || lines.size() > roomMax / PARTS)) {
-        add(ItemResult.deferred(item.number(), Duration.ZERO));
-        continue;
-      }
-      add(outcomeOf(item));
+      boolean hasRoom = add(outcomeOf(item));
       if (Thread.interrupted() || run.isCancelled()) {
         throw new InterruptedException("the share was stopped");
       }
       done++;
       run.progress(100 * done / items.size(), done + " of " + items.size() + " items");
+      if (!hasRoom || run.elapsed().compareTo(SLICE) > 0) {
+        break;
+      }
     }
-    return Content.of(ShareFormat.RESULT_MEDIA_TYPE, lines.toByteArray());
+    return result(items, false);
+  }
+
+  /** Returns whether another item may follow. */
+  private synchronized boolean add(ItemResult line) {
+    boolean isThrottled =
+        line.failure().filter(one -> one.code() == FailureCode.THROTTLED).isPresent();
+    // The requester looks for a limit in the first line.
+    lines.add(isThrottled ? 0 : lines.size(), line);
+    size += line.text().size() + 1;
+    return !isThrottled && size <= roomMax / PARTS;
+  }
+
+  /** The lines so far, and one for each item that is given back. */
+  private synchronized Content result(List<BatchItem> items, boolean isOverdue) {
+    List<ItemResult> all = new ArrayList<>(lines);
+    for (BatchItem item : items.subList(lines.size(), items.size())) {
+      all.add(
+          isOverdue && all.size() == lines.size()
+              ? ItemResult.failed(item.number(), STOPPED)
+              : ItemResult.deferred(item.number(), Duration.ZERO));
+    }
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    for (ItemResult line : all) {
+      out.writeBytes(line.text().array());
+      out.write('\n');
+    }
+    return Content.of(ShareFormat.RESULT_MEDIA_TYPE, out.toByteArray());
   }
 
   private List<BatchItem> items() throws WorkException {
@@ -92,10 +136,5 @@ final class ShareRunner {
             "the result has %d bytes; an item of a batch may have about %d"
                 .formatted(result.size(), roomMax - roomMax / PARTS));
     return ItemResult.failed(item.number(), tooLarge.failure());
-  }
-
-  private void add(ItemResult line) {
-    lines.writeBytes(line.text().array());
-    lines.write('\n');
   }
 }

@@ -8,6 +8,7 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.SharedPace;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.Comparables;
+import io.grapevine.limits.Pace;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.HttpUrl;
@@ -20,12 +21,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
 import org.apache.hc.core5.http.HttpHeaders;
 
 /**
  * What a worker owes to the sites that it fetches from. It obeys their robots.txt (RFC 9309), keeps
- * the pace that all workers share, and stays away for as long as a site asks it to. Safe for use by
- * many threads.
+ * the pace that all workers share, and stays away for as long as a site asks it to. If a site has a
+ * limit, it learns a slower {@link Pace}. Safe for use by many threads.
  */
 final class SiteManners {
   /** Sites address this robot in their robots.txt. */
@@ -36,6 +38,9 @@ final class SiteManners {
 
   /** A site whose robots.txt fails does not want to be visited (RFC 9309 section 2.3.1.4). */
   private static final Duration DEFERRAL = Duration.ofMinutes(1);
+
+  /** A site that lets no request pass for this time has no limit: it refuses this worker. */
+  private static final Duration LIMIT_MAX = Duration.ofMinutes(10);
 
   private static final int SITES_MAX = 1_000;
 
@@ -64,6 +69,9 @@ final class SiteManners {
 
   private final BoundedMap<String, CompletableFuture<Rules>> rules = new BoundedMap<>(SITES_MAX);
   private final BoundedMap<String, Instant> closedUntil = new BoundedMap<>(SITES_MAX);
+
+  /** Requests are known by the hashes of their URLs, which may be long. */
+  private final BoundedMap<String, Pace<Integer>> paces = new BoundedMap<>(SITES_MAX);
 
   private record Rules(SimpleRobotRules allowed, Instant until) {}
 
@@ -96,10 +104,32 @@ final class SiteManners {
           "The robots.txt of %s does not allow robots to fetch %s".formatted(site, target));
     }
     Duration delay = Duration.ofMillis(Math.max(0, allowed.getCrawlDelay()));
-    Duration interval = Comparables.max(config.interval(), delay);
-    if (interval.isZero() || !visited.add(site)) {
-      return;
+    Duration learned = withPace(target, Pace::interval);
+    Duration interval = Comparables.max(Comparables.max(config.interval(), delay), learned);
+    if (!interval.isZero() && visited.add(site)) {
+      awaitTurn(target, interval, job);
     }
+    withPace(
+        target,
+        own -> {
+          own.started(target.toString().hashCode(), 1, clock.instant());
+          own.advance(1, clock.instant());
+          return own;
+        });
+  }
+
+  private <T> T withPace(HttpUrl url, Function<Pace<Integer>, T> action) {
+    String site = url.uri().getRawAuthority();
+    synchronized (paces) {
+      Pace<Integer> known = paces.computeIfAbsent(site, _ -> new Pace<>(config.interval()));
+      paces.putLast(site, known);
+      return action.apply(known);
+    }
+  }
+
+  private void awaitTurn(HttpUrl target, Duration interval, JobContext job)
+      throws WorkException, InterruptedException {
+    String site = target.uri().getRawAuthority();
     Duration wait = pace.reserve(WebScrapeHandler.TYPE, site, interval);
     if (wait.compareTo(WAIT_TOLD) > 0) {
       job.progress(0, "waits %d s for its turn at %s".formatted(wait.toSeconds(), target.host()));
@@ -128,6 +158,10 @@ final class SiteManners {
       throw WorkException.unreachable(site + " has asked this worker to stay away for a while")
           .after(Duration.between(now, until));
     }
+    Duration pause = Duration.between(now, withPace(target, Pace::pausedUntil));
+    if (pause.isPositive()) {
+      throw WorkException.deferred(site + " has asked this worker to slow down").after(pause);
+    }
   }
 
   /**
@@ -143,16 +177,38 @@ final class SiteManners {
     Optional<Duration> pause = retryAfter(page);
     String wish =
         pause.map(time -> " and asked it to wait for " + time.toSeconds() + " s").orElse("");
-    WorkException refused =
-        WorkException.unreachable(
-            "%s refused this worker with status %d%s%s"
-                .formatted(
-                    page.address(),
-                    page.statusCode(),
-                    wish,
-                    seen.isEmpty() ? "" : ": \"" + seen + "\""));
+    throw refusal(
+        page,
+        "%s refused this worker with status %d%s%s"
+            .formatted(
+                page.address(),
+                page.statusCode(),
+                wish,
+                seen.isEmpty() ? "" : ": \"" + seen + "\""));
+  }
+
+  /** Remembers a refusal. If it is that of a limit, the page only has to wait. */
+  private WorkException refusal(FetchedPage page, String detail) {
+    Optional<Duration> pause = retryAfter(page);
+    if (Responses.isLimit(page.statusCode(), pause)) {
+      Instant now = clock.instant();
+      int request = page.address().toString().hashCode();
+      Duration asked = pause.orElse(null);
+      Duration closedFor =
+          withPace(
+              page.address(),
+              own -> {
+                own.refused(request, 0, asked, _ -> true, now);
+                return own.closedFor();
+              });
+      pause = Optional.of(Duration.between(now, withPace(page.address(), Pace::pausedUntil)));
+      if (closedFor.compareTo(LIMIT_MAX) < 0) {
+        return WorkException.deferred(detail).after(pause.get());
+      }
+    }
     pause.ifPresent(time -> stayAway(page.address(), time));
-    throw pause.isPresent() ? refused.after(pause.get()) : refused;
+    WorkException refused = WorkException.unreachable(detail);
+    return pause.map(refused::after).orElse(refused);
   }
 
   private Optional<Duration> retryAfter(FetchedPage page) {
@@ -190,9 +246,13 @@ final class SiteManners {
         throw WorkException.unreachable(origin + "/robots.txt cannot be read").causedBy(failed);
       }
       // A new one, since several jobs may have waited.
-      WorkException unreachable = WorkException.unreachable(cause.failure().detail());
+      String detail = cause.failure().detail();
+      WorkException again =
+          cause.failure().code().isLimit()
+              ? WorkException.deferred(detail)
+              : WorkException.unreachable(detail);
       Duration pause = cause.failure().retryAfter();
-      throw pause == null ? unreachable : unreachable.after(pause);
+      throw pause == null ? again : again.after(pause);
     }
   }
 
@@ -206,7 +266,7 @@ final class SiteManners {
       result.complete(read(robots.fetch(HttpUrl.parse(origin + "/robots.txt"))));
       forgetRules();
     } catch (WorkException failed) {
-      if (failed.failure().code() == FailureCode.UNREACHABLE) {
+      if (failed.failure().code() == FailureCode.UNREACHABLE || failed.failure().code().isLimit()) {
         result.completeExceptionally(failed);
       } else {
         // Too many redirects, for example: as if there were no file.
@@ -246,8 +306,11 @@ final class SiteManners {
       return new Rules(parsed, clock.instant().plus(RULES_LIFE));
     }
     if (page.statusCode() / 100 == 5 || page.statusCode() == 429) {
-      stayAway(page.address(), retryAfter(page).orElse(DEFERRAL));
-      throw WorkException.unreachable(
+      if (!Responses.isLimit(page.statusCode(), retryAfter(page))) {
+        stayAway(page.address(), DEFERRAL);
+      }
+      throw refusal(
+          page,
           "%s answered with status %d, so its site wants no robots now"
               .formatted(page.address(), page.statusCode()));
     }

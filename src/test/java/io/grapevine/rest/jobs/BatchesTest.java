@@ -111,12 +111,13 @@ class BatchesTest extends RestTest {
     PeerId other = JobSamples.peer(2);
     HttpResponse<String> answer =
         submitLines(
-            "?type=echo&policy=FAIR&worker=%s&worker=%s&requirements=%s"
+            "?type=echo&attemptTimeout=PT5S&policy=FAIR&worker=%s&worker=%s&requirements=%s"
                 .formatted(one, other, URLEncoder.encode(hard, UTF_8)),
             "1");
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
     JobOptions asked = service.requests().getLast().options();
     assertThat(asked.policy()).isEqualTo(SelectionPolicy.FAIR);
+    assertThat(asked.attemptTimeout()).hasSeconds(5);
     assertThat(asked.workers()).containsExactlyInAnyOrder(one, other);
     assertThat(asked.requirements().hard())
         .containsExactly(new Requirement("region", Comparison.EQUALS, "eu"));
@@ -125,7 +126,7 @@ class BatchesTest extends RestTest {
   /** Each would mean something else for a share than for a job. */
   @Test
   void optionsOfJobsAloneAreRefused() throws Exception {
-    for (String option : List.of("hedged=true", "attemptTimeout=PT5S", "workers=x", "labels=a")) {
+    for (String option : List.of("hedged=true", "workers=x", "labels=a")) {
       JsonNode problem =
           problem(
               submitLines("?type=echo&" + option, "1\n"),

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,7 +32,7 @@ class ItemQueueTest {
   }
 
   private static List<BatchItem> cut(ItemQueue from, int slots) {
-    return from.cut(slots, _ -> false);
+    return from.cut(slots, ITEMS, _ -> false);
   }
 
   /** A worker has done so many items, one millisecond each. */
@@ -84,7 +86,7 @@ class ItemQueueTest {
   }
 
   @Test
-  void itemIsAloneInItsLastAttempt() {
+  void itemWithOneAttemptIsAlone() {
     ItemQueue once =
         new ItemQueue(
             Collections.nCopies(100, Bytes.wrap(new byte[1])),
@@ -100,9 +102,15 @@ class ItemQueueTest {
   void unwantedItemsAreTakenOnlyIfThereAreNoOthers() {
     learnFast(250);
     ItemQueue three = pages("a.example/1", "b.example/2", "c.example/3");
-    assertThat(three.cut(1, item -> item == 1)).extracting(BatchItem::number).containsExactly(2);
-    assertThat(three.cut(1, item -> item == 1)).extracting(BatchItem::number).containsExactly(3);
-    assertThat(three.cut(1, item -> item == 1)).extracting(BatchItem::number).containsExactly(1);
+    assertThat(three.cut(1, ITEMS, item -> item == 1))
+        .extracting(BatchItem::number)
+        .containsExactly(2);
+    assertThat(three.cut(1, ITEMS, item -> item == 1))
+        .extracting(BatchItem::number)
+        .containsExactly(3);
+    assertThat(three.cut(1, ITEMS, item -> item == 1))
+        .extracting(BatchItem::number)
+        .containsExactly(1);
   }
 
   @Test
@@ -145,6 +153,21 @@ class ItemQueueTest {
       cut(queue, 100).forEach(item -> order.add(item.number()));
     }
     return order;
+  }
+
+  @Test
+  void itemThatHeldUpItsShareRunsLastAndAloneWithAllItsAttempts() {
+    ItemQueue four = queue(4, 1);
+    four.learn(100, Duration.ofMillis(1));
+    List<BatchItem> share = four.cut(1, 2, _ -> false);
+    Failure stopped = Failure.transientFailure(FailureCode.DEADLINE_EXCEEDED, "stopped");
+
+    tally.delivered(
+        share, List.of(ItemResult.failed(1, stopped), ItemResult.deferred(2, Duration.ZERO)));
+    four.giveBack(share);
+
+    assertThat(cut(four, 1)).extracting(BatchItem::number).containsExactly(2, 3, 4);
+    assertThat(cut(four, 1)).containsExactly(share.getFirst());
   }
 
   @Test

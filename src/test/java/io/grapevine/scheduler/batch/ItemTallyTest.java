@@ -6,6 +6,7 @@ import static io.grapevine.testing.JobSamples.job;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Delivery;
@@ -25,6 +26,8 @@ class ItemTallyTest {
   private static final Failure PASSING =
       Failure.transientFailure(FailureCode.WORK_FAILED, "not now");
   private static final Failure LAST = Failure.permanent(FailureCode.WORK_FAILED, "never");
+
+  private static final AttemptEnd LOST = AttemptEnd.CONNECTION_LOST;
 
   private static JobSpec batch(int maxAttempts, Delivery delivery) {
     return new JobSpec(
@@ -83,14 +86,14 @@ class ItemTallyTest {
   }
 
   @Test
-  void shareThatAWorkerLostCountsAsAnAttemptOfItsItems() {
+  void itemFailsWhenItHasLostAsManyWorkersAsItHasAttempts() {
     ItemTally tally = tally(1);
-    assertThat(tally.failed(share(1), PASSING, false)).as("no worker had it").isEmpty();
+    assertThat(tally.failed(share(1), PASSING, null)).as("no worker had it").isEmpty();
     assertThat(tally.nextAttempt(1)).isEqualTo(1);
-    assertThat(tally.failed(share(1), PASSING, true)).isEmpty();
+    assertThat(tally.failed(share(1), PASSING, LOST)).isEmpty();
     assertThat(tally.nextAttempt(1)).isEqualTo(2);
-    tally.failed(share(1), PASSING, true);
-    assertThat(items(tally.failed(share(1), PASSING, true))).containsExactly(1);
+    tally.failed(share(1), PASSING, LOST);
+    assertThat(items(tally.failed(share(1), PASSING, LOST))).containsExactly(1);
   }
 
   @Test
@@ -139,7 +142,7 @@ class ItemTallyTest {
   @Test
   void itemsOfAFailedShareAndThoseInNoShareFail() {
     ItemTally tally = tally(4);
-    assertThat(items(tally.failed(share(2, 3), LAST, false))).containsExactly(2, 3);
+    assertThat(items(tally.failed(share(2, 3), LAST, null))).containsExactly(2, 3);
     assertThat(items(tally.abandon(LAST))).containsExactly(1, 4);
     assertThat(tally.isComplete()).isTrue();
   }
@@ -158,10 +161,10 @@ class ItemTallyTest {
                   IntStream.range(0, count).mapToObj(_ -> Bytes.wrap(new byte[] {'1'})).toList();
               ItemQueue queue = new ItemQueue(payloads, _ -> "", tally);
               List<Integer> settled = new ArrayList<>();
-              while (queue.size() > 0) {
+              while (queue.size() > 0 || queue.hasSuspects()) {
                 List<BatchItem> share =
-                    queue.cut(1 + random.nextInt(8), _ -> random.nextInt(4) == 0);
-                assertThat(share).isNotEmpty().allMatch(item -> item.attempt() <= 3);
+                    queue.cut(1 + random.nextInt(8), count, _ -> random.nextInt(4) == 0);
+                assertThat(share).isNotEmpty().allMatch(item -> item.attempt() <= 5);
                 List<ItemResult> lines = new ArrayList<>();
                 for (BatchItem item : share) {
                   switch (random.nextInt(5)) {
@@ -176,7 +179,7 @@ class ItemTallyTest {
                 settled.addAll(
                     items(
                         lost
-                            ? tally.failed(share, PASSING, random.nextBoolean())
+                            ? tally.failed(share, PASSING, random.nextBoolean() ? LOST : null)
                             : tally.delivered(share, lines)));
                 queue.learn(share.size(), Duration.ofMillis(random.nextInt(500)));
                 queue.giveBack(share);

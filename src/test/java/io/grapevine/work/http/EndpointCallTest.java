@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.Progress;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.TestContext;
@@ -107,11 +108,33 @@ class EndpointCallTest {
         .isInstanceOfSatisfying(
             WorkException.class,
             failed -> {
+              assertThat(failed.failure().code()).isEqualTo(FailureCode.WORK_FAILED);
               assertThat(failed.failure().retryable()).isTrue();
               assertThat(failed.failure().retryAfter()).isEqualTo(Duration.ofSeconds(7));
               assertThat(failed.failure().detail()).endsWith("answered 503: no paper");
             });
     assertThat(requestLines()).containsExactly("POST /a/work?x", "GET /runs/1");
+  }
+
+  @Test
+  void limitBeforeTheWorkThrottlesTheJob() {
+    for (String answer : List.of("429 Slow down", "503 Busy\nRetry-After: 7")) {
+      answers.add(answer);
+      assertThatThrownBy(() -> run(TestContext.of("{}")))
+          .isInstanceOfSatisfying(
+              WorkException.class,
+              failed -> assertThat(failed.failure().code()).isEqualTo(FailureCode.THROTTLED));
+    }
+  }
+
+  @Test
+  void pollThatMeetsALimitIsRepeated() throws Exception {
+    answers.add("202 Accepted\nLocation: /runs/1");
+    answers.add("429 Slow down");
+    answers.add("200 OK\nContent-Type: text/plain\n\ndone");
+
+    assertThat(run(TestContext.of("{}")).size()).isEqualTo(4);
+    assertThat(requestLines()).containsExactly("POST /a/work?x", "GET /runs/1", "GET /runs/1");
   }
 
   @Test

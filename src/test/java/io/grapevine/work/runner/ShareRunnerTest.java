@@ -10,6 +10,7 @@ import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.ItemResult;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.testing.Runners;
 import io.grapevine.work.Runs;
@@ -196,6 +197,47 @@ class ShareRunnerTest {
   void resultMayTakeMostOfTheRoomOfAShare() throws Exception {
     start(TestHandler.of(job -> WorkResult.json("x".repeat(job.payloadTree().asInt()))), "3200");
     assertThat(lines().getFirst()).contains("\"result\"");
+  }
+
+  @Test
+  void itemThatHangsIsStoppedAndTheOthersAreGivenBack() throws Exception {
+    start(
+        TestHandler.of(
+            job -> {
+              if (job.payloadTree().asInt() == 2) {
+                new CountDownLatch(1).await();
+              }
+              return new WorkResult(job.payload());
+            }),
+        "2",
+        "3");
+
+    assertThat(lines())
+        .satisfiesExactly(
+            line -> assertThat(line).contains("\"item\":5", "DEADLINE_EXCEEDED"),
+            line -> assertThat(line).isEqualTo("{\"item\":6,\"deferred\":\"PT0S\"}"));
+  }
+
+  @Test
+  void limitForAllEndsTheShareAndIsItsFirstLine() throws Exception {
+    start(
+        TestHandler.of(
+            job -> {
+              if (job.payloadTree().asInt() > 1) {
+                throw WorkException.throttled("slow down").after(Duration.ofSeconds(3));
+              }
+              return new WorkResult(job.payload());
+            }),
+        "1",
+        "2",
+        "3");
+
+    Content result = heard.awaitDone().result();
+
+    assertThat(ItemResult.throttling(result))
+        .contains(new Failure(FailureCode.THROTTLED, "slow down", true, Duration.ofSeconds(3)));
+    assertThat(ItemResult.begun(result)).isEqualTo(1);
+    assertThat(result.bytes().text()).endsWith("{\"item\":7,\"deferred\":\"PT0S\"}\n");
   }
 
   @Test

@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -131,7 +132,7 @@ class SiteMannersTest extends ScrapeFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {403, 429, 503})
+  @ValueSource(ints = {403, 503})
   void refusalIsHandedOverWithWhatWasSeen(int status) throws Exception {
     page("/", status + " No\r\nContent-Type: text/html", "<title>Robots?</title><p>Go away");
     RawServer server = site();
@@ -139,6 +140,17 @@ class SiteMannersTest extends ScrapeFixture {
     assertThat(failure.code()).isEqualTo(FailureCode.UNREACHABLE);
     assertThat(failure.detail()).contains("status " + status).contains("Robots? Go away");
     assertThat(failure.retryAfter()).isNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"/, 429 No", "/robots.txt, 429 No", "/, '503 Busy\r\nRetry-After: 1'"})
+  void limitOfASiteDefersThePage(String path, String head) throws Exception {
+    page(path, head, "");
+
+    Failure failure = failureOf(polite(), site().url("/"));
+
+    assertThat(failure.code()).isEqualTo(FailureCode.DEFERRED);
+    assertThat(failure.retryAfter()).hasSeconds(1);
   }
 
   @Test
@@ -149,7 +161,8 @@ class SiteMannersTest extends ScrapeFixture {
     WebScrapeHandler handler = polite();
     assertThat(failureOf(handler, server.url("/")).retryAfter()).hasSeconds(1000);
     Failure second = failureOf(handler, server.url("/other"));
-    assertThat(second.detail()).contains("asked this worker to stay away");
+    assertThat(second.detail()).contains("asked this worker to slow down");
+    assertThat(second.code()).isEqualTo(FailureCode.DEFERRED);
     assertThat(second.retryAfter()).isBetween(Duration.ofSeconds(900), Duration.ofSeconds(1000));
     assertThat(paths(server)).containsExactly("/robots.txt", "/");
   }

@@ -1,0 +1,161 @@
+package io.grapevine.limits;
+
+import static io.grapevine.limits.Comparables.max;
+import static io.grapevine.limits.Comparables.min;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Learns how fast a service may be called from its refusals. There is no pace before the first one.
+ * After a refusal all calls pause. Then they follow each other evenly, a little more slowly than
+ * those that passed within the length of that pause. This pace holds for a while, and then gets
+ * faster with each call, until there is another refusal or no pace is left. For one thread.
+ *
+ * @param <K> identifies a call
+ */
+public final class Pace<K> {
+  /** The latest calls that are remembered. */
+  private static final int CALLS_MAX = 256;
+
+  private static final Duration PAUSE_MIN = Duration.ofMillis(100);
+
+  /** A shorter interval is none. */
+  private static final Duration INTERVAL_MIN = Duration.ofMillis(1);
+
+  /** Calls do not arrive as evenly as they leave. */
+  private static final double MARGIN = 1.05;
+
+  /** The pace holds for this time for each call that it was measured with. */
+  private static final Duration STEADY_PER_CALL = Duration.ofSeconds(3);
+
+  private static final int STEADY_CALLS_MAX = 5;
+
+  /** It holds for so many more calls for each pause before, since the limit seems to stay. */
+  private static final int STEADY_PER_PAUSE = 4;
+
+  private static final int PAUSES_MAX = 4;
+
+  /** Afterwards the n-th call shortens the interval by the n-th power of this. */
+  private static final double FASTER = 0.9;
+
+  private final Map<K, Call> calls = new BoundedMap<>(CALLS_MAX);
+  private final Duration usual;
+  private Duration interval = Duration.ZERO;
+  private Instant pausedUntil = Instant.EPOCH;
+  private Instant steadyUntil = Instant.EPOCH;
+  private Instant nextAt = Instant.EPOCH;
+  private int faster;
+  private int pauses;
+
+  /** When the call began whose refusal led to the latest pause, and the interval that it had. */
+  private Instant refusedAt = Instant.EPOCH;
+
+  private Duration refusedInterval = Duration.ZERO;
+
+  /** Since when no call has passed. */
+  private Instant closedSince = Instant.EPOCH;
+
+  private record Call(Instant at, int count) {}
+
+  /**
+   * No pace yet.
+   *
+   * @param usual the interval that the caller keeps anyway; zero if it keeps none
+   */
+  public Pace(Duration usual) {
+    this.usual = usual;
+  }
+
+  /** So many calls begin together. They count as passed unless they are refused. */
+  public void started(K key, int count, Instant now) {
+    calls.put(key, new Call(now, count));
+  }
+
+  /** So many calls have used their turns: the next one has to wait. */
+  public void advance(int count, Instant now) {
+    if (now.isAfter(steadyUntil) && interval.isPositive()) {
+      interval = times(interval, Math.pow(FASTER, ++faster));
+      if (interval.compareTo(max(usual, INTERVAL_MIN)) < 0) {
+        interval = Duration.ZERO;
+        pauses = 0;
+      }
+    }
+    nextAt = now.plus(interval.multipliedBy(count));
+  }
+
+  /**
+   * The service has refused a call.
+   *
+   * @param passed calls that began with this key and were not refused
+   * @param asked the pause that the service asks for; absent if it names none
+   * @param isLimited whether the call with a key counted towards the same limit
+   */
+  public void refused(
+      K key, int passed, @Nullable Duration asked, Predicate<K> isLimited, Instant now) {
+    Instant began = calls.getOrDefault(key, new Call(now, 0)).at();
+    calls.put(key, new Call(began, passed));
+    // Calls that were on their way tell of the same overload.
+    if (!began.isBefore(pausedUntil)) {
+      boolean wasOpen = interval.isZero() || passedSince(pausedUntil, isLimited) > 0;
+      closedSince = wasOpen ? began : closedSince;
+      pauses += wasOpen ? 1 : 0;
+      refusedAt = began;
+      refusedInterval = wasOpen ? max(interval, usual) : times(interval, 0.5);
+    }
+    Duration named = asked == null ? RetryPause.FIRST : max(asked, PAUSE_MIN);
+    // A service that refuses everything is asked less and less often.
+    pausedUntil =
+        max(pausedUntil, now.plus(max(named, min(closedFor().dividedBy(4), RetryPause.LONGEST))));
+    learn(named, passedSince(refusedAt.minus(named), isLimited));
+  }
+
+  private void learn(Duration pause, int passed) {
+    Duration measured =
+        passed > 0
+            ? max(times(pause, MARGIN / passed), times(refusedInterval, MARGIN * MARGIN))
+            : max(pause.dividedBy(10), min(refusedInterval.multipliedBy(2), times(pause, MARGIN)));
+    interval = min(measured, RetryPause.LONGEST);
+    faster = 0;
+    steadyUntil =
+        pausedUntil
+            .plus(STEADY_PER_CALL.multipliedBy(Math.min(passed, STEADY_CALLS_MAX)))
+            .plus(
+                interval.multipliedBy(
+                    (long) STEADY_PER_PAUSE * Math.clamp(pauses - 1L, 0, PAUSES_MAX)));
+  }
+
+  private int passedSince(Instant since, Predicate<K> isLimited) {
+    return calls.entrySet().stream()
+        .filter(call -> !call.getValue().at().isBefore(since) && isLimited.test(call.getKey()))
+        .mapToInt(call -> call.getValue().count())
+        .sum();
+  }
+
+  private static Duration times(Duration time, double factor) {
+    return Duration.ofNanos((long) (time.toNanos() * factor));
+  }
+
+  /** The time between two calls; zero if there is no pace. */
+  public Duration interval() {
+    return interval;
+  }
+
+  /** The end of the latest pause. */
+  public Instant pausedUntil() {
+    return pausedUntil;
+  }
+
+  /** When the next call may begin. */
+  public Instant nextAt() {
+    return max(nextAt, pausedUntil);
+  }
+
+  /** For how long the service had refused every call at its latest refusal. */
+  public Duration closedFor() {
+    return Duration.between(closedSince, refusedAt);
+  }
+}

@@ -1,0 +1,81 @@
+package io.grapevine.scheduler;
+
+import static io.grapevine.limits.Comparables.min;
+
+import io.grapevine.job.Failure;
+import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.BoundedMap;
+import io.grapevine.limits.Pace;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * Holds back the awards of one kind of job while workers report a limit. Workers may be behind one
+ * key or address, so those that reported one lately keep one {@link Pace} together. The others are
+ * free: they may have no such limit, and a worker that lies cannot stop them.
+ */
+final class Throttle {
+  /** A worker keeps the common pace for this time after the pause that it asked for itself. */
+  private static final Duration LIMITED = Duration.ofMinutes(1);
+
+  /** The items of a share begin at once, so it has only those whose turns are within this time. */
+  private static final Duration BURST = Duration.ofMillis(100);
+
+  private final Map<PeerId, Report> reports = new BoundedMap<>(WorkerPool.WORKERS_MAX);
+  private Pace<Attempt> pace = new Pace<>(Duration.ZERO);
+
+  private record Report(Instant until, String detail) {}
+
+  /** An attempt with so many items begins. */
+  void started(Attempt attempt, int items, Instant now) {
+    if (!reports.isEmpty()) {
+      reports.values().removeIf(report -> !now.isBefore(report.until()));
+      if (reports.isEmpty()) {
+        pace = new Pace<>(Duration.ZERO);
+      }
+    }
+    pace.started(attempt, items, now);
+    if (isLimited(attempt.worker(), now)) {
+      pace.advance(items, now);
+    }
+  }
+
+  /** A limit has stopped an attempt after so many of its items. */
+  void refused(Attempt attempt, int done, Failure failure, Instant now) {
+    Duration asked = failure.retryAfter();
+    Instant until = now.plus(LIMITED).plus(Objects.requireNonNullElse(asked, Duration.ZERO));
+    reports.put(attempt.worker(), new Report(until, failure.detail()));
+    // A long pause holds for the others only as long as their own reports do.
+    pace.refused(attempt, done, asked, other -> isLimited(other.worker(), now), now);
+  }
+
+  private boolean isLimited(PeerId worker, Instant now) {
+    Report report = reports.get(worker);
+    return report != null && now.isBefore(report.until());
+  }
+
+  /** When this worker may get its next award; the far past if it has no limit. */
+  Instant nextAt(PeerId worker) {
+    Report report = reports.get(worker);
+    return report == null ? Instant.MIN : min(pace.nextAt(), report.until());
+  }
+
+  /** Most items of the next share for this worker. */
+  int itemsMax(PeerId worker, Instant now) {
+    return isLimited(worker, now) && pace.interval().isPositive()
+        ? (int) Math.max(1, BURST.dividedBy(pace.interval()))
+        : Integer.MAX_VALUE;
+  }
+
+  /** What this worker said of its limit; empty if none slows it down. */
+  Optional<Refusal> reason(PeerId worker, Instant now) {
+    return Optional.ofNullable(reports.get(worker))
+        .filter(_ -> isLimited(worker, now) && pace.interval().isPositive())
+        .map(report -> new Refusal(0, worker, RefusalReason.UNAVAILABLE, report.detail()));
+  }
+}
