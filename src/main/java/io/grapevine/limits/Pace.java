@@ -29,6 +29,12 @@ public final class Pace<K> {
   /** Calls do not arrive as evenly as they leave. */
   private static final double MARGIN = 1.05;
 
+  /**
+   * The first measurement counts the calls of so many pauses, since first calls are slow to arrive.
+   * A pace that is too fast costs one more pause; one that is too slow costs much more.
+   */
+  private static final int FIRST_WINDOW = 3;
+
   /** The pace holds for this time for each call that it was measured with. */
   private static final Duration STEADY_PER_CALL = Duration.ofSeconds(3);
 
@@ -110,7 +116,8 @@ public final class Pace<K> {
     // A service that refuses everything is asked less and less often.
     pausedUntil =
         max(pausedUntil, now.plus(max(named, min(closedFor().dividedBy(4), RetryPause.LONGEST))));
-    learn(named, passedSince(refusedAt.minus(named), isLimited));
+    Duration window = pauses > 1 ? named : named.multipliedBy(FIRST_WINDOW);
+    learn(named, passedSince(refusedAt.minus(window), isLimited));
   }
 
   private void learn(Duration pause, int passed) {

@@ -130,10 +130,17 @@ public final class ItemTally {
       } else if (isOwn) {
         settle(ItemResult.failed(number, end == AttemptEnd.TIMED_OUT ? TIMED_OUT : failure), last);
       } else if (end != null && ++losses[number] >= attemptsMax) {
-        conclude(ItemResult.failed(number, failure), last);
+ conclude(ItemResult.failed(number, losses[number] > 1 ? suspected(failure, losses[number]) : failure), last);
       }
     }
     return last;
+  }
+
+  private static Failure suspected(Failure last, int losses) {
+    return Failure.transientFailure(
+        last.code(),
+        "The item lost its worker %d times, at last while no other item ran. Check whether it ends its worker. %s"
+            .formatted(losses, last.detail()));
   }
 
   /** Fails all items that are not settled, since no further share will start. */

@@ -1,8 +1,8 @@
 package io.grapevine.work.http;
 
-import io.grapevine.limits.RetryPause;
 import io.grapevine.job.Content;
 import io.grapevine.limits.Backoff;
+import io.grapevine.limits.RetryPause;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import java.io.IOException;

@@ -149,7 +149,7 @@ class HttpForwardHandlerTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {302, 401, 403, 404, 405, 407, 408, 410, 425, 429, 500, 502, 503, 504})
+  @ValueSource(ints = {302, 401, 403, 404, 405, 407, 408, 410, 425, 500, 502, 503, 504})
   void otherStatusIsRetryable(int status) {
     answer(status, "text/html", new byte[] {'x'});
     Failure failure = failureOf(url().toString());

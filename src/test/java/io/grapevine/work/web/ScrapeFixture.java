@@ -108,7 +108,8 @@ abstract class ScrapeFixture {
 
   static Failure failureOf(WebScrapeHandler handler, TestContext job) {
     Failure failure = catchThrowableOfType(WorkException.class, () -> handler.run(job)).failure();
-    assertThat(failure.retryable()).isEqualTo(failure.code() == FailureCode.UNREACHABLE || failure.code().isLimit());
+    assertThat(failure.retryable())
+        .isEqualTo(failure.code() == FailureCode.UNREACHABLE || failure.code().isLimit());
     return failure;
   }
 
