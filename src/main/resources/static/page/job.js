@@ -158,7 +158,7 @@ function settings(job) {
     ['Submitted', [age(job.submittedAt), job.submitter ? ` by ${job.submitter}` : '', ' to ', machine(job.requester, job.requesterName)]],
     ['Time limit', job.timeout && span(milliseconds(job.timeout))],
     ['Limit for an attempt', job.attemptTimeout && span(milliseconds(job.attemptTimeout))],
-    ['Attempts', job.maxAttempts && `${job.attempts?.length ?? 0} of at most ${job.maxAttempts}`],
+    ['Attempts', job.maxAttempts && `${job.attempts?.filter(attempt => attempt.end !== 'NOT_BEGUN').length ?? 0} of at most ${job.maxAttempts}`],
     ['Delivery', job.delivery && words(job.delivery)],
     ['Priority', job.priority && job.priority !== 'NORMAL' && words(job.priority)],
     ['Chosen by', job.policy && words(job.policy)],

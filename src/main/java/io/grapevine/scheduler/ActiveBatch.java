@@ -168,7 +168,7 @@ final class ActiveBatch {
   }
 
   private boolean hasFailedAt(int item, PeerId worker) {
-    return worker.equals(failedAt.get(item)) || worker.equals(refusedAt.get(frontier.group(item)));
+    return Objects.equals(failedAt.get(item), worker) || Objects.equals(refusedAt.get(frontier.group(item)), worker);
   }
 
   /**

@@ -363,7 +363,8 @@ final class Safety {
     for (WorkerEffect effect : effects) {
       if (effect instanceof WorkerEffect.StartRun start) {
         runStarted(worker, start.assignment());
-      } else if (effect instanceof WorkerEffect.SendFailure sent && sent.failure().code().isLimit()) {
+      } else if (effect instanceof WorkerEffect.SendFailure sent
+          && sent.failure().code().isLimit()) {
         observed(sent.assignment().attempt().job()).runs--;
       }
     }

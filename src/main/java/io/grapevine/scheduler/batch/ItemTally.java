@@ -130,7 +130,10 @@ public final class ItemTally {
       } else if (isOwn) {
         settle(ItemResult.failed(number, end == AttemptEnd.TIMED_OUT ? TIMED_OUT : failure), last);
       } else if (end != null && ++losses[number] >= attemptsMax) {
- conclude(ItemResult.failed(number, losses[number] > 1 ? suspected(failure, losses[number]) : failure), last);
+        conclude(
+            ItemResult.failed(
+                number, losses[number] > 1 ? suspected(failure, losses[number]) : failure),
+            last);
       }
     }
     return last;
