@@ -168,7 +168,8 @@ final class ActiveBatch {
   }
 
   private boolean hasFailedAt(int item, PeerId worker) {
-    return Objects.equals(failedAt.get(item), worker) || Objects.equals(refusedAt.get(frontier.group(item)), worker);
+    return Objects.equals(failedAt.get(item), worker)
+        || Objects.equals(refusedAt.get(frontier.group(item)), worker);
   }
 
   /**
