@@ -41,13 +41,17 @@ class ContractAgreementTest extends RestTest {
   /** Query parameters that calls read from the request, so that their signatures lack them. */
   private static final Map<String, String> READ_BY_HAND =
       Map.of(
-          "listJobs", "label",
-          "followJobs", "label",
+          "listJobs",
+          "label",
+          "followJobs",
+          "label",
           "submitBatch",
-              "type delivery policy timeout label maxAttempts priority requirements worker reader",
+          "type delivery policy timeout label maxAttempts priority requirements worker reader"
+              + " attemptTimeout",
           "submitCrawl",
-              "depth maxPages scope sitemap timeout label maxAttempts priority requirements"
-                  + " worker reader");
+          "depth maxPages scope sitemap timeout label maxAttempts priority requirements"
+              + " attemptTimeout"
+              + " worker reader");
 
   private static final Map<Class<?>, String> JSON_TYPES =
       Map.of(
