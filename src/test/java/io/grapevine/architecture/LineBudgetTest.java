@@ -37,6 +37,11 @@ class LineBudgetTest {
       work           10700  the interface of work types, its runner, four built-in types
       worker          2550  bids, slots, kept results
       work             700  crawls that read large sitemaps whole, come to an end, and say what they left out
+      limits           200  the pace of an endpoint or a site is learned
+      job              100  an item's result can say that it met a limit
+      scheduler        300  limits use no attempts, and a loss does not fail the items beside it
+      work             200  endpoints and sites report their limits, and a share ends when an item hangs
+      worker            50  items that hang leave room for the others
       """;
 
   @ParameterizedTest
