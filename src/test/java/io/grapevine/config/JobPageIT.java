@@ -145,7 +145,11 @@ class JobPageIT extends PageFixture {
 
     browser.click("Run again");
     await().atMost(PATIENCE).until(() -> !shownJob().id().equals(first.id()));
-    assertThat(shownJob()).usingRecursiveComparison().ignoringFields("id").isEqualTo(first);
+    // A job that is over has only the digest of its payload.
+    assertThat(shownJob())
+        .usingRecursiveComparison()
+        .ignoringFields("id", "payload.bytes")
+        .isEqualTo(first);
 
     browser.click("Change and run");
     browser.see("Edit as a form");
