@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds shares that take far longer than their items usually do. Such an item most likely waits for
  * an answer, so it no longer counts as load. Otherwise a few of them would stop their whole batch.
+ *
+ * <p>The jobs may also have become longer, and compute. So room is made for one item only, as a
+ * probe. Further room needs a run that has ended quickly since.
  */
 final class StalledShares {
   private static final int USUAL_TIMES = 50;
@@ -21,9 +24,16 @@ final class StalledShares {
   /** Most stalled shares, since they may compute after all. */
   private static final int STALLED_MAX = 32;
 
+  /** Time until the next probe, since the item of a probe may hang, too. */
+  private static final Duration PROBE_PAUSE = Duration.ofSeconds(10);
+
   private final Capacity capacity;
   private final Map<Assignment, Share> running = new LinkedHashMap<>();
   private final Map<Assignment, WorkType> stalled = new LinkedHashMap<>();
+  private Instant nextProbeAt = Instant.MIN;
+
+  /** Start of the latest run that succeeded quickly. */
+  private Instant quickRunAt = Instant.MIN;
 
   private record Share(Reservation bid, Instant startedAt) {}
 
@@ -34,6 +44,13 @@ final class StalledShares {
   /** A share with one item begins. Larger ones end by themselves if an item hangs. */
   void started(Assignment assignment, Reservation bid, Instant now) {
     running.put(assignment, new Share(bid, now));
+  }
+
+  /** Any run has succeeded. */
+  void succeeded(Instant startedAt, int items, Instant now) {
+    if (now.isBefore(startedAt.plus(TIME_MIN.multipliedBy(items).dividedBy(2)))) {
+      quickRunAt = max(quickRunAt, startedAt);
+    }
   }
 
   /** Any attempt is about to free its slot. */
@@ -55,11 +72,14 @@ final class StalledShares {
         (assignment, share) -> {
           Duration each = usual.apply(share.bid());
           WorkType type = share.bid().purpose().kind().type();
+          boolean isOvertaken = quickRunAt.isAfter(share.startedAt());
           if (each != null
+              && (isOvertaken || !now.isBefore(nextProbeAt))
               && stalled.size() < STALLED_MAX
               && now.isAfter(share.startedAt().plus(max(TIME_MIN, each.multipliedBy(USUAL_TIMES))))
               && stalled.putIfAbsent(assignment, type) == null) {
             capacity.stalled(type, 1);
+            nextProbeAt = now.plus(PROBE_PAUSE);
           }
         });
   }

@@ -279,6 +279,7 @@ public final class Worker {
       if (!result.mediaType().equals(ShareFormat.RESULT_MEDIA_TYPE)
           || ItemResult.throttling(result).isEmpty()) {
         bidder.succeeded(running.award().bid(), running.startedAt(), running.items());
+        stalls.succeeded(running.startedAt(), running.items(), context.now());
       }
       Duration slotFor = free(assignment);
       context.report(new WorkerReport.RunEnded(assignment, true));
