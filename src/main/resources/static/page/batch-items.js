@@ -41,7 +41,7 @@ export async function retry(batch) {
 
 function options(batch, ...more) {
   return new URLSearchParams([
-    ...['timeout', 'maxAttempts', 'priority', ...more].map(name => [name, batch[name]]),
+    ...['timeout', 'maxAttempts', 'attemptTimeout', 'priority', ...more].map(name => [name, batch[name]]),
     ...Object.entries(batch.labels).map(label => ['label', label.join('=')]),
     ...batch.workers.map(worker => ['worker', worker]),
     ...batch.readers.map(reader => ['reader', reader]),

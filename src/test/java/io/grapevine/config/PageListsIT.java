@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
+import io.grapevine.job.JobOptions;
 import io.grapevine.testing.TcpRelay;
 import java.io.IOException;
 import java.net.URI;
@@ -76,7 +77,7 @@ class PageListsIT extends PageFixture {
     String batch =
         post(
             "attic-nas",
-            "batches?label=show=vine&reader=alice",
+            "batches?label=show=vine&reader=alice&attemptTimeout=77s",
             """
             {'type':'echo','items':[{'n':12345678901234567890,'word':'<b>one</b>'},
               {'failure':'permanent'},{'n':3},{'failure':'permanent'}]}\
@@ -95,7 +96,9 @@ class PageListsIT extends PageFixture {
     browser.see("show=vine");
     JobQuery latest = JobQuery.of(new JobQuery.Scope.Batches(), null, 1);
     assertThat(peer("attic-nas").getBean(Peer.class).coordination().list(latest).jobs())
-        .flatExtracting(retried -> retried.spec().options().readers())
+        .map(retried -> retried.spec().options())
+        .allMatch(options -> Duration.ofSeconds(77).equals(options.attemptTimeout()))
+        .flatExtracting(JobOptions::readers)
         .containsExactly(Client.local("alice"));
     browser.click("Batches");
     browser.see("0 of 2 2 failed");
@@ -127,7 +130,7 @@ class PageListsIT extends PageFixture {
             exchange
                 .getResponseBody()
                 .write(
-                    "<title>Vines</title><a href=red>Red</a> <a href=white>White</a>"
+                    "<title>Vines</title><a href=red>Red</a> <a href=white>White</a><a href=rose>"
                         .getBytes(UTF_8));
           }
         });
@@ -139,7 +142,11 @@ class PageListsIT extends PageFixture {
         "--grapevine.web-scrape.interval=0");
     String site = "http://127.0.0.1:" + work.getAddress().getPort() + "/site/";
     String call = "crawls?maxAttempts=1&worker=" + peer("spider").getBean(Peer.class).peerId();
-    browser.open(page("laptop") + "#/batches/" + post("laptop", call, "{'urls':['" + site + "']}"));
+    browser.open(
+        page("laptop")
+            + "#/batches/"
+            + post("laptop", call, "{'maxPages':3,'urls':['" + site + "']}"));
+    browser.see("At least 1 left out, such as " + site + "rose");
     browser.see("3 pages: 1 succeeded, 2 failed");
     browser.see("2 × ");
 

@@ -73,7 +73,7 @@ record FetchedPage(
     }
     String codings = head.header(HttpHeaders.CONTENT_ENCODING);
     InputStream content = new BufferedInputStream(Responses.content(response));
-    content.mark(sizeMax + 1);
+    content.mark(listSizeMax > sizeMax ? sizeMax + 1 : 0);
     Body sent = Body.read(content, sizeMax);
     Body body = ContentCodings.decode(sent, codings, sizeMax);
     if (body.truncated() && listSizeMax > sizeMax && DocumentReader.isList(body, head.type())) {

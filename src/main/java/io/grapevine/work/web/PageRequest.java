@@ -23,6 +23,12 @@ record PageRequest(
     @Nullable Boolean render) {
   private static final int LIST_FACTOR = 4;
 
+  /** By default this gives the 50 MiB that a sitemap may have (sitemaps.org). */
+  private static final int LARGEST_FACTOR = 10;
+
+  /** A list is in memory several times while it is read, so it may have one part in so many. */
+  private static final int HEAP_PARTS = 10;
+
   /** Headers that describe the connection, which is the worker's. */
   private static final Set<String> RESERVED =
       Set.of(
@@ -41,6 +47,13 @@ record PageRequest(
   /** Bytes of a sitemap or feed, which are larger than pages and cheaper to read. */
   int listSizeMax(ScrapeConfig config) {
     return maxBytes == null ? LIST_FACTOR * config.bodySizeMax() : maxBytes;
+  }
+
+  /** The same request with room for the largest sitemap, as far as the heap has it. */
+  PageRequest forLargestList(ScrapeConfig config) {
+    long room = Runtime.getRuntime().maxMemory() / HEAP_PARTS;
+    int size = (int) Math.min(room, (long) LARGEST_FACTOR * config.bodySizeMax());
+    return new PageRequest(url, headers, size, render);
   }
 
   int sizeMax(ScrapeConfig config) {

@@ -31,6 +31,15 @@ final class SessionIds {
       Pattern.compile(
           "(?i)[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-|(?<![a-z0-9])(?![a-z]++(?![0-9])|[0-9]++(?![a-z]))[a-z0-9]{12}|[a-z]{24}");
 
+  /**
+   * A whole random value: short and hexadecimal, or Base64, whose signs break it into short words.
+   */
+  private static final Pattern TOKEN =
+      Pattern.compile("(?![0-9]++$|[a-f]++$)[0-9a-f]{8,}+|(?=.{20})(?>.*?[a-z0-9][A-Z]){2}.*+");
+
+  /** A number that is too long for a date, under a name that says "session". */
+  private static final Pattern NUMBER = Pattern.compile("(?i)[^=]*sess[^=]*+=[0-9]{9,}+");
+
   /** Forums have their session in {@code s}, where other sites have a search. */
   private static final Pattern FORUM = Pattern.compile(".s=[0-9a-f]{32}");
 
@@ -68,9 +77,12 @@ final class SessionIds {
   }
 
   private static boolean mayBeSession(Matcher parameter) {
+    String value = parameter.group(2);
     return FORUM.matcher(parameter.group()).matches()
         || (POSSIBLE.matcher(parameter.group(1)).matches()
-            && RANDOM.matcher(parameter.group(2)).find());
+            && (RANDOM.matcher(value).find()
+                || TOKEN.matcher(value).matches()
+                || NUMBER.matcher(parameter.group()).matches()));
   }
 
   private static String removedFrom(String link, Set<String> pageIds) {

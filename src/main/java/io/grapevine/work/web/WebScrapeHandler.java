@@ -15,6 +15,7 @@ import io.grapevine.work.web.page.PlainText;
 import java.net.InetAddress;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import tools.jackson.databind.node.ObjectNode;
@@ -62,7 +63,7 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
             "additionalProperties": {"type": "string", "maxLength": 8192, "pattern": "^[\\t -~]*$"}
           },
           "maxBytes": {
-            "description": "Bytes of the page that are read; the rest is cut off. If absent 5 MiB, and 20 MiB of a sitemap or feed.",
+            "description": "Bytes of the page that are read; the rest is cut off. If absent 5 MiB, and up to 50 MiB of a sitemap or feed.",
             "type": "integer",
             "minimum": 1,
             "maximum": 20971520
@@ -78,6 +79,9 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
   private final PageFetcher fetcher;
   private final ScrapeConfig config;
   private final Readiness readiness;
+
+  /** The largest lists take so much memory that only one is read at a time. */
+  private final Semaphore largestList = new Semaphore(1, true);
 
   /**
    * @param tls trust for https targets, usually the platform's default
@@ -138,6 +142,23 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
     PageRequest request = job.payloadAs(PageRequest.class);
     job.progress(0, "fetching " + request.url());
     FetchedPage page = fetcher.fetch(request, job);
+    PageRequest larger = request.forLargestList(config);
+    if (request.maxBytes() != null
+        || !page.truncated()
+        || page.body().size() < request.listSizeMax(config)
+        || page.body().size() >= larger.sizeMax(config)) {
+      return result(request, page, job);
+    }
+    largestList.acquire();
+    try {
+      return result(request, fetcher.fetch(larger, job), job);
+    } finally {
+      largestList.release();
+    }
+  }
+
+  private WorkResult result(PageRequest request, FetchedPage page, JobContext job)
+      throws WorkException, InterruptedException {
     job.progress(80, "reading " + page.body().size() + " bytes");
     ObjectNode read = ScrapedPage.read(request.url(), page, config.limits());
     String seen = read.path("title").asString() + " " + read.path("text").asString();

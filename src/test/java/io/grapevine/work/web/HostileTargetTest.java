@@ -279,7 +279,14 @@ class HostileTargetTest extends ScrapeFixture {
   }
 
   @ParameterizedTest
-  @CsvSource({"false, 2, ''", "true, 2, ''", "false, 5, BYTES", "true, 5, BYTES"})
+  @CsvSource({
+    "false, 2, ''",
+    "true, 2, ''",
+    "false, 9, ''",
+    "true, 9, ''",
+    "false, 11, BYTES",
+    "true, 11, BYTES"
+  })
   void sitemapMayBeLargerThanAPage(boolean isPacked, int pages, String reason) throws Exception {
     String entry = "<url><loc>http://s.example/%d</loc></url>";
     byte[] xml =

@@ -20,6 +20,9 @@ class SessionIdsTest {
     "a?s=ID;topic=1, a?topic=1",
     "a?CFID=12&CFTOKEN=34, a",
     "a?sid=123e4567-e89b-12d3-a456-426614174000, a",
+    "a?sid=9f3c07ab, a",
+    "a?sessionid=8273645519, a",
+    "a?session=Xk3_pQ-aZr9Lm_2bTq-wEg, a",
     ";jsessionid=ID.node1, ''",
     "a;jsessionid=ID?p=2, a?p=2",
     "a;JSESSIONID=ID/b, a/b",
@@ -38,6 +41,8 @@ class SessionIdsTest {
       strings = {
         "story?sid=12",
         "story?sid=1234567890123456789",
+        "talk?session=20260101",
+        "talk?session=The-Art-Of-War-And-Peace",
         "?s=iphone15promax",
         "talk?session=opening-keynote-2026",
         "a?newsid=" + ID,

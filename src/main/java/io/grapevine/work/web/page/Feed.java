@@ -155,6 +155,9 @@ record Feed(String title, String description, String language, List<FeedEntry> e
     if (type.equals("html") || type.startsWith("text/html") || name(element).equals("encoded")) {
       return withoutMarkup(content);
     }
+    if (type.equals("xhtml")) {
+      return withoutMarkup(element.html());
+    }
     if (!type.isEmpty() || isOfAtom(element)) {
       return content;
     }

@@ -42,7 +42,20 @@ final class PageLinks {
 
   /** Links and frames. */
   static Found of(Document document, int max) {
-    return addresses(document, "a[href], area[href], iframe, frame", max, PageLinks::address);
+    Found found =
+        addresses(document, "a[href], area[href], iframe, frame", max, PageLinks::address);
+    return new Found(
+        found.urls(),
+        found.isCut() || document.select("a[href]").stream().anyMatch(PageLinks::isTooLong));
+  }
+
+  private static boolean isTooLong(Element link) {
+    // Few links are long enough to be worth resolving again.
+    String url =
+        link.attr("href").length() + link.baseUri().length() > URL_LENGTH_MAX
+            ? link.absUrl("href")
+            : "";
+    return url.length() > URL_LENGTH_MAX && WEB.matcher(url).lookingAt();
   }
 
   private static String address(Element element) {

@@ -389,6 +389,16 @@ class DocumentReaderTest {
   }
 
   @Test
+  void linkThatIsTooLongIsNotLeftOutInSilence() throws Exception {
+    String path = "x".repeat(PageLinks.URL_LENGTH_MAX);
+    assertThat(read("text/html", "<a href=%s>a</a>".formatted(path)).leftOut())
+        .containsExactly(Omission.LINKS);
+    assertThat(read("text/xml", "<urlset><url><loc>/%s</loc>".formatted(path)).leftOut())
+        .containsExactly(Omission.LINKS);
+    assertThat(read("text/html", "<a href=data:,%s>a</a>".formatted(path)).leftOut()).isEmpty();
+  }
+
+  @Test
   void longFeedIsReadWhole() throws Exception {
     assertThat(read("text/xml", "<rss>" + many(3_000, "<item><link>#</link></item>")).entries())
         .hasSize(3_000);

@@ -22,6 +22,7 @@ class FeedTest {
         "entry|<summary>Use &lt;b&gt;x&lt;/b&gt; &amp;amp;</summary>|Use <b>x</b> &amp;",
         "entry|<summary type='html'>&lt;p&gt;a &amp;lt; b</summary>|a < b",
         "entry|<content type='xhtml'><div>The <b>&lt;p&gt;</b> tag</div></content>|The <p> tag",
+        "entry|<content type='xhtml'><div><p>One</p><p>two<br/>3</p></div></content>|One two 3",
         "item|<title>The &lt;br&gt; in Map&lt;K, V&gt;</title>|The <br> in Map<K, V>",
         "item|<title><![CDATA[It&#8217;s AT&T]]></title>|It’s AT&T",
         "item|<title><![CDATA[On <i>Ulysses</i>]]></title>|On Ulysses",
