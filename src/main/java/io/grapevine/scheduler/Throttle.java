@@ -1,5 +1,6 @@
 package io.grapevine.scheduler;
 
+import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.Failure;
@@ -16,7 +17,7 @@ import java.util.Optional;
 
 /**
  * Holds back the awards of one kind of job while workers report a limit. Workers may be behind one
- * key or address, so those that reported one lately keep one {@link Pace} together. The others are
+ * key or address, so those that reported one lately keep one {@link Pace} together, and take turns. The others are
  * free: they may have no such limit, and a worker that lies cannot stop them.
  */
 final class Throttle {
@@ -29,7 +30,10 @@ final class Throttle {
   private final Map<PeerId, Report> reports = new BoundedMap<>(WorkerPool.WORKERS_MAX);
   private Pace<Attempt> pace = new Pace<>(Duration.ZERO);
 
-  private record Report(Instant until, String detail) {}
+  /**
+   * @param turnAt until when the worker leaves the awards to the others
+   */
+  private record Report(Instant until, String detail, Instant turnAt) {}
 
   /** An attempt with so many items begins. */
   void started(Attempt attempt, int items, Instant now) {
@@ -40,8 +44,12 @@ final class Throttle {
       }
     }
     pace.started(attempt, items, now);
-    if (isLimited(attempt.worker(), now)) {
+    Report report = reports.get(attempt.worker());
+    if (report != null) {
       pace.advance(items, now);
+      // Each worker may have a limit of its own, so the quickest one must not get all awards.
+      Duration round = pace.interval().multipliedBy(items * (2L * reports.size() - 1)).dividedBy(2);
+      reports.put(attempt.worker(), new Report(report.until(), report.detail(), now.plus(round)));
     }
   }
 
@@ -49,7 +57,7 @@ final class Throttle {
   void refused(Attempt attempt, int done, Failure failure, Instant now) {
     Duration asked = failure.retryAfter();
     Instant until = now.plus(LIMITED).plus(Objects.requireNonNullElse(asked, Duration.ZERO));
-    reports.put(attempt.worker(), new Report(until, failure.detail()));
+    reports.put(attempt.worker(), new Report(until, failure.detail(), now));
     // A long pause holds for the others only as long as their own reports do.
     pace.refused(attempt, done, asked, other -> isLimited(other.worker(), now), now);
   }
@@ -62,7 +70,7 @@ final class Throttle {
   /** When this worker may get its next award; the far past if it has no limit. */
   Instant nextAt(PeerId worker) {
     Report report = reports.get(worker);
-    return report == null ? Instant.MIN : min(pace.nextAt(), report.until());
+    return report == null ? Instant.MIN : min(max(pace.nextAt(), report.turnAt()), report.until());
   }
 
   /** Most items of the next share for this worker. */

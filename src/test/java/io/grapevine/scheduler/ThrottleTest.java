@@ -28,7 +28,6 @@ class ThrottleTest {
   private static final Duration CALL = Duration.ofMillis(20);
 
   private final SchedulerFixture fixture = new SchedulerFixture();
-  private final Deque<Instant> calls = new ArrayDeque<>();
   private @Nullable Duration retryAfter = SECOND;
   private int perSecond = 5;
   private int refused;
@@ -43,6 +42,19 @@ class ThrottleTest {
 
     assertThat(fixture.succeeded()).isEqualTo(60);
     assertThat(refused).isBetween(1, 3 * workers);
+  }
+
+  @Test
+  void workersWithLimitsOfTheirOwnAreAllUsed() {
+    for (int worker = 1; worker <= 3; worker++) {
+      Deque<Instant> own = new ArrayDeque<>();
+      fixture.worker(worker, 8, CALL.multipliedBy(worker * worker)).answering(() -> call(own));
+    }
+    submit(300, Duration.ofMinutes(2));
+
+    fixture.run(Duration.ofSeconds(28));
+
+    assertThat(fixture.succeeded()).isEqualTo(300);
   }
 
   @Test
@@ -132,12 +144,13 @@ class ThrottleTest {
   }
 
   private void behindOneKey(int workers) {
+    Deque<Instant> calls = new ArrayDeque<>();
     for (int worker = 1; worker <= workers; worker++) {
-      fixture.worker(worker, 2, CALL).answering(this::call);
+      fixture.worker(worker, 2, CALL).answering(() -> call(calls));
     }
   }
 
-  private @Nullable Failure call() {
+  private @Nullable Failure call(Deque<Instant> calls) {
     calls.removeIf(at -> !at.isAfter(fixture.now.minus(SECOND)));
     if (calls.size() < perSecond) {
       calls.add(fixture.now);
