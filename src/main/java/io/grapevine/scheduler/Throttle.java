@@ -17,8 +17,8 @@ import java.util.Optional;
 
 /**
  * Holds back the awards of one kind of job while workers report a limit. Workers may be behind one
- * key or address, so those that reported one lately keep one {@link Pace} together, and take turns. The others are
- * free: they may have no such limit, and a worker that lies cannot stop them.
+ * key or address, so those that reported one lately keep one {@link Pace} together, and take turns.
+ * The others are free: they may have no such limit, and a worker that lies cannot stop them.
  */
 final class Throttle {
   /** A worker keeps the common pace for this time after the pause that it asked for itself. */

@@ -48,7 +48,9 @@ class ThrottleTest {
   void workersWithLimitsOfTheirOwnAreAllUsed() {
     for (int worker = 1; worker <= 3; worker++) {
       Deque<Instant> own = new ArrayDeque<>();
-      fixture.worker(worker, 8, CALL.multipliedBy(worker * worker)).answering(() -> call(own));
+      fixture
+          .worker(worker, 8, CALL.multipliedBy((long) worker * worker))
+          .answering(() -> call(own));
     }
     submit(300, Duration.ofMinutes(2));
 
