@@ -142,7 +142,12 @@ final class JobAttempts implements WaitingJob {
     return !over
         && at.isBefore(deadline)
         && !attempts.isUsedUp()
-        && (live.isEmpty() ? !backoff.isPausing(at) : isSlow && live.size() == 1);
+        && (live.isEmpty() ? !backoff.isPausing(at) : wantsSecondWorker());
+  }
+
+  /** A dial is not counted as a start yet, so a second one beside it could exceed the budget. */
+  private boolean wantsSecondWorker() {
+    return isSlow && live.size() == 1 && attempts.isStarted(live.getFirst().attempt().id());
   }
 
   /** Whether the job has a worker, so that a slot would be its second one. */

@@ -27,6 +27,12 @@ class SimulationTest {
     Randomised.runs(WORLDS).check(random -> Simulation.run(random.nextLong()));
   }
 
+  /** In this world two dials of a hedged job were under way when only one start was left. */
+  @Test
+  void hedgedJobStartsNoMoreOftenThanAllowed() {
+    Simulation.run(-2466778905345952100L);
+  }
+
   @Test
   void worldsSeeEveryOutcomeEventAndEffect() {
     Set<JobStatus> outcomes = EnumSet.noneOf(JobStatus.class);
