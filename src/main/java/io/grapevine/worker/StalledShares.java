@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Finds shares that take far longer than their items usually do. Such an item most likely waits for
  * an answer, so it no longer counts as load. Otherwise a few of them would stop their whole batch.
  *
- * <p>The jobs may also have become longer, and compute. So room is made for one item only, as a
- * probe. Further room needs a run that has ended quickly since.
+ * <p>The jobs may also have become longer, and compute. So a share stalls only if a later run has
+ * ended quickly. If all slots are taken, room is made for one item from time to time, as a probe.
  */
 final class StalledShares {
   private static final int USUAL_TIMES = 50;
@@ -24,8 +24,8 @@ final class StalledShares {
   /** Most stalled shares, since they may compute after all. */
   private static final int STALLED_MAX = 32;
 
-  /** Time until the next probe, since the item of a probe may hang, too. */
-  private static final Duration PROBE_PAUSE = Duration.ofSeconds(10);
+  /** Time before each probe. On a slow machine that computes, a probe delays all other items. */
+  private static final Duration PROBE_PAUSE = Duration.ofSeconds(15);
 
   private final Capacity capacity;
   private final Map<Assignment, Share> running = new LinkedHashMap<>();
@@ -73,8 +73,9 @@ final class StalledShares {
           Duration each = usual.apply(share.bid());
           WorkType type = share.bid().purpose().kind().type();
           boolean isOvertaken = quickRunAt.isAfter(share.startedAt());
+          Instant probeAt = max(nextProbeAt, share.startedAt().plus(PROBE_PAUSE));
           if (each != null
-              && (isOvertaken || !now.isBefore(nextProbeAt))
+              && (isOvertaken || !now.isBefore(probeAt))
               && stalled.size() < STALLED_MAX
               && now.isAfter(share.startedAt().plus(max(TIME_MIN, each.multipliedBy(USUAL_TIMES))))
               && stalled.putIfAbsent(assignment, type) == null) {

@@ -103,7 +103,8 @@ class WorkerRunTest {
     }
     assertThat(fixture.offer(1_000).held()).isZero();
 
-    assertThat(fixture.after(Duration.ofSeconds(2)).offer(1_000).held()).as("a probe").isOne();
+    assertThat(fixture.after(Duration.ofSeconds(2)).offer(1_000).held()).as("may compute").isZero();
+    assertThat(fixture.after(Duration.ofSeconds(13)).offer(1_000).held()).as("a probe").isOne();
     fixture.award(slots + 1).payload(slots + 1, 1, share).completed(slots + 1);
 
     assertThat(fixture.offer(1_000).held()).isEqualTo(slots);
