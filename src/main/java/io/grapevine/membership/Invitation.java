@@ -116,8 +116,9 @@ public record Invitation(
       throw new MalformedException(
           "The invitation comes from a newer version of Grapevine. Update this machine first.");
     }
-    PreSharedKey key = PreSharedKey.of(next(content, PreSharedKey.BYTES));
-    Ticket ticket = form == KEY_ONLY ? null : new Ticket(digest(content), digest(content));
+    PreSharedKey key = PreSharedKey.of(Statement.next(content, PreSharedKey.BYTES));
+    Ticket ticket =
+        form == KEY_ONLY ? null : new Ticket(Statement.digest(content), Statement.digest(content));
     PeerId inviter = PeerId.decode(next(content));
     List<Multiaddr> addresses = new ArrayList<>();
     while (content.hasRemaining()) {
@@ -127,17 +128,7 @@ public record Invitation(
   }
 
   private static byte[] next(ByteBuffer content) {
-    return next(content, Short.toUnsignedInt(content.getShort()));
-  }
-
-  private static Digest digest(ByteBuffer content) {
-    return Digest.ofDigest(next(content, Digest.SIZE_BYTES));
-  }
-
-  private static byte[] next(ByteBuffer content, int length) {
-    byte[] bytes = new byte[length];
-    content.get(bytes);
-    return bytes;
+    return Statement.next(content, Short.toUnsignedInt(content.getShort()));
   }
 
   /** Does not tell the key. */

@@ -135,11 +135,13 @@ public final class Statement {
     return Arrays.copyOf(encoded, Math.max(0, size() - SIGNATURE_BYTES));
   }
 
-  private static Digest digest(ByteBuffer content) {
+  /** Reads a digest. */
+  static Digest digest(ByteBuffer content) {
     return Digest.ofDigest(next(content, Digest.SIZE_BYTES));
   }
 
-  private static byte[] next(ByteBuffer content, int length) {
+  /** Reads so many bytes. */
+  static byte[] next(ByteBuffer content, int length) {
     byte[] bytes = new byte[length];
     content.get(bytes);
     return bytes;
