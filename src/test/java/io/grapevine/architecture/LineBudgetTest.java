@@ -42,6 +42,7 @@ class LineBudgetTest {
       scheduler        300  limits use no attempts, and a loss does not fail the items beside it
       work             200  endpoints and sites report their limits, and a share ends when an item hangs
       worker            50  items that hang leave room for the others
+      job              100  files are named by their content
       """;
 
   @ParameterizedTest
