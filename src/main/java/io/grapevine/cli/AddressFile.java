@@ -58,7 +58,7 @@ public final class AddressFile {
    *
    * @throws IOException if the file cannot be read, or another user may have written it
    */
-  static Optional<String> find(Path keyFile) throws IOException {
+  static synchronized Optional<String> find(Path keyFile) throws IOException {
     Path file = keyFile.resolveSibling(NAME);
     if (Files.notExists(file)) {
       return Optional.empty();

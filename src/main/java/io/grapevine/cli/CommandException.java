@@ -1,7 +1,9 @@
 package io.grapevine.cli;
 
+import java.io.IOException;
+
 /** A command failed; the message says what happened and what to do. */
-final class CommandException extends Exception {
+class CommandException extends IOException {
   private static final long serialVersionUID = 1L;
 
   CommandException(String message) {

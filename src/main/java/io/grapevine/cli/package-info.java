@@ -1,6 +1,6 @@
 /**
- * The commands of {@code java -jar grapevine.jar}. They run without Spring, so that they answer at
- * once; most of them ask the peer that runs on this machine.
+ * The command {@code grapevine}. Its commands run without Spring, so that they answer at once; most
+ * of them ask the peer that runs on this machine.
  */
 @NullMarked
 package io.grapevine.cli;

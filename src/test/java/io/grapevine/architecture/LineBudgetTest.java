@@ -20,7 +20,7 @@ class LineBudgetTest {
    */
   private static final String BUDGETS =
       """
-      cli             1000  commands for operators, which talk to a peer
+      cli             1750  the command: one table for parsing, help and completion; its installation
       config          2700  settings, and a peer from its parts
       coordination    5600  the service for clients, the ports, the event loop
       doctor           400  findings for operators

@@ -27,32 +27,35 @@ class CommandLineTest {
 
   private CommandLine commands(String input) {
     return new CommandLine(
-        Map.of(),
-        new ByteArrayInputStream(input.getBytes(UTF_8)),
-        new PrintStream(out, true, UTF_8),
-        new PrintStream(errors, true, UTF_8));
+        new Terminal(
+            Map.of("HOME", "/nowhere"),
+            Path.of("/nowhere"),
+            new ByteArrayInputStream(input.getBytes(UTF_8)),
+            new PrintStream(out, true, UTF_8),
+            new PrintStream(errors, true, UTF_8),
+            false));
   }
 
   @Test
   void settingsAloneStartAPeer() {
-    assertThat(CommandLine.isCommand("--server.port=9090", "--debug")).isFalse();
-    assertThat(CommandLine.isCommand()).isFalse();
-    assertThat(CommandLine.isCommand("--server.port=9090", "help")).isTrue();
-    assertThat(CommandLine.isCommand("--help")).isTrue();
+    assertThat(commands.run("--server.port=9090", "--debug")).isEqualTo(CommandLine.START);
+    assertThat(commands.run("start", "--server.port=9090")).isEqualTo(CommandLine.START);
+    assertThat(commands.run()).isEqualTo(CommandLine.START);
+    assertThat(commands.run("--server.port=9090", "help")).isEqualTo(CommandLine.DONE);
   }
 
   @Test
   void helpSaysHowToStartAPeer() {
     assertThat(commands.run("--help")).isEqualTo(CommandLine.DONE);
 
-    assertThat(out.toString(UTF_8)).contains("starts a peer");
+    assertThat(out.toString(UTF_8)).contains("Starts a peer");
   }
 
   @Test
   void unknownCommandPointsToTheHelp() {
     assertThat(commands.run("invit")).isEqualTo(CommandLine.UNKNOWN);
 
-    assertThat(errors.toString(UTF_8)).contains("There is no command invit.", "grapevine.jar help");
+    assertThat(errors.toString(UTF_8)).contains("There is no command invit.", "grapevine help");
   }
 
   @Test
@@ -87,12 +90,12 @@ class CommandLineTest {
   }
 
   @Test
-  void unknownOptionsAreAllNamed() {
+  void unknownOptionLeadsToItsSetting() {
     assertThat(CommandLine.startsPeer("--host=0.0.0.0")).isFalse();
-    assertThat(commands.run("members", "--port=9090", "-Da.b=c")).isEqualTo(CommandLine.UNKNOWN);
+    assertThat(commands.run("members", "--port=9090")).isEqualTo(CommandLine.UNKNOWN);
 
     assertThat(errors.toString(UTF_8))
-        .contains("There is no option --port. Write --server.port=9090", "no option -Da.b.");
+        .contains("There is no option --port. Write --server.port=9090");
   }
 
   @Test

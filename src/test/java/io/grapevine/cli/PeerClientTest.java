@@ -78,7 +78,7 @@ class PeerClientTest {
         new Settings(settings().options(), Map.of("SERVER_PORT", String.valueOf(port())));
 
     assertThatThrownBy(() -> new PeerClient(elsewhere).call("POST", "/api/v1/network/invitations"))
-        .hasMessageContaining("in the directory of the peer");
+        .hasMessageContaining("does not run");
   }
 
   @Test
@@ -131,7 +131,8 @@ class PeerClientTest {
   private String remove(String wanted) throws Exception {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try (var _ = AddressFile.publish(folder.resolve("access.key"), "http://127.0.0.1:" + port())) {
-      Commands.remove(wanted, settings(), new PrintStream(out, true, UTF_8));
+      new MemberCommands(new PeerClient(settings()), new PrintStream(out, true, UTF_8))
+          .remove(wanted);
     }
     return out.toString(UTF_8);
   }

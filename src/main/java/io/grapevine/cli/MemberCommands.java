@@ -1,35 +1,26 @@
 package io.grapevine.cli;
 
-import io.grapevine.coordination.PrivateFiles;
-import io.grapevine.coordination.UnsafeFileException;
-import io.grapevine.libp2p.identity.KeyFile;
-import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.membership.Invitation;
-import io.grapevine.membership.MembershipException;
-import io.grapevine.network.membership.MembershipFile;
-import io.grapevine.network.membership.Newcomer;
-import java.io.BufferedReader;
-import java.io.Console;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
-/** The commands; most of them ask the peer on this machine. */
-final class Commands {
+/** The commands for the network and its members. */
+final class MemberCommands {
   private static final String MEMBERS = "/api/v1/network/members";
 
-  private Commands() {}
+  private final PeerClient peer;
+  private final PrintStream out;
 
-  static void invite(Settings settings, PrintStream out) throws CommandException {
-    JsonNode invitation = new PeerClient(settings).call("POST", "/api/v1/network/invitations");
+  MemberCommands(PeerClient peer, PrintStream out) {
+    this.peer = peer;
+    this.out = out;
+  }
+
+  void invite() throws IOException {
+    JsonNode invitation = peer.call("POST", "/api/v1/network/invitations");
     out.println("On the new machine, run:");
     out.println();
     out.println(invitation.path("command").asString());
@@ -43,50 +34,11 @@ final class Commands {
     }
   }
 
-  /**
-   * Redeems the invitation; the peer starts afterwards.
-   *
-   * @param in has the invitation in its first line. It is no argument, because all users of the
-   *     machine can read the arguments of a process.
-   */
-  static void join(List<String> arguments, Settings settings, InputStream in, PrintStream out)
-      throws CommandException {
-    if (!arguments.isEmpty()) {
-      throw new CommandException(
-          "An invitation is secret, and other users of this machine can see arguments. Run this"
-              + " instead: echo LINE | java -jar grapevine.jar join");
-    }
-    if (PeerClient.isRunning(settings)) {
-      throw new CommandException("A peer runs in this directory. Stop it first, and join again.");
-    }
-    if (Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent()) {
-      out.println("Paste the line that invite printed:");
-    }
-    try {
-      String line =
-          new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8)).readLine();
-      Invitation invitation = Invitation.parse(line == null ? "" : line);
-      Path keyFile = Path.of(settings.find("grapevine.identity.key-file").orElse("data/peer.key"));
-      PrivateFiles.createDirectoryOf(keyFile);
-      Newcomer.join(invitation, KeyFile.loadOrCreate(keyFile), MembershipFile.beside(keyFile));
-      out.println("This machine has joined. From now on, start this peer without join.");
-    } catch (MalformedException
-        | MembershipException
-        | KeyFileException
-        | UnsafeFileException wrong) {
-      throw new CommandException(String.valueOf(wrong.getMessage()));
-    } catch (IOException unwritable) {
-      throw new CommandException(
-          "The network cannot be stored: %s. Correct that, and join again with the same line."
-              .formatted(unwritable));
-    }
+  void list() throws IOException {
+    members(peer).forEach(member -> print(member, out));
   }
 
-  static void members(Settings settings, PrintStream out) throws CommandException {
-    members(new PeerClient(settings)).forEach(member -> print(member, out));
-  }
-
-  private static List<JsonNode> members(PeerClient peer) throws CommandException {
+  static List<JsonNode> members(PeerClient peer) throws IOException {
     return peer.call("GET", MEMBERS).path("items").valueStream().toList();
   }
 
@@ -95,30 +47,28 @@ final class Commands {
     out.printf("%-24s %-14s %-14s %s%n", name(member), state(member), role, id(member));
   }
 
-  private static String id(JsonNode member) {
+  static String id(JsonNode member) {
     return member.path("peerId").asString();
   }
 
-  private static String name(JsonNode member) {
+  static String name(JsonNode member) {
     return member.path("name").asString("?");
   }
 
-  private static String state(JsonNode member) {
+  static String state(JsonNode member) {
     if (member.path("self").asBoolean()) {
       return "this machine";
     }
     return member.path("connected").asBoolean() ? "connected" : "not connected";
   }
 
-  static void appoint(String wanted, Settings settings, PrintStream out) throws CommandException {
-    PeerClient peer = new PeerClient(settings);
+  void appoint(String wanted) throws IOException {
     String id = peerId(wanted, peer);
     peer.call("PUT", "/api/v1/network/administrators/" + id);
     out.printf("%s is an administrator: it can invite and remove machines.%n", label(wanted, id));
   }
 
-  static void remove(String wanted, Settings settings, PrintStream out) throws CommandException {
-    PeerClient peer = new PeerClient(settings);
+  void remove(String wanted) throws IOException {
     String id = peerId(wanted, peer);
     peer.call("DELETE", MEMBERS + "/" + id);
     out.printf(
@@ -143,17 +93,17 @@ final class Commands {
    * The id of the member with this id or name. Machines choose their names, so a text that has the
    * form of an id is never read as a name.
    */
-  private static String peerId(String wanted, PeerClient peer) throws CommandException {
+  static String peerId(String wanted, PeerClient peer) throws IOException {
     boolean isId = isPeerId(wanted);
     List<String> found =
         members(peer).stream()
             .filter(member -> wanted.equals(isId ? id(member) : name(member)))
-            .map(Commands::id)
+            .map(MemberCommands::id)
             .toList();
     if (found.isEmpty()) {
       throw new CommandException(
           (wanted.isEmpty() ? "Name a member." : "There is no member '%s'.".formatted(wanted))
-              + " The members are listed by: java -jar grapevine.jar members");
+              + " The members are listed by: grapevine members");
     }
     if (found.size() > 1) {
       throw new CommandException(
@@ -172,8 +122,8 @@ final class Commands {
     }
   }
 
-  static void doctor(Settings settings, PrintStream out) throws CommandException {
-    JsonNode findings = new PeerClient(settings).call("GET", "/api/v1/doctor").path("findings");
+  void doctor() throws IOException {
+    JsonNode findings = peer.call("GET", "/api/v1/doctor").path("findings");
     int wrong = 0;
     for (JsonNode finding : findings) {
       String severity = finding.path("severity").asString();

@@ -1,0 +1,60 @@
+package io.grapevine.cli;
+
+import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.UnsafeFileException;
+import io.grapevine.libp2p.identity.KeyFile;
+import io.grapevine.libp2p.identity.KeyFileException;
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.membership.Invitation;
+import io.grapevine.membership.MembershipException;
+import io.grapevine.network.membership.MembershipFile;
+import io.grapevine.network.membership.Newcomer;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+
+/** The command {@code join}. It stands apart, since it loads the network stack. */
+final class Joining {
+  private Joining() {}
+
+  /**
+   * Redeems the invitation; the peer starts afterwards. The invitation is the first line of the
+   * input. It is no argument, because all users of the machine can read the arguments of a process.
+   */
+  static void join(List<String> arguments, Settings settings, Terminal terminal)
+      throws CommandException {
+    if (!arguments.isEmpty()) {
+      throw new CommandException(
+          "An invitation is secret, and other users of this machine can see arguments. Run this"
+              + " instead: echo LINE | java -jar grapevine.jar join");
+    }
+    if (new PeerClient(settings).isRunning()) {
+      throw new CommandException("A peer runs in this directory. Stop it first, and join again.");
+    }
+    if (terminal.isInteractive()) {
+      terminal.out().println("Paste the line that invite printed:");
+    }
+    try {
+      String line =
+          new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8))
+              .readLine();
+      Invitation invitation = Invitation.parse(line == null ? "" : line);
+      Path keyFile = Path.of(settings.find("grapevine.identity.key-file").orElse("data/peer.key"));
+      PrivateFiles.createDirectoryOf(keyFile);
+      Newcomer.join(invitation, KeyFile.loadOrCreate(keyFile), MembershipFile.beside(keyFile));
+      terminal.out().println("This machine has joined. From now on, start this peer without join.");
+    } catch (MalformedException
+        | MembershipException
+        | KeyFileException
+        | UnsafeFileException wrong) {
+      throw new CommandException(String.valueOf(wrong.getMessage()));
+    } catch (IOException unwritable) {
+      throw new CommandException(
+          "The network cannot be stored: %s. Correct that, and join again with the same line."
+              .formatted(unwritable));
+    }
+  }
+}

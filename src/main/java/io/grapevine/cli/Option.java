@@ -1,0 +1,58 @@
+package io.grapevine.cli;
+
+import java.util.List;
+
+/** The table of options; {@link Command} says which command has which. */
+enum Option {
+  DETACH("-d --detach", "", "Prints the number of the run and returns; files come back later"),
+  EACH("--each", "[NAME=]ITEMS", "Runs once for each of a,b,c or 1-500 or - (lines of the input)"),
+  CPUS("--cpus", "N", "Processors that it needs; default 1"),
+  MEMORY("--memory", "SIZE", "Memory that it needs, such as 16G; default: its processors' share"),
+  GPU("--gpu", "N", "GPUs that it needs; default 0"),
+  ON("--on", "MACHINE", "Runs only there"),
+  OS("--os", "SYSTEM", "linux, macos or any; default: the system and processor type of this one"),
+  IMAGE("--image", "NAME", "Runs in a container of this image"),
+  WITH("--with", "PATH", "Sends a file or folder from elsewhere, read-only, under its own name"),
+  OUT("--out", "PATH", "Brings back only this file or folder"),
+  KEEP("--keep", "PATH", "Saves this folder every five minutes, for a new start elsewhere"),
+  ENV("--env", "NAME[=VALUE]", "Passes a variable; without a value, the one that it has here"),
+  RETRIES("--retries", "N", "Starts a command that fails again, up to N times"),
+  TIMEOUT("--timeout", "TIME", "Gives up after this time, such as 90s, 5m, 2h or 3d"),
+  AFTER("--after", "RUN", "Starts when that run has succeeded and its files are here"),
+  ONCE("--once", "NAME", "Starts no second run of this name"),
+  HOME("--home", "MACHINE", "Puts the run in the care of a machine that stays on"),
+  YES("-y --yes", "", "Sends a large folder without asking"),
+  FOLLOW("-f --follow", "", "Goes on until the run ends"),
+  ALL("-a --all", "", "Lists all runs, not only the open and the latest ones"),
+  TO("--to", "MACHINE", "Lends to this machine, too"),
+  READ("--read", "PATH", "Lets commands read this file or folder, too"),
+  OFF("--off", "", "Takes everything back; or only what --to and --read name");
+
+  private final List<String> spellings;
+  private final String value;
+  private final String summary;
+
+  Option(String spellings, String value, String summary) {
+    this.spellings = List.of(spellings.split(" "));
+    this.value = value;
+    this.summary = summary;
+  }
+
+  /** The short spelling, if there is one, and the long one. */
+  List<String> spellings() {
+    return spellings;
+  }
+
+  String word() {
+    return spellings.getLast();
+  }
+
+  /** The kind of its value, as the help shows it; empty for a switch. */
+  String value() {
+    return value;
+  }
+
+  String summary() {
+    return summary;
+  }
+}

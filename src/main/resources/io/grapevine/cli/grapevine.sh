@@ -1,0 +1,30 @@
+#!/bin/sh
+# The command of Grapevine. `java -jar grapevine.jar install` writes this file.
+java=@JAVA@
+jar=@JAR@
+cache=@CACHE@
+[ -x "$java" ] || java=java
+[ $# -gt 0 ] || set -- help
+
+# Without a locale, as under cron, Java loses each letter of a name that is not ASCII.
+case ${LC_ALL:-${LC_CTYPE:-${LANG:-C}}} in C | POSIX) export LC_ALL=C.UTF-8 ;; esac
+
+case $1 in start | join)
+  folder=$("$0" folder) && mkdir -p "$folder" && cd "$folder" || exit 1
+  exec "$java" -jar "$jar" "$@"
+esac
+
+# The classes of a run serve all commands. Before the first run, those of another command do.
+archive=$cache/run.jsa
+[ "$1" = run ] || [ -f "$archive" ] || archive=$cache/other.jsa
+if [ -f "$archive" ]; then
+  set -- -XX:SharedArchiveFile="$archive" -jar "$jar" "$@"
+elif (umask 077 && mkdir -p "$cache") 2>/dev/null && [ -w "$cache" ]; then
+  set -- -XX:DumpLoadedClassList="$cache/$$.list" -Dgrapevine.classes="$cache/$$.list" -jar "$jar" "$@"
+else
+  set -- -jar "$jar" "$@"
+fi
+terminal=false
+[ -t 0 ] && [ -t 2 ] && terminal=true
+exec "$java" -XX:+UseSerialGC -XX:-UsePerfData -Xlog:disable -Dgrapevine.archive="$archive" \
+  -Dgrapevine.terminal=$terminal "$@"
