@@ -10,6 +10,7 @@ import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.doctor.MachineCheck;
 import io.grapevine.doctor.NetworkCheck;
 import io.grapevine.doctor.PeerDoctor;
+import io.grapevine.files.BlockStore;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -45,6 +46,11 @@ class PeerConfiguration {
   @Bean
   Store openStore(StorageProperties properties, JobProperties jobs) {
     return Store.open(properties, jobs);
+  }
+
+  @Bean
+  BlockStore blockStore(IdentityProperties identity) {
+    return new BlockStore(identity.keyFile().resolveSibling("blocks"));
   }
 
   @Bean

@@ -35,8 +35,13 @@ public record Digest(String hex) {
 
   /** Digests the content. */
   public static Digest of(byte[] content) {
+    return ofDigest(sha256().digest(content));
+  }
+
+  /** For content that comes in pieces. */
+  public static MessageDigest sha256() {
     try {
-      return ofDigest(MessageDigest.getInstance("SHA-256").digest(content));
+      return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException missing) {
       throw new IllegalStateException("every Java platform has SHA-256", missing);
     }

@@ -24,6 +24,7 @@ class LineBudgetTest {
       config          2700  settings, and a peer from its parts
       coordination    5600  the service for clients, the ports, the event loop
       doctor           400  findings for operators
+      files            900  blocks, blobs, and their store
       job             2800  the values that all share
       ledger           400  signed outcomes and totals
       libp2p         17200  a network stack of its own, from Noise to gossip

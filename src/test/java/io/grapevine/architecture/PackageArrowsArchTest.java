@@ -103,6 +103,7 @@ class PackageArrowsArchTest {
 
   @ArchTest static final ArchRule jobSeesPeer = only("job", "libp2p.peer", "tools.jackson.core");
 
+  @ArchTest static final ArchRule filesSeeJob = only("files", "job", "libp2p.peer");
   @ArchTest static final ArchRule ledgerSeesJob = only("ledger", "job", "libp2p.peer");
 
   @ArchTest static final ArchRule schedulerSeesJob = only("scheduler", "job", "libp2p.peer");

@@ -1,0 +1,173 @@
+package io.grapevine.files;
+
+import static io.grapevine.job.BlobId.BLOCK_SIZE;
+
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Digest;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+
+/** Writes and reads blobs. Each stream has one block on the heap, and is for one thread. */
+public final class Blobs {
+  private Blobs() {}
+
+  /** Stores all that a stream gives. It does not close the stream. */
+  public static BlobId write(Blocks.Sink sink, InputStream content) throws IOException {
+    Output output = new Output(sink);
+    content.transferTo(output);
+    return output.finish();
+  }
+
+  /** Reads a blob from its beginning. */
+  public static InputStream read(Blocks blocks, BlobId id) throws IOException {
+    return read(blocks, id, 0);
+  }
+
+  /**
+   * Reads a blob from a position on. Skipping costs nothing. A read throws if its block is missing,
+   * or has another size than the id says.
+   */
+  public static InputStream read(Blocks blocks, BlobId id, long position) throws IOException {
+    return new Input(blocks, id, digests(blocks, id), Math.clamp(position, 0, id.size()));
+  }
+
+  /**
+   * The digests of the blocks with the content, in order; at least one. It reads only the index.
+   *
+   * @throws IOException if the index is missing, or does not fit the size
+   */
+  public static List<Digest> digests(Blocks blocks, BlobId id) throws IOException {
+    if (!id.hasIndex()) {
+      return List.of(id.digest());
+    }
+    byte[] index = checked(blocks.read(id.digest()), indexSize(id), id);
+    List<Digest> digests = new ArrayList<>();
+    for (int at = 0; at < index.length; at += Digest.SIZE_BYTES) {
+      digests.add(Digest.ofDigest(Arrays.copyOfRange(index, at, at + Digest.SIZE_BYTES)));
+    }
+    return digests;
+  }
+
+  /** The size of a block with content, in bytes. The first block has the number 0. */
+  public static int blockSize(BlobId id, int number) {
+    return (int) Math.min(BLOCK_SIZE, id.size() - (long) number * BLOCK_SIZE);
+  }
+
+  /** The size of the index of a blob that has one, in bytes. */
+  public static int indexSize(BlobId id) {
+    return (int) Math.ceilDiv(id.size(), BLOCK_SIZE) * Digest.SIZE_BYTES;
+  }
+
+  private static byte[] checked(byte[] block, int size, BlobId id) throws IOException {
+    if (block.length != size) {
+      throw new IOException("the blocks of " + id + " do not fit its size");
+    }
+    return block;
+  }
+
+  /** Cuts what is written into blocks. It needs no closing. */
+  public static final class Output extends OutputStream {
+    private final Blocks.Sink sink;
+    private final ByteArrayOutputStream index = new ByteArrayOutputStream();
+    private byte[] block = new byte[0];
+    private int filled;
+    private long size;
+
+    public Output(Blocks.Sink sink) {
+      this.sink = sink;
+    }
+
+    @Override
+    public void write(int value) throws IOException {
+      write(new byte[] {(byte) value}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      Objects.checkFromIndexSize(offset, length, bytes.length);
+      if (size + length > BlobId.SIZE_MAX) {
+        throw new IOException("a file has at most 512 GiB");
+      }
+      for (int done = 0; done < length; ) {
+        if (filled == BLOCK_SIZE) {
+          index.writeBytes(sink.write(block).toBytes());
+          filled = 0;
+        }
+        int count = Math.min(length - done, BLOCK_SIZE - filled);
+        if (filled + count > block.length) {
+          block = Arrays.copyOf(block, Math.clamp(2L * block.length, filled + count, BLOCK_SIZE));
+        }
+        System.arraycopy(bytes, offset + done, block, filled, count);
+        filled += count;
+        done += count;
+      }
+      size += length;
+    }
+
+    /** Writes the last block and the index. Call it once, at the end. */
+    public BlobId finish() throws IOException {
+      Digest last = sink.write(filled == block.length ? block : Arrays.copyOf(block, filled));
+      if (index.size() == 0) {
+        return new BlobId(last, size);
+      }
+      index.writeBytes(last.toBytes());
+      return new BlobId(sink.write(index.toByteArray()), size);
+    }
+  }
+
+  private static final class Input extends InputStream {
+    private final Blocks blocks;
+    private final BlobId id;
+    private final List<Digest> digests;
+    private long position;
+    private int loaded = -1;
+    private byte[] block = new byte[0];
+
+    Input(Blocks blocks, BlobId id, List<Digest> digests, long position) {
+      this.blocks = blocks;
+      this.id = id;
+      this.digests = digests;
+      this.position = position;
+    }
+
+    @Override
+    public int read() throws IOException {
+      return position == id.size() ? -1 : current()[(int) (position++ % BLOCK_SIZE)] & 0xff;
+    }
+
+    @Override
+    public int read(byte[] target, int offset, int length) throws IOException {
+      Objects.checkFromIndexSize(offset, length, target.length);
+      if (position == id.size()) {
+        return length == 0 ? 0 : -1;
+      }
+      int from = (int) (position % BLOCK_SIZE);
+      int count = Math.min(length, current().length - from);
+      System.arraycopy(block, from, target, offset, count);
+      position += count;
+      return count;
+    }
+
+    @Override
+    public long skip(long count) {
+      long skipped = Math.clamp(count, 0, id.size() - position);
+      position += skipped;
+      return skipped;
+    }
+
+    private byte[] current() throws IOException {
+      int number = (int) (position / BLOCK_SIZE);
+      if (number != loaded) {
+        block = checked(blocks.read(digests.get(number)), blockSize(id, number), id);
+        loaded = number;
+      }
+      return block;
+    }
+  }
+}

@@ -1,0 +1,324 @@
+package io.grapevine.files;
+
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Digest;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.File;
+import java.io.FileInputStream;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+
+/**
+ * Blocks in a folder, one file each. A block is checked, written, and then visible. Safe for use by
+ * many threads of one process.
+ *
+ * <p>The store is a cache. Above its size, or when the disk runs low, the blocks that were used
+ * least recently go. A block stays while a root with it is pinned or kept, and for an hour after
+ * its last use, so that an upload can end before a job pins it. The time of a block's file is its
+ * last use, and the store has no index on the heap.
+ */
+public final class BlockStore implements Blocks, Blocks.Sink {
+  private static final long SIZE_MAX = 20_000_000_000L;
+
+  /** No block is written into this rest of the disk: the database needs it. */
+  static final long RESERVE = 256 << 20;
+
+  static final Duration GRACE = Duration.ofHours(1);
+  private static final Duration TRIM_INTERVAL = Duration.ofMinutes(1);
+
+  private final Path folder;
+  private final long sizeMax;
+  private final LongSupplier freeBytes;
+  private final InstantSource clock;
+  private final Map<Object, Set<Root>> pins = new ConcurrentHashMap<>();
+  private final AtomicLong parts = new AtomicLong();
+
+  /** Bytes in the store; too high until the first trim has counted them. */
+  private final AtomicLong size = new AtomicLong(Long.MAX_VALUE / 2);
+
+  private volatile boolean prepared;
+  private volatile Instant trimmed = Instant.EPOCH;
+
+  /** A store of 20 GB. Its folder is created at the first write, for this user only. */
+  public BlockStore(Path folder) {
+    this(folder, SIZE_MAX, folder.toFile()::getUsableSpace, InstantSource.system());
+  }
+
+  /**
+   * @param sizeMax bytes above which unused blocks go
+   * @param freeBytes of the folder's disk
+   */
+  public BlockStore(Path folder, long sizeMax, LongSupplier freeBytes, InstantSource clock) {
+    this.folder = folder;
+    this.sizeMax = sizeMax;
+    this.freeBytes = freeBytes;
+    this.clock = clock;
+  }
+
+  /** Whether a block is here. Asking counts as a use. */
+  public boolean has(Digest digest) {
+    // A power failure can leave an empty file.
+    return use(digest) && (file(digest).length() > 0 || digest.equals(Digest.of(new byte[0])));
+  }
+
+  /** Whether all blocks of a root are here. Asking counts as a use. */
+  public boolean has(Root root) {
+    try {
+      return Manifest.of(this, root).blocks().allMatch(this::has);
+    } catch (IOException incomplete) {
+      return false;
+    }
+  }
+
+  /** Whether a block is here with this size. Asking counts as a use. */
+  public boolean has(BlobId block) {
+    return use(block.digest()) && file(block.digest()).length() == block.size();
+  }
+
+  /** Checks the block. A damaged one is removed, so that it is fetched again. */
+  @Override
+  public byte[] read(Digest digest) throws IOException {
+    byte[] block;
+    try (InputStream in = open(digest)) {
+      block = in.readAllBytes();
+    }
+    if (!Digest.of(block).equals(digest)) {
+      Files.deleteIfExists(file(digest).toPath());
+      throw new NoSuchFileException(digest.hex(), null, "the block was damaged on the disk");
+    }
+    return block;
+  }
+
+  /**
+   * Reads a block without a check, for a reader that checks it.
+   *
+   * @throws NoSuchFileException if the block is not here
+   */
+  public InputStream open(Digest digest) throws IOException {
+    if (!use(digest)) {
+      throw new NoSuchFileException(digest.hex(), null, "this peer does not have the block");
+    }
+    return new FileInputStream(file(digest));
+  }
+
+  @Override
+  public Digest write(byte[] block) throws IOException {
+    Digest digest = Digest.of(block);
+    if (!has(new BlobId(digest, block.length))) {
+      store(digest, block.length, new ByteArrayInputStream(block), () -> true);
+    }
+    return digest;
+  }
+
+  /**
+   * Stores the next bytes of a stream as a block, without having it on the heap.
+   *
+   * @param length in bytes, at most {@link BlobId#BLOCK_SIZE}
+   * @return false if the bytes have another digest; then nothing is stored
+   * @throws DiskFullException if there is no room
+   */
+  public boolean write(Digest digest, int length, InputStream in) throws IOException {
+    MessageDigest hash = Digest.sha256();
+    return store(
+        digest,
+        length,
+        new DigestInputStream(in, hash),
+        () -> Digest.ofDigest(hash.digest()).equals(digest));
+  }
+
+  private boolean store(Digest digest, int length, InputStream in, BooleanSupplier isRight)
+      throws IOException {
+    Objects.checkIndex(length, BlobId.BLOCK_SIZE + 1);
+    makeRoom(length);
+    File part = folder.resolve("parts").resolve(Long.toString(parts.incrementAndGet())).toFile();
+    try {
+      try (OutputStream out = new FileOutputStream(part)) {
+        byte[] buffer = new byte[Math.min(length, 64 << 10)];
+        for (int left = length; left > 0; left -= buffer.length) {
+          int count = Math.min(left, buffer.length);
+          if (in.readNBytes(buffer, 0, count) < count) {
+            throw new EOFException("a block ends early");
+          }
+          out.write(buffer, 0, count);
+        }
+      }
+      if (!isRight.getAsBoolean()) {
+        return false;
+      }
+      File target = file(digest);
+      var _ = target.getParentFile().mkdir();
+      Files.move(part.toPath(), target.toPath(), ATOMIC_MOVE);
+      size.addAndGet(length);
+      return use(digest);
+    } finally {
+      var _ = part.delete();
+    }
+  }
+
+  /**
+   * Keeps the blocks of a root, also those that come later, until {@link #unpin} or the end of the
+   * process. It does not block.
+   *
+   * @param owner any value with {@code equals}
+   */
+  public void pin(Object owner, Root root) {
+    pins.computeIfAbsent(owner, _ -> ConcurrentHashMap.newKeySet()).add(root);
+  }
+
+  /** Ends all pins of an owner. */
+  public void unpin(Object owner) {
+    pins.remove(owner);
+  }
+
+  /**
+   * Keeps the blocks of a root until a time, also across restarts. The last call for a root counts.
+   */
+  public void keep(Root root, Instant until) throws IOException {
+    prepare();
+    Path mark = folder.resolve("kept").resolve((root.isTree() ? "t" : "b") + root.id());
+    Files.write(mark, new byte[0]);
+    Files.setLastModifiedTime(mark, FileTime.from(until));
+  }
+
+  /** Waits until the blocks of a root would survive a power failure. */
+  public void force(Root root) throws IOException {
+    for (BlobId block : Manifest.of(this, root).blocks().toList()) {
+      try (FileChannel channel =
+          FileChannel.open(file(block.digest()).toPath(), StandardOpenOption.WRITE)) {
+        channel.force(true);
+      }
+    }
+  }
+
+  /**
+   * Removes unused blocks if that is due, or if these bytes need it.
+   *
+   * @throws DiskFullException if the bytes do not fit even then
+   */
+  public void makeRoom(long bytes) throws IOException {
+    prepare();
+    long free = freeBytes.getAsLong();
+    boolean due = clock.instant().isAfter(trimmed.plus(TRIM_INTERVAL));
+    if (free - bytes < RESERVE || (due && excess(bytes) > 0)) {
+      trim(bytes);
+      free = freeBytes.getAsLong();
+    }
+    if (free - bytes < RESERVE) {
+      throw new DiskFullException(folder, bytes + RESERVE, free);
+    }
+  }
+
+  /** Bytes that should go before these come. A tenth of the disk stays free, at most 20 GB. */
+  private long excess(long bytes) {
+    long wanted = Math.clamp(folder.toFile().getTotalSpace() / 10, RESERVE, SIZE_MAX);
+    return bytes + Math.max(size.get() - sizeMax, wanted - freeBytes.getAsLong());
+  }
+
+  private synchronized void trim(long bytes) throws IOException {
+    record Stored(File file, long used, long length) {}
+    trimmed = clock.instant();
+    long usedBefore = trimmed.minus(GRACE).toEpochMilli();
+    List<Stored> unused = new ArrayList<>();
+    long total = 0;
+    for (File shard : list(folder)) {
+      for (File file : shard.getName().length() == 2 ? list(shard.toPath()) : new File[0]) {
+        Stored stored = new Stored(file, file.lastModified(), file.length());
+        total += stored.length();
+        if (stored.used() < usedBefore) {
+          unused.add(stored);
+        }
+      }
+    }
+    size.set(total);
+    long excess = excess(bytes);
+    Set<String> held = excess > 0 && !unused.isEmpty() ? held() : Set.of();
+    unused.sort(Comparator.comparingLong(Stored::used));
+    for (Stored stored : unused) {
+      File file = stored.file();
+      if (excess > 0
+          && !held.contains(file.getName())
+          && file.lastModified() == stored.used()
+          && file.delete()) {
+        excess -= stored.length();
+        size.addAndGet(-stored.length());
+      }
+    }
+  }
+
+  /** The digests of all blocks that are pinned or kept. */
+  private Set<String> held() throws IOException {
+    Set<Root> roots = new HashSet<>();
+    pins.values().forEach(roots::addAll);
+    for (File mark : list(folder.resolve("kept"))) {
+      if (mark.lastModified() < clock.millis()) {
+        Files.deleteIfExists(mark.toPath());
+      } else {
+        String name = mark.getName();
+        roots.add(new Root(BlobId.parse(name.substring(1)), name.startsWith("t")));
+      }
+    }
+    Set<String> held = new HashSet<>();
+    for (Root root : roots) {
+      Manifest.known(this, root).blocks().forEach(block -> held.add(block.digest().hex()));
+    }
+    return held;
+  }
+
+  private void prepare() throws IOException {
+    if (prepared) {
+      return;
+    }
+    synchronized (this) {
+      if (!prepared) {
+        Files.createDirectories(folder.resolve("kept"));
+        if (folder.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+          Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
+        }
+        for (File part : list(Files.createDirectories(folder.resolve("parts")))) {
+          Files.delete(part.toPath());
+        }
+        prepared = true;
+      }
+    }
+  }
+
+  private boolean use(Digest digest) {
+    return file(digest).setLastModified(clock.millis());
+  }
+
+  private File file(Digest digest) {
+    return new File(new File(folder.toFile(), digest.hex().substring(0, 2)), digest.hex());
+  }
+
+  private static File[] list(Path folder) {
+    return Objects.requireNonNullElse(folder.toFile().listFiles(), new File[0]);
+  }
+}

@@ -1,0 +1,29 @@
+package io.grapevine.files;
+
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Digest;
+import java.io.IOException;
+
+/** Blocks of at most {@link BlobId#BLOCK_SIZE} bytes, each named by its SHA-256. */
+@FunctionalInterface
+public interface Blocks {
+
+  /**
+   * The bytes of a block. The caller must not change them.
+   *
+   * @throws java.nio.file.NoSuchFileException if the block is not here
+   */
+  byte[] read(Digest digest) throws IOException;
+
+  /** A destination of blocks. {@code Digest::of} is one that only names them. */
+  @FunctionalInterface
+  interface Sink {
+
+    /**
+     * Accepts a block and returns its digest. The caller may use the array again afterwards.
+     *
+     * @throws DiskFullException if there is no room for it
+     */
+    Digest write(byte[] block) throws IOException;
+  }
+}

@@ -1,0 +1,60 @@
+package io.grapevine.files;
+
+import io.grapevine.job.BlobId;
+import io.grapevine.libp2p.peer.PeerId;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * Port: moves blobs and trees between the block stores of peers. Safe for use by many threads.
+ *
+ * <p>An owner is any value with {@code equals}, such as the id of a job. It may have several roots,
+ * and a root may have several owners. Each call pins its root for the owner until {@link #release},
+ * or until the peer stops.
+ */
+public interface FileExchange {
+
+  /** The store of this peer. */
+  BlockStore store();
+
+  /** Serves a tree and its files to each peer that knows its id. It does not block. */
+  void shareTree(Object owner, BlobId tree);
+
+  /**
+   * Serves a blob to one peer. It does not block. A blob needs a named reader, since a peer that
+   * guesses the content knows the id.
+   */
+  void shareBlob(Object owner, BlobId blob, PeerId reader);
+
+  /**
+   * Brings all blocks of a root into the store, and blocks until they are there. It continues after
+   * a break. Calls for the same root run one after the other, so only the first moves bytes. The
+   * root stays pinned after a failure, too.
+   *
+   * @param sources peers that share the root; this peer is ignored among them
+   * @return the bytes that came over the network
+   * @throws DiskFullException if the root does not fit
+   * @throws java.nio.file.NoSuchFileException if all sources answer that they do not share it
+   * @throws IOException if the root is malformed, or if no block has come for two minutes
+   */
+  long fetch(Object owner, Root root, List<PeerId> sources, Listener listener)
+      throws IOException, InterruptedException;
+
+  /** Ends the shares and pins of an owner. It does not block. */
+  void release(Object owner);
+
+  /** Follows a fetch, on the thread that called it. */
+  @FunctionalInterface
+  interface Listener {
+    Listener NONE = (_, _) -> {};
+
+    /**
+     * Called before the first block of the content, and then a few times a second.
+     *
+     * @param presentBytes that the store has of the root
+     * @param totalBytes of the root's different blocks; for a tree, it grows once the tree is read
+     * @throws IOException to end the fetch, for example because the root is too large
+     */
+    void progressed(long presentBytes, long totalBytes) throws IOException;
+  }
+}

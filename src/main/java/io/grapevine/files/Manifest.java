@@ -1,0 +1,108 @@
+package io.grapevine.files;
+
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Digest;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The different blocks of a root, each with its size, in an order on which all peers agree: the
+ * root's index, its content, the indexes of a tree's files, and their content. Each of these levels
+ * names the next one. So a peer that lacks blocks knows a beginning of the list.
+ */
+public final class Manifest {
+  /** Most blocks of a root. */
+  public static final int BLOCKS_MAX = 1 << 18;
+
+  private static final int ENTRY_SIZE = Digest.SIZE_BYTES + Integer.BYTES;
+
+  /** Packed, since a manifest stays on the heap while its root is shared. */
+  private final ByteBuffer entries;
+
+  private final boolean isWhole;
+
+  private Manifest(Set<BlobId> blocks, boolean isWhole) {
+    this.entries = ByteBuffer.allocate(blocks.size() * ENTRY_SIZE);
+    blocks.forEach(block -> entries.put(block.digest().toBytes()).putInt((int) block.size()));
+    this.isWhole = isWhole;
+  }
+
+  /**
+   * The list as far as the blocks that are here name it.
+   *
+   * @throws IOException if the root is malformed or has too many blocks
+   */
+  public static Manifest of(Blocks blocks, Root root) throws IOException {
+    Set<BlobId> found = new LinkedHashSet<>();
+    try {
+      add(blocks, List.of(root.id()), found);
+      add(blocks, root.files(blocks), found);
+      return new Manifest(found, true);
+    } catch (NoSuchFileException missing) {
+      return new Manifest(found, false);
+    }
+  }
+
+  /** Like {@link #of}, but a malformed root has no blocks. */
+  static Manifest known(Blocks blocks, Root root) {
+    try {
+      return of(blocks, root);
+    } catch (IOException malformed) {
+      return new Manifest(Set.of(), false);
+    }
+  }
+
+  private static void add(Blocks blocks, List<BlobId> blobs, Set<BlobId> found) throws IOException {
+    List<BlobId> different = new ArrayList<>(new LinkedHashSet<>(blobs));
+    long count = found.size();
+    for (BlobId blob : different) {
+      count += blob.hasIndex() ? 1 + Math.ceilDiv(blob.size(), BlobId.BLOCK_SIZE) : 1;
+      if (count > BLOCKS_MAX) {
+        throw new IOException(
+            "The files have more than %d blocks. Pack small files into an archive."
+                .formatted(BLOCKS_MAX));
+      }
+      if (blob.hasIndex()) {
+        found.add(new BlobId(blob.digest(), Blobs.indexSize(blob)));
+      }
+    }
+    for (BlobId blob : different) {
+      List<Digest> digests = Blobs.digests(blocks, blob);
+      for (int number = 0; number < digests.size(); number++) {
+        found.add(new BlobId(digests.get(number), Blobs.blockSize(blob, number)));
+      }
+    }
+  }
+
+  /** Whether the list is complete. If not, one of its blocks was missing. */
+  public boolean isWhole() {
+    return isWhole;
+  }
+
+  public int count() {
+    return entries.capacity() / ENTRY_SIZE;
+  }
+
+  /** The block with this number, from 0. */
+  public BlobId block(int number) {
+    byte[] digest = new byte[Digest.SIZE_BYTES];
+    entries.get(number * ENTRY_SIZE, digest);
+    return new BlobId(Digest.ofDigest(digest), size(number));
+  }
+
+  /** The size of the block with this number, in bytes. */
+  public int size(int number) {
+    return entries.getInt(number * ENTRY_SIZE + Digest.SIZE_BYTES);
+  }
+
+  public Stream<BlobId> blocks() {
+    return IntStream.range(0, count()).mapToObj(this::block);
+  }
+}

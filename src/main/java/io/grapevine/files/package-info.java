@@ -1,0 +1,10 @@
+/**
+ * Bytes of any size, and folders, named by their content. {@link io.grapevine.files.Blobs} cuts
+ * bytes into blocks, a {@link io.grapevine.files.BlockStore} keeps them on disk, and a {@link
+ * io.grapevine.files.FileExchange} moves them between peers. The command line uses this package
+ * too, so it needs the JDK only.
+ */
+@NullMarked
+package io.grapevine.files;
+
+import org.jspecify.annotations.NullMarked;
