@@ -865,6 +865,66 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/lending:
+    get:
+      operationId: getLending
+      tags: [network]
+      summary: Show which peers may run commands on this machine
+      security: [{key: [admin]}]
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Lending"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+    put:
+      operationId: lend
+      tags: [network]
+      summary: Let peers run commands on this machine
+      description: Replaces the earlier terms. Commands of peers that are no longer named end.
+      security: [{key: [admin]}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/LendingTerms"}
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Lending"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/CannotLend"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+    delete:
+      operationId: stopLending
+      tags: [network]
+      summary: Take this machine back
+      description: Commands that run here end, and other machines may run them.
+      security: [{key: [admin]}]
+      responses:
+        "204":
+          description: No Content
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/outcomes:
     get:
       operationId: listOutcomes
@@ -1069,7 +1129,8 @@ components:
       type: http
       description: >-
         A key of this peer, such as the one in data/access.key, or a token of its OIDC issuer. Each call
-        names the right that it needs: each of metrics, read, submit and admin includes those before it.
+        names the right that it needs: each of metrics, read, submit, run and admin includes those before it. A job or
+        batch of the type run needs the right run.
       scheme: bearer
 
   parameters:
@@ -1297,6 +1358,16 @@ components:
             title: Members cannot be changed here
             status: 409
             detail: Only an administrator can invite. Run the command on laptop.
+    CannotLend:
+      description: "Machine cannot be lent: `cannot-lend`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/cannot-lend
+            title: Machine cannot be lent
+            status: 409
+            detail: This peer needs no key, so a command could use it. Remove grapevine.access.open.
     ContentTooLarge:
       description: "Content too large: `content-too-large`."
       content:
@@ -1754,6 +1825,55 @@ components:
       properties:
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
       required: [findings]
+
+    LendingTerms:
+      type: object
+      description: The peers that may run commands on this machine.
+      properties:
+        to:
+          type: array
+          description: Peer ids.
+          maxItems: 1000
+          items: {type: string}
+        read:
+          type: array
+          description: Absolute paths that commands may read, besides the programs of the machine.
+          maxItems: 1000
+          items: {type: string}
+      required: [to]
+      additionalProperties: false
+
+    Lending:
+      type: object
+      description: The terms in force, and the protection that this machine has.
+      properties:
+        to:
+          type: array
+          description: Ids of the peers that may run commands here; empty if the machine is not lent.
+          items: {type: string}
+        read:
+          type: array
+          description: Further paths that commands may read.
+          items: {type: string}
+        user:
+          type: string
+          description: The user as which commands run.
+        sandbox:
+          type: string
+          description: >-
+            FULL closes files, processes and Unix sockets. PARTIAL leaves Unix sockets open. With NONE, commands run
+            only in containers.
+          enum: [FULL, PARTIAL, NONE]
+        containersOnly:
+          type: boolean
+          description: Whether each command has to name an image.
+        containers:
+          type: [string, "null"]
+          description: The program that runs containers, docker or podman, if one answered when lending began.
+        warning:
+          type: [string, "null"]
+          description: What the owner should know, unless the sandbox is FULL.
+      required: [to, read, user, sandbox, containersOnly, containers, warning]
 
     Invitation:
       type: object
@@ -2367,7 +2487,7 @@ components:
           example: admin
         rights:
           type: array
-          description: Any of metrics, read, submit and admin.
+          description: Any of metrics, read, submit, run and admin.
           example: [metrics, read, submit]
           items: {type: string}
       required: [name, rights]

@@ -3,6 +3,7 @@ package io.grapevine.network;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.grapevine.coordination.PeerHttp;
+import io.grapevine.coordination.TunnelSecret;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.Swarm;
@@ -184,7 +185,8 @@ final class HttpTunnel implements PeerHttp {
     StringBuilder request =
         new StringBuilder(call.group(1) + " " + contextPath + call.group(2) + call.group(3))
             .append(" HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n")
-            .append("%s: %s\r\n".formatted(CALLER, peer));
+            .append("%s: %s\r\n".formatted(CALLER, peer))
+            .append(TunnelSecret.line());
     lines.stream()
         .filter(HEADER.asMatchPredicate())
         .forEach(header -> request.append(header).append("\r\n"));

@@ -195,6 +195,18 @@ class PackageArrowsArchTest {
 
   @ArchTest static final ArchRule echoSeesTheInterface = only("work.echo", WORK, "job");
 
+  @ArchTest
+  static final ArchRule runSeesTheInterfaceAndFiles =
+      only(
+          "work.run",
+          WORK,
+          "job",
+          "files",
+          "libp2p.peer",
+          "libp2p.identity",
+          "tools.jackson",
+          "org.slf4j");
+
   @ArchTest static final ArchRule httpSeesTheInterface = only("work.http", HTTP_WORK);
 
   @ArchTest static final ArchRule modelsSeeTheInterface = only("work.models", HTTP_WORK);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.coordination.PeerHttp;
+import io.grapevine.coordination.TunnelSecret;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.ByteArrayInputStream;
@@ -21,7 +22,11 @@ class HttpTunnelTest {
   private static final PeerId PEER = PeerId.ofPublicKey(new byte[] {1, 2, 3});
 
   private static final String ADMITTED =
-      " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nGrapevine-Caller: " + PEER + "\r\n\r\n";
+      " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nGrapevine-Caller: "
+          + PEER
+          + "\r\n"
+          + TunnelSecret.line()
+          + "\r\n";
 
   @Test
   void callAboutOneJobReachesTheServerBelowItsContextPath() throws MalformedException {

@@ -16,12 +16,15 @@ import org.springframework.test.context.TestPropertySource;
       "grapevine.access.keys.reader.key=" + AccessTest.READER,
       "grapevine.access.keys.client.key=" + AccessTest.CLIENT_KEY,
       "grapevine.access.keys.client.right=submit",
+      "grapevine.access.keys.runner.key=" + AccessTest.RUNNER,
+      "grapevine.access.keys.runner.right=run",
       "grapevine.access.keys.operator.key=" + AccessTest.OPERATOR,
       "grapevine.access.keys.operator.right=admin"
     })
 class AccessTest extends RestTest {
   static final String READER = "reader-0123456789";
   static final String CLIENT_KEY = "client-0123456789";
+  static final String RUNNER = "runner-0123456789";
   static final String OPERATOR = "operator-0123456789";
 
   private static final String ECHO = "{\"type\":\"echo\",\"payload\":1}";
@@ -73,6 +76,30 @@ class AccessTest extends RestTest {
     assertThat(header(refused, "Grapevine-Peer")).isEqualTo("me");
     assertThat(json(refused).at("/error/code").asString()).isEqualTo("unauthenticated");
     assertThat(json(accepted).at("/error/message").asString()).contains("member model");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"jobs", "jobs/live", "batches"})
+  void commandNeedsTheRightRun(String path) throws Exception {
+    String body =
+        path.equals("batches")
+            ? "{\"type\":\"run\",\"items\":[{}]}"
+            : "{\"type\":\"run\",\"payload\":{}}";
+
+    HttpResponse<String> answer =
+        post("/api/v1/" + path, body, "Authorization", "Bearer " + CLIENT_KEY);
+
+    assertThat(problem(answer, 403, "right-missing", "Right is missing").toString())
+        .contains("the right run");
+    assertThat(service.requests()).isEmpty();
+  }
+
+  @Test
+  void rightRunSubmitsCommandsButDoesNotLend() throws Exception {
+    String[] key = {"Authorization", "Bearer " + RUNNER};
+
+    assertThat(submit("{\"type\":\"run\",\"payload\":{}}", key).statusCode()).isEqualTo(202);
+    assertThat(get("/api/v1/lending", key).statusCode()).isEqualTo(403);
   }
 
   @Test

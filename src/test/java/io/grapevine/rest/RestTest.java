@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.testing.FakeCoordinationService;
+import io.grapevine.work.run.Lending;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -172,6 +174,11 @@ public abstract class RestTest {
     @Bean
     FakeMembers networkMembers() {
       return new FakeMembers();
+    }
+
+    @Bean
+    Lending lending(AccessProperties access) throws IOException {
+      return new Lending(Path.of(KEY_FILE).resolveSibling("lending.json"), access.open());
     }
 
     @Bean

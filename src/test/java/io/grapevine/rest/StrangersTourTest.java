@@ -63,7 +63,9 @@ class StrangersTourTest extends RestTest {
       if (SUBMITTING.contains(operation)) {
         return "submit";
       }
-      return method.equals("GET") && !operation.equals("verifyOutcomes") ? "read" : "admin";
+      return method.equals("GET") && !operation.matches("verifyOutcomes|getLending")
+          ? "read"
+          : "admin";
     }
   }
 

@@ -1,5 +1,6 @@
 package io.grapevine.rest.access;
 
+import io.grapevine.coordination.TunnelSecret;
 import io.grapevine.rest.problem.Api;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
@@ -58,6 +59,11 @@ final class KeyFilter extends OncePerRequestFilter {
   protected void doFilterInternal(
       HttpServletRequest request, HttpServletResponse response, FilterChain chain)
       throws ServletException, IOException {
+    if (Access.isForwarded(request)
+        && !TunnelSecret.matches(request.getHeader(TunnelSecret.HEADER))) {
+      response.setStatus(HttpServletResponse.SC_FORBIDDEN);
+      return;
+    }
     Authentication client;
     try {
       client = access.isOpen() ? Access.everyone() : byKey(request);

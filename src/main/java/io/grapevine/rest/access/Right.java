@@ -21,6 +21,9 @@ public enum Right {
   READ,
   /** Submit jobs, batches and crawls, cancel the client's own, and use language models. */
   SUBMIT,
+
+  /** Run commands on the machines that lend to this one. */
+  RUN,
   /** Use the jobs of all clients, change this peer, and see its secrets. */
   ADMIN;
 
@@ -60,7 +63,7 @@ public enum Right {
       return isReading(method) && OBSERVATION.matcher(path).matches() ? METRICS : ADMIN;
     }
     if (isReading(method)) {
-      return READ;
+      return path.equals("/api/v1/lending") ? ADMIN : READ;
     }
     boolean isSubmission = method.equals("POST") && SUBMISSION.matcher(path).matches();
     return isSubmission || Api.ofPath(path) != Api.GRAPEVINE ? SUBMIT : ADMIN;

@@ -64,7 +64,8 @@ class ForwardedCallsConfiguration {
 
   /**
    * Has the web server listen on a Unix domain socket for calls that other peers forward. Only this
-   * user can enter its directory, so no header and no other program can pose as a peer.
+   * user can enter its directory, and the user's other programs lack the {@link
+   * io.grapevine.coordination.TunnelSecret}. So no client can pose as a peer.
    */
   @Component
   static final class ForwardedCallsConnector

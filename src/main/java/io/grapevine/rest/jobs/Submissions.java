@@ -12,8 +12,11 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
+import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.Right;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.work.run.Lending;
 import io.grapevine.work.web.CrawlPlan;
 import jakarta.servlet.http.HttpServletRequest;
 import java.net.URI;
@@ -23,6 +26,8 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.ResponseEntity;
+import org.springframework.security.core.Authentication;
+import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.stereotype.Component;
 
 /**
@@ -34,10 +39,12 @@ public final class Submissions {
   private static final Duration CANCELLATION_LIMIT = Duration.ofSeconds(5);
 
   private final CoordinationService service;
+  private final Access access;
   private final Duration waitMax;
   private final String clientHeader;
 
-  Submissions(CoordinationService service, RestProperties properties) {
+  Submissions(CoordinationService service, RestProperties properties, Access access) {
+    this.access = access;
     this.service = service;
     this.waitMax = properties.waitMax();
     this.clientHeader = properties.clientHeader();
@@ -91,6 +98,9 @@ public final class Submissions {
    * @throws ProblemException if it is not accepted
    */
   public Job accept(JobRequest request) {
+    if (request.type().equals(Lending.TYPE)) {
+      requireRightToRun();
+    }
     return switch (service.submit(request)) {
       case Submission.Accepted(Job job) -> job;
       case Submission.Repeated(Job job) -> job;
@@ -126,6 +136,21 @@ public final class Submissions {
           throw ProblemException.temporary(
               ProblemType.NOT_ACCEPTING, not.detail(), not.retryAfter());
     };
+  }
+
+  /** The right depends on the body, so the filters cannot check it. */
+  private void requireRightToRun() {
+    if (access.isOpen()) {
+      throw ProblemException.of(
+          ProblemType.RIGHT_MISSING,
+          "This peer needs no key, so it accepts no commands. Remove grapevine.access.open.");
+    }
+    Authentication client = SecurityContextHolder.getContext().getAuthentication();
+    if (client == null || !Right.RUN.isHeldBy(client)) {
+      throw ProblemException.of(
+          ProblemType.RIGHT_MISSING,
+          "A command needs the right run. Use another key, or give this one the right.");
+    }
   }
 
   private Job awaited(Job job, Duration limit) {

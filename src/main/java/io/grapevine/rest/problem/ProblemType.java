@@ -71,6 +71,10 @@ public enum ProblemType {
       "Members cannot be changed here",
       "This peer is no administrator, or its network has no list of members. The detail says what"
           + " to do."),
+  CANNOT_LEND(
+      409,
+      "Machine cannot be lent",
+      "Commands of other machines could not run safely here. The detail says what to do."),
   CONTENT_TOO_LARGE(413, "Content too large", "The body is too large for this peer."),
   UNSUPPORTED_MEDIA_TYPE(
       415, "Unsupported media type", "This call does not accept the media type of the body."),

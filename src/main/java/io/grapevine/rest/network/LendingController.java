@@ -1,0 +1,112 @@
+package io.grapevine.rest.network;
+
+import io.grapevine.coordination.PayloadError;
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.rest.Contract;
+import io.grapevine.rest.JsonBody;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.work.run.Lending;
+import io.grapevine.work.runner.JsonSchema;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
+import org.springframework.web.bind.annotation.DeleteMapping;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PutMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.ResponseStatus;
+import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+
+/** The peers that may run commands on this machine. */
+@RestController
+@RequestMapping(path = "/api/v1/lending", produces = MediaType.APPLICATION_JSON_VALUE)
+final class LendingController {
+  private final JsonSchema schema = Contract.schema("LendingTerms");
+  private final Lending lending;
+
+  LendingController(Lending lending) {
+    this.lending = lending;
+  }
+
+  @GetMapping
+  LendingView show() {
+    Lending.Terms terms = lending.terms();
+    return new LendingView(
+        terms.to().stream().map(PeerId::toString).toList(),
+        terms.read().stream().map(Path::toString).toList(),
+        System.getProperty("user.name"),
+        lending.sandbox(),
+        lending.isContainersOnly(),
+        lending.containers().orElse(null),
+        lending.warning().orElse(null));
+  }
+
+  @PutMapping(consumes = MediaType.APPLICATION_JSON_VALUE)
+  LendingView lend(@RequestBody byte[] body) throws IOException {
+    JsonNode terms;
+    try {
+      terms = JsonBody.VALUES.readTree(body);
+    } catch (JacksonException notJson) {
+      throw JsonBody.malformed(notJson);
+    }
+    List<PayloadError> errors = schema.check(terms);
+    if (!errors.isEmpty()) {
+      PayloadError first = errors.getFirst();
+      throw invalid("The body does not fit: %s %s".formatted(first.pointer(), first.detail()));
+    }
+    Optional<String> refusal =
+        lending.set(
+            new Lending.Terms(
+                terms.path("to").valueStream().map(id -> peer(id.asString())).toList(),
+                terms.path("read").valueStream().map(path -> existing(path.asString())).toList()));
+    if (refusal.isPresent()) {
+      throw ProblemException.of(ProblemType.CANNOT_LEND, refusal.get());
+    }
+    return show();
+  }
+
+  @DeleteMapping
+  @ResponseStatus(HttpStatus.NO_CONTENT)
+  void takeBack() throws IOException {
+    lending.set(Lending.Terms.NONE);
+  }
+
+  private static PeerId peer(String id) {
+    try {
+      return PeerId.parse(id);
+    } catch (MalformedException wrong) {
+      throw invalid(id + " is not a peer id. Take one from the list of members.");
+    }
+  }
+
+  private static Path existing(String path) {
+    File file = new File(path);
+    if (!file.isAbsolute() || !file.exists()) {
+      throw invalid(path + " is not on this machine. Name an absolute path that exists.");
+    }
+    return file.toPath();
+  }
+
+  private static ProblemException invalid(String detail) {
+    return ProblemException.of(ProblemType.INVALID_REQUEST, detail);
+  }
+
+  record LendingView(
+      List<String> to,
+      List<String> read,
+      String user,
+      Lending.Protection sandbox,
+      boolean containersOnly,
+      @Nullable String containers,
+      @Nullable String warning) {}
+}
