@@ -61,7 +61,6 @@ final class OutgoingAttempt {
   // Guarded by this: one thread opens the channel while another may end the attempt.
   private @Nullable WorkChannel channel;
   private WorkChannel.@Nullable Parcel payload;
-  private boolean payloadSent;
   private boolean delivered;
   private boolean over;
 
@@ -130,7 +129,6 @@ final class OutgoingAttempt {
 
   private void sendPayload() {
     if (!over && channel != null && payload != null) {
-      payloadSent = true;
       channel.send(payload);
     }
   }
@@ -287,10 +285,8 @@ final class OutgoingAttempt {
   /** The stream broke, or could not be opened. */
   void fail(IOException failure) {
     boolean expected;
-    boolean mayHaveBegun;
     synchronized (this) {
       expected = over || delivered;
-      mayHaveBegun = payloadSent;
       // From now on no payload is sent.
       over = true;
     }
@@ -302,7 +298,7 @@ final class OutgoingAttempt {
       pass(
           confirmed
               ? new AttemptEvent.ConnectionLost(award.attempt(), describe(failure))
-              : new AttemptEvent.DialFailed(award.attempt(), describe(failure), mayHaveBegun));
+              : new AttemptEvent.DialFailed(award.attempt(), describe(failure)));
     }
   }
 

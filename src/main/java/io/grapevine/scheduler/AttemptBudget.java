@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 final class AttemptBudget {
   static final int DIALS_PER_START = 16;
 
-  /** So many attempts that met a limit do not even count as dials. */
+  /** So many attempts that met a limit or had no answer do not even count as dials. */
   static final int LIMITED_MAX = 200;
 
   /** Most workers in the text of an outcome; the latest ones. */
@@ -42,6 +42,7 @@ final class AttemptBudget {
   private final SequencedMap<PeerId, End> ends = new LinkedHashMap<>();
 
   private int limited;
+  private boolean hasUnanswered;
 
   private record End(AttemptEnd end, String detail) {
     String at(String workers, int lengthMax) {
@@ -81,6 +82,9 @@ final class AttemptBudget {
   void ended(Attempt attempt, AttemptEnd end, String detail) {
     if (end == AttemptEnd.NOT_BEGUN) {
       started.remove(attempt.id());
+    } else if (end == AttemptEnd.DIAL_FAILED) {
+      hasUnanswered = true;
+      limited();
     }
     ends.putLast(attempt.worker(), new End(end, detail));
   }
@@ -88,6 +92,11 @@ final class AttemptBudget {
   /** An attempt has met a limit. */
   void limited() {
     limited = Math.min(limited + 1, LIMITED_MAX);
+  }
+
+  /** Whether an award had no answer. */
+  boolean hasUnanswered() {
+    return hasUnanswered;
   }
 
   boolean isUsedUp() {

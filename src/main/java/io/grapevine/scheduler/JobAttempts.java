@@ -51,12 +51,6 @@ final class JobAttempts implements WaitingJob {
   /** Longest search after a restart; workers keep results for as long by default. */
   private static final Duration SEARCH_MAX = Duration.ofMinutes(10);
 
-  /**
-   * The requester gives up a dial this much later than the network does, since only the network
-   * knows whether the payload was sent.
-   */
-  static final Duration REPORT_MARGIN = Duration.ofMillis(250);
-
   /** A job that no known worker may try in time ends after this pause, since others may bid. */
   private static final Duration LAST_CHANCE = Duration.ofSeconds(1);
 
@@ -80,6 +74,7 @@ final class JobAttempts implements WaitingJob {
   private Instant now = Instant.MIN;
   private Instant deadline;
   private Instant lastChance = Instant.MAX;
+  private boolean mayRunTwice;
   private boolean over;
   private boolean isFinishing;
   private boolean isDeadlineWaiting;
@@ -119,6 +114,16 @@ final class JobAttempts implements WaitingJob {
     this.attempts = new AttemptBudget(spec.id(), spec.maxAttempts());
     this.outcomes = new OutcomeFactory(spec, config.self(), attempts);
     this.deadline = submittedAt.plus(spec.timeout());
+    this.mayRunTwice = mayRunTwice(spec);
+  }
+
+  private static boolean mayRunTwice(JobSpec job) {
+    return job.options().delivery() != Delivery.AT_MOST_ONCE && job.maxAttempts() > 1;
+  }
+
+  /** A share has one attempt. Its batch says whether its items may run twice. */
+  void shareOf(JobSpec batch) {
+    mayRunTwice = mayRunTwice(batch);
   }
 
   // State
@@ -228,8 +233,7 @@ final class JobAttempts implements WaitingJob {
       case AttemptEvent.AwardConfirmed(AttemptId id) -> confirmed(id);
       case AttemptEvent.AwardDeclined(AttemptId id, DeclineReason reason, String detail) ->
           declined(id, reason, detail);
-      case AttemptEvent.DialFailed(AttemptId id, String detail, boolean payloadSent) ->
-          dialFailed(id, detail, payloadSent);
+      case AttemptEvent.DialFailed(AttemptId id, String detail) -> dialFailed(id, detail);
       case AttemptEvent.HeartbeatReceived(AttemptId id, Progress progress) ->
           heartbeat(id, progress);
       case AttemptEvent.OutputBegun(AttemptId id) -> outputBegun(id);
@@ -383,14 +387,13 @@ final class JobAttempts implements WaitingJob {
     attempts.add(attempt);
     outbox.record(
         new JobEvent.Awarded(spec.id(), now, id, attempt.worker(), attempt.reservation(), bids));
-    // A small payload is sent before the worker confirms, unless the job must run at most once: if
-    // the worker began unheard, another one can run the job again.
+    // A small payload is sent before the worker confirms, if the job may run twice: the worker may
+    // begin unheard. That costs no attempt, so it is risked only once.
     boolean early =
-        spec.options().delivery() != Delivery.AT_MOST_ONCE
+        mayRunTwice
+            && !attempts.hasUnanswered()
             && spec.payload().size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
-    Instant answerBy = dial(attempt, Instant.MAX, waiting);
-    Instant giveUpAt = early ? atMostIn(config.dialTimeout().plus(REPORT_MARGIN)) : answerBy;
-    put(new Dialing(attempt, giveUpAt, early));
+    put(new Dialing(attempt, dial(attempt, Instant.MAX, waiting), early));
     if (early) {
       outbox.sendPayload(id);
     }
@@ -488,14 +491,18 @@ final class JobAttempts implements WaitingJob {
     failOver(declined, AttemptEnd.DECLINED, why, isStartPossible);
   }
 
-  private void dialFailed(AttemptId id, String detail, boolean payloadSent) {
+  private void dialFailed(AttemptId id, String detail) {
     switch (live(id).orElse(null)) {
-      case Dialing dialing ->
-          failOver(dialing, AttemptEnd.DIAL_FAILED, detail, payloadSent && dialing.early());
+      case Dialing dialing -> unanswered(dialing, detail);
       case Reconnecting lost when lost.isDialed() -> dialLater(lost, detail);
       case Reconnecting _, Running _ -> {}
       case null -> {}
     }
+  }
+
+  /** An overloaded worker answers late. That delays the job, and is no start. */
+  private void unanswered(Dialing dialing, String detail) {
+    failOver(dialing, AttemptEnd.DIAL_FAILED, detail, false);
   }
 
   private void connectionLost(AttemptId id, String detail) {
@@ -507,7 +514,7 @@ final class JobAttempts implements WaitingJob {
           when spec.isLive() || running.reconnects() >= ReconnectPolicy.PER_ATTEMPT_MAX ->
           failOver(running, AttemptEnd.CONNECTION_LOST, detail, true);
       case Running running -> reconnect(running, detail);
-      case Reconnecting _ -> dialFailed(id, detail, false);
+      case Reconnecting _ -> dialFailed(id, detail);
       case null -> {}
     }
   }
@@ -617,9 +624,7 @@ final class JobAttempts implements WaitingJob {
   /** A timer of a live attempt has expired. */
   private void timeUp(AttemptState attempt) {
     switch (attempt) {
-      case Dialing dialing ->
-          failOver(
-              dialing, AttemptEnd.DIAL_FAILED, silentFor(config.dialTimeout()), dialing.early());
+      case Dialing dialing -> unanswered(dialing, silentFor(config.dialTimeout()));
       case Running running when isPast(running.timesOutAt()) ->
           failOver(running, AttemptEnd.TIMED_OUT, "", true);
       case Running running when !isPast(running.leaseEndsAt()) -> {

@@ -647,7 +647,7 @@ public final class Scheduler {
         new JobEvent.Submitted(share.id(), effects.now(), share, config.self());
     queue.addShare(share);
     admissions.put(share.id(), new Admission(entry, effects.write(entry, null)));
-    add(share, entry.at());
+    add(share, entry.at()).shareOf(batch.spec());
     return share.id();
   }
 

@@ -139,14 +139,8 @@ public sealed interface SchedulerEvent {
     record AwardDeclined(AttemptId attempt, DeclineReason reason, String detail)
         implements AttemptEvent {}
 
-    /**
-     * The worker could not be reached, or did not answer the award in time.
-     *
-     * @param payloadSent whether the payload was sent, so that the worker may have begun; if not,
-     *     it will not be sent any more
-     */
-    record DialFailed(AttemptId attempt, String detail, boolean payloadSent)
-        implements AttemptEvent {}
+    /** The worker could not be reached, or did not answer in time. No payload is sent any more. */
+    record DialFailed(AttemptId attempt, String detail) implements AttemptEvent {}
 
     /** The worker is alive, which renews its lease. */
     record HeartbeatReceived(AttemptId attempt, @Nullable Progress progress)

@@ -60,9 +60,7 @@ class PayloadAheadTest {
   void resultBeforeTheConfirmationEndsTheAttempt() throws Exception {
     Stream stream = awarded(PATIENT);
     RawPeer.send(stream, new WorkMessage.Result("text/plain", 0, PAYLOAD.bytes(), Duration.ZERO));
-    assertThat(events.nextOfAttempt())
-        .isInstanceOfSatisfying(
-            AttemptEvent.DialFailed.class, failed -> assertThat(failed.payloadSent()).isTrue());
+    assertThat(events.nextOfAttempt()).isInstanceOf(AttemptEvent.DialFailed.class);
   }
 
   @Test
@@ -80,15 +78,11 @@ class PayloadAheadTest {
   }
 
   @Test
-  void lostOrSilentWorkerMayHaveBegunIfThePayloadWasSent() throws Exception {
+  void dialFailsIfTheWorkerIsLostOrSilent() throws Exception {
     awarded(PATIENT).reset();
-    assertThat(events.nextOfAttempt())
-        .isInstanceOfSatisfying(
-            AttemptEvent.DialFailed.class, failed -> assertThat(failed.payloadSent()).isTrue());
+    assertThat(events.nextOfAttempt()).isInstanceOf(AttemptEvent.DialFailed.class);
     awarded(IMPATIENT);
-    assertThat(events.nextOfAttempt())
-        .isInstanceOfSatisfying(
-            AttemptEvent.DialFailed.class, failed -> assertThat(failed.payloadSent()).isTrue());
+    assertThat(events.nextOfAttempt()).isInstanceOf(AttemptEvent.DialFailed.class);
   }
 
   @Test
@@ -104,9 +98,7 @@ class PayloadAheadTest {
           assertThatThrownBy(() -> next.get(300, TimeUnit.MILLISECONDS))
               .isInstanceOf(TimeoutException.class);
         };
-    assertThat(events.nextOfAttempt())
-        .isInstanceOfSatisfying(
-            AttemptEvent.DialFailed.class, failed -> assertThat(failed.payloadSent()).isFalse());
+    assertThat(events.nextOfAttempt()).isInstanceOf(AttemptEvent.DialFailed.class);
     assertThatThrownBy(next::join).hasCauseInstanceOf(UncheckedIOException.class);
   }
 

@@ -144,10 +144,7 @@ class SlotStreamTest {
     assertThat(requester.events.nextOfAttempt())
         .isInstanceOfSatisfying(
             AttemptEvent.DialFailed.class,
-            failed -> {
-              assertThat(failed.attempt()).isEqualTo(SECOND);
-              assertThat(failed.payloadSent()).isTrue();
-            });
+            failed -> assertThat(failed.attempt()).isEqualTo(SECOND));
   }
 
   @Test

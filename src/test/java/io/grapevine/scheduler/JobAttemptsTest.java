@@ -17,7 +17,6 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.SendPayload;
-import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -104,10 +103,10 @@ class JobAttemptsTest {
 
   @Test
   void workerThatDoesNotAnswerADialIsGivenUp() {
-    JobFixture fixture = JobFixture.dialing().after(Duration.ofMillis(3_249));
+    JobFixture fixture = JobFixture.dialing().after(Duration.ofMillis(2_999));
     assertThat(fixture.lines()).isEmpty();
     assertThat(fixture.after(Duration.ofMillis(1)).lines())
-        .containsExactly("record AttemptStarted", "ended #1 DIAL_FAILED", "abandon #1");
+        .containsExactly("ended #1 DIAL_FAILED", "abandon #1");
     assertThat(fixture.isWaiting()).isTrue();
   }
 
@@ -176,9 +175,32 @@ class JobAttemptsTest {
   void jobFailsWhenDialsAreUsedUp() {
     JobFixture fixture = JobFixture.of(1, Delivery.AT_LEAST_ONCE);
     for (int dial = 1; dial <= AttemptBudget.DIALS_PER_START; dial++) {
-      fixture.award(dial).dialFailed(dial);
+      fixture.award(dial).declined(dial, DeclineReason.NO_CAPACITY);
     }
     assertThat(fixture.failure().code()).isEqualTo(FailureCode.ATTEMPTS_EXHAUSTED);
+  }
+
+  @Test
+  void awardsWithoutAnAnswerUseUpNeitherAttemptsNorDials() {
+    for (Delivery delivery : List.of(Delivery.AT_LEAST_ONCE, Delivery.AT_MOST_ONCE)) {
+      JobFixture fixture = JobFixture.of(2, delivery);
+      for (int dial = 1; dial <= 3 * AttemptBudget.DIALS_PER_START; dial++) {
+        fixture.award(dial).dialFailed(dial);
+      }
+      assertThat(fixture.isWaiting()).isTrue();
+    }
+  }
+
+  @Test
+  void payloadWaitsForTheConfirmationAfterAnAwardWithoutAnAnswer() {
+    JobFixture fixture = JobFixture.dialing().whenDue().award(2);
+    assertThat(fixture.lines()).containsExactly("record Awarded", "dial #2 worker 2");
+  }
+
+  @Test
+  void payloadOfAJobWithOneAttemptWaitsForTheConfirmation() {
+    JobFixture fixture = JobFixture.of(1, Delivery.AT_LEAST_ONCE).award(1);
+    assertThat(fixture.lines()).containsExactly("record Awarded", "dial #1 worker 1");
   }
 
   @Test
@@ -215,17 +237,15 @@ class JobAttemptsTest {
   void unconfirmedWorkerWithThePayloadCountsAsAStart() {
     List<Consumer<JobFixture>> silences =
         List.of(
-            fixture ->
-                fixture.send(new AttemptEvent.DialFailed(fixture.attempt(1), "no answer", true)),
-            JobFixture::whenDue,
             fixture -> fixture.connectionLost(1),
             fixture -> fixture.invalidResult(1),
             fixture -> fixture.declined(1, DeclineReason.ALREADY_ENDED));
     for (Consumer<JobFixture> silence : silences) {
-      JobFixture fixture = JobFixture.of(1, Delivery.AT_LEAST_ONCE).award(1);
+      JobFixture fixture = JobFixture.of(2, Delivery.AT_LEAST_ONCE).award(1);
       silence.accept(fixture);
-      assertThat(fixture.lines()).startsWith("record AttemptStarted").endsWith("conclude FAILED");
-      assertThat(fixture.failure().detail()).contains("awarded once and started once");
+      assertThat(fixture.lines()).startsWith("record AttemptStarted");
+      fixture.award(2).confirmed(2).workFailed(2, true);
+      assertThat(fixture.failure().detail()).contains("awarded 2 times and started 2 times");
     }
   }
 

@@ -128,7 +128,7 @@ final class JobFixture {
   }
 
   JobFixture dialFailed(int attempt) {
-    return send(new AttemptEvent.DialFailed(attempt(attempt), "refused", false));
+    return send(new AttemptEvent.DialFailed(attempt(attempt), "refused"));
   }
 
   JobFixture heartbeat(int attempt) {

@@ -287,7 +287,7 @@ final class SchedulerFixture {
     awards.add(job + " at " + number(dial.worker()));
     Machine machine = machines.get(dial.worker());
     if (machine == null) {
-      later(LATENCY, () -> news(new AttemptEvent.DialFailed(dial.attempt(), "refused", false)));
+      later(LATENCY, () -> news(new AttemptEvent.DialFailed(dial.attempt(), "refused")));
     } else if (machine.refusedClient != null && machine.refusedClient.equals(dial.job().client())) {
       later(
           LATENCY,

@@ -40,6 +40,11 @@ record FaultRates(
     return new FaultRates(20, 0, 0, 0, 0, 0, 0, 0, 0, 30, 0, 0, 0);
   }
 
+  /** Nothing is lost, but messages take up to six seconds. */
+  static FaultRates overload() {
+    return new FaultRates(6_000, 0, 0, 0, 0, 0, 0, 0, 0, 30, 0, 0, 0);
+  }
+
   /** Each kind of fault is absent, rare or frequent, independently of the others. */
   static FaultRates any(RandomGenerator random) {
     return new FaultRates(

@@ -298,7 +298,7 @@ final class Safety {
         watched.live.add(awarded.attempt());
         long limited =
             watched.job.attempts().stream().filter(one -> one.detail().equals("slow down")).count();
-        long most = 16L * watched.job.spec().maxAttempts() + limited;
+        long most = 16L * watched.job.spec().maxAttempts() + limited + unanswered(watched.job);
         require(watched.job.attempts().size() <= most, "dials are within their budget", awarded);
       }
       case JobEvent.AttemptStarted attempt -> {
@@ -321,6 +321,10 @@ final class Safety {
       }
       default -> {}
     }
+  }
+
+  private static long unanswered(Job job) {
+    return job.attempts().stream().filter(one -> one.end() == AttemptEnd.DIAL_FAILED).count();
   }
 
   private static int leasesMax(JobSpec spec) {
@@ -388,9 +392,11 @@ final class Safety {
         spec.options().delivery() == Delivery.AT_LEAST_ONCE || watched.runs == 1,
         "at most once is at most once",
         spec.id());
+    JobSpec whole = spec.batch() == null ? spec : observed(spec.batch()).job.spec();
+    boolean mayHaveRunUnheard = whole.maxAttempts() > 1 && unanswered(watched.job) > 0;
     require(
-        watched.runs <= spec.maxAttempts(),
-        "a job runs no more often than it has attempts",
+        watched.runs <= spec.maxAttempts() + (mayHaveRunUnheard ? 1 : 0),
+        "a job runs no more often than it has attempts, and once unheard",
         spec.id());
   }
 

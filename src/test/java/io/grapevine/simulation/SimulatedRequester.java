@@ -246,12 +246,7 @@ final class SimulatedRequester {
 
   private void dialFailed(AttemptId attempt, String why, Duration wait) {
     int life = peer.life();
-    world.after(
-        wait,
-        () -> {
-          boolean payloadLeft = streams.containsKey(attempt) && payloadsSent.contains(attempt);
-          hear(life, new AttemptEvent.DialFailed(attempt, why, payloadLeft));
-        });
+    world.after(wait, () -> hear(life, new AttemptEvent.DialFailed(attempt, why)));
   }
 
   private void hear(int life, SchedulerEvent event) {

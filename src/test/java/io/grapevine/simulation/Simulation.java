@@ -101,6 +101,11 @@ final class Simulation {
     return new Simulation(seed, Transcript.none()).run();
   }
 
+  /** Runs a world whose peers are sound and answer late for a minute. Every job must succeed. */
+  static Safety runOverloaded(long seed) {
+    return new Simulation(seed, Transcript.none()).overload();
+  }
+
   /** Runs the world of this seed, as far as it goes, and writes down what happens. */
   static Transcript replay(long seed) {
     Transcript transcript = Transcript.recording();
@@ -134,6 +139,48 @@ final class Simulation {
     requireEverythingIsOver();
     probe();
     safety.recovered(network.peers().stream().mapToLong(SimulatedPeer::recovered).sum());
+    return safety;
+  }
+
+  private Safety overload() {
+    world.turn(FaultRates.overload());
+    for (int number = 1; number <= 3; number++) {
+      SchedulerConfig usual = Settings.scheduler(JobSamples.peer(number));
+      SchedulerConfig patient =
+          new SchedulerConfig(
+              usual.self(),
+              usual.policy(),
+              usual.dialTimeout(),
+              PROBE_TIME,
+              usual.reconnect(),
+              usual.queue(),
+              usual.clients(),
+              true,
+              usual.writesMax());
+      WorkerConfig worker = Settings.worker(types(2)).reservation(Duration.ofSeconds(20)).config();
+      SimulatedStore store = new SimulatedStore(world, safety);
+      SimulatedPeer peer =
+          new SimulatedPeer(
+              number, Behaviour.HONEST, worker, patient, store, world, network, safety);
+      store.share(peer);
+      network.add(peer);
+    }
+    for (int count = 0; count < 10; count++) {
+      Delivery delivery = random.nextBoolean() ? Delivery.AT_MOST_ONCE : Delivery.AT_LEAST_ONCE;
+      JobSpec spec = spec(ECHO, Duration.ofMinutes(10), 1 + random.nextInt(2), delivery);
+      if (!isPoison(spec.id())) {
+        network.peers().get(random.nextInt(3)).requester().submit(spec);
+      }
+    }
+    world.runFor(Duration.ofMinutes(1));
+    heal();
+    world.runFor(Duration.ofMinutes(10));
+    for (ObservedJob watched : safety.jobs().values()) {
+      require(
+          watched.outcome != null && watched.outcome.status() == JobStatus.SUCCEEDED,
+          "overload delays jobs and fails none",
+          watched.outcome);
+    }
     return safety;
   }
 

@@ -27,6 +27,14 @@ class SimulationTest {
     Randomised.runs(WORLDS).check(random -> Simulation.run(random.nextLong()));
   }
 
+  @Test
+  void awardsThatAreAnsweredLateDelayJobsAndFailNone() {
+    Set<AttemptEnd> ends = EnumSet.noneOf(AttemptEnd.class);
+    Randomised.runs(WORLDS / 10)
+        .check(random -> ends.addAll(Simulation.runOverloaded(random.nextLong()).ends().keySet()));
+    assertThat(ends).contains(AttemptEnd.DIAL_FAILED);
+  }
+
   /** In this world two dials of a hedged job were under way when only one start was left. */
   @Test
   void hedgedJobStartsNoMoreOftenThanAllowed() {

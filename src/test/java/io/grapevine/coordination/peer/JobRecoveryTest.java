@@ -188,7 +188,7 @@ class JobRecoveryTest {
                 bench
                     .network
                     .events()
-                    .schedulerEvent(new AttemptEvent.DialFailed(dial.attempt(), "closed", false)));
+                    .schedulerEvent(new AttemptEvent.DialFailed(dial.attempt(), "closed")));
     bench.close();
     assertThat(isHeard).isFalse();
   }
