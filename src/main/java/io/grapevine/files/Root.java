@@ -25,6 +25,6 @@ public record Root(BlobId id, boolean isTree) {
    * @throws IOException if the tree is missing or malformed
    */
   List<BlobId> files(Blocks blocks) throws IOException {
-    return List.of();
+    return isTree ? Tree.read(blocks, id).blobs() : List.of();
   }
 }

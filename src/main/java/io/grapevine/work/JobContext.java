@@ -77,6 +77,12 @@ public interface JobContext {
   OutputStream output(String mediaType);
 
   /**
+   * Lets the job's owner follow and feed these streams until the handler returns. Call it once,
+   * when the files exist. An item of a batch has no followers.
+   */
+  default void attach(Console console) {}
+
+  /**
    * The payload as a JSON tree.
    *
    * @throws WorkException (permanent) if it is not JSON

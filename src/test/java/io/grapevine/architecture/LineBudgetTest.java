@@ -48,6 +48,7 @@ class LineBudgetTest {
       work             200  endpoints and sites report their limits, and a share ends when an item hangs
       worker            50  items that hang leave room for the others
       job              100  files are named by their content
+      files           2000  folders as trees: scanned, synced and merged without leaving them
       """;
 
   @ParameterizedTest

@@ -1,0 +1,124 @@
+package io.grapevine.files;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharsetDecoder;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.StringJoiner;
+import java.util.regex.Pattern;
+
+/**
+ * Converts the paths of a tree. On Unix a name is bytes, and Java's text of a path loses those that
+ * the locale cannot show. Its URI keeps them.
+ */
+public final class FileNames {
+  private static final boolean IS_WINDOWS = File.separatorChar == '\\';
+
+  /** Separators, streams, devices, and second names of other files. */
+  private static final Pattern IMPOSSIBLE_ON_WINDOWS =
+      Pattern.compile(
+          "(?i)[\\\\:*?\"<>|\\x00-\\x1f]|~\\d|(?<!^|[/.])[. ]+(/|$)"
+              + "|(^|/)(con|prn|aux|nul|com\\d|lpt\\d)([./]|$)");
+
+  private FileNames() {}
+
+  /** The bytes of a path: UTF-8, and one byte for each lone surrogate. */
+  public static byte[] toBytes(String path) {
+    if (isAscii(path)) {
+      return path.getBytes(US_ASCII);
+    }
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    for (int point : path.codePoints().toArray()) {
+      if (point >= 0xdc80 && point <= 0xdcff) {
+        bytes.write(point);
+      } else {
+        bytes.writeBytes(Character.toString(point).getBytes(UTF_8));
+      }
+    }
+    return bytes.toByteArray();
+  }
+
+  static String fromBytes(byte[] bytes) {
+    String plain = new String(bytes, UTF_8);
+    if (plain.indexOf(0xfffd) < 0) {
+      return plain;
+    }
+    CharsetDecoder decoder = UTF_8.newDecoder();
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    CharBuffer text = CharBuffer.allocate(bytes.length);
+    while (decoder.decode(in, text, true).isError()) {
+      text.put((char) (0xdc00 | (in.get() & 0xff)));
+    }
+    return text.flip().toString();
+  }
+
+  /** A path for a terminal or a log: at most 200 characters, and none that controls them. */
+  public static String printable(String path) {
+    String start = path.length() > 200 ? path.substring(0, 199) + "…" : path;
+    return start.replaceAll("[\\p{Cc}\\p{Cf}\\p{Cs}]", "?");
+  }
+
+  /**
+   * @throws IOException if this system cannot have the name
+   */
+  static Path toPath(String path) throws IOException {
+    if (IS_WINDOWS && IMPOSSIBLE_ON_WINDOWS.matcher(path).find()) {
+      throw new IOException("Windows cannot have the name " + printable(path) + ". Rename it.");
+    }
+    if (IS_WINDOWS || isAscii(path)) {
+      return Path.of(path);
+    }
+    String escaped = HexFormat.of().withPrefix("%").formatHex(toBytes(path));
+    Path absolute = Path.of(URI.create("file:///" + escaped.replace("%2f", "/")));
+    return absolute.subpath(0, absolute.getNameCount());
+  }
+
+  /** The text of a relative path. */
+  static String of(Path relative) {
+    StringJoiner path = new StringJoiner("/");
+    for (Path name : relative) {
+      String text = name.toString();
+      if (!IS_WINDOWS && !isAscii(text)) {
+        String escaped = Path.of("/").resolve(name).toUri().getRawPath().replace("/", "");
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        for (int at = 0; at < escaped.length(); at += escaped.charAt(at) == '%' ? 3 : 1) {
+          char sign = escaped.charAt(at);
+          bytes.write(sign == '%' ? HexFormat.fromHexDigits(escaped, at + 1, at + 3) : sign);
+        }
+        text = fromBytes(bytes.toByteArray());
+      }
+      path.add(text);
+    }
+    return path.toString();
+  }
+
+  /** The path of the folder; empty at the top. */
+  static String parent(String path) {
+    return path.substring(0, Math.max(0, path.lastIndexOf('/')));
+  }
+
+  static String name(String path) {
+    return path.substring(path.lastIndexOf('/') + 1);
+  }
+
+  static String join(String folder, String name) {
+    return folder.isEmpty() ? name : folder + "/" + name;
+  }
+
+  private static boolean isAscii(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (text.charAt(i) > 127) {
+        return false;
+      }
+    }
+    return true;
+  }
+}
