@@ -2420,9 +2420,9 @@ components:
           description: >-
             EQUALS: exactly the value. DIFFERS: another value, or no such attribute. ONE_OF: one of several values,
             separated by commas. CONTAINS: the attribute is such a list, and has the value. AT_LEAST, AT_MOST: compares
-            numbers.
-          enum: [EQUALS, DIFFERS, ONE_OF, CONTAINS, AT_LEAST, AT_MOST]
-          x-errorMessage: must be EQUALS, DIFFERS, ONE_OF, CONTAINS, AT_LEAST or AT_MOST
+            numbers. USES: like AT_LEAST, and the job uses this much of the attribute while it runs.
+          enum: [EQUALS, DIFFERS, ONE_OF, CONTAINS, AT_LEAST, AT_MOST, USES]
+          x-errorMessage: must be EQUALS, DIFFERS, ONE_OF, CONTAINS, AT_LEAST, AT_MOST or USES
         value:
           type: string
           description: A string, also for numbers.

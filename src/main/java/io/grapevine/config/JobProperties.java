@@ -42,7 +42,7 @@ import org.springframework.util.unit.DataSize;
 @ConfigurationProperties("grapevine.jobs")
 public record JobProperties(
     @DurationMin(millis = 1) @DefaultValue("1m") Duration defaultTimeout,
-    @DefaultValue("7d") Duration maxTimeout,
+    @DefaultValue("365d") Duration maxTimeout,
     @Min(1) @DefaultValue("10") int maxAttempts,
     @Positive @Max(Integer.MAX_VALUE) @DefaultValue("8MB") DataSize payloadSizeMax,
     @Positive @Max(Integer.MAX_VALUE) @DefaultValue("16MB") DataSize resultSizeMax,

@@ -133,7 +133,8 @@ final class PeerFactory {
     WorkerConfig work =
         worker.toConfig(
             names.own(),
-            roles.contains(Role.WORKER) ? catalog.concurrency() : Collections.emptySortedMap());
+            roles.contains(Role.WORKER) ? catalog.concurrency() : Collections.emptySortedMap(),
+            catalog.longRunning());
     JobJournal journal = store.journal(identity.peerId());
     OutcomeLedger ledger = store.ledger(identity.peerId());
 

@@ -52,7 +52,7 @@ public record WorkerProperties(
     @DefaultValue Set<WorkType> workTypes,
     @Positive @Max(Integer.MAX_VALUE) @DefaultValue("8MB") DataSize payloadSizeMax,
     @Positive @Max(Integer.MAX_VALUE) @DefaultValue("8MB") DataSize resultSizeMax,
-    @DurationMin(millis = 1) @DefaultValue("10m") Duration resultRetention,
+    @DurationMin(millis = 1) @DefaultValue("7d") Duration resultRetention,
     @PositiveOrZero @DefaultValue("256KB") DataSize resultMemoryMax,
     @PositiveOrZero @DefaultValue("1GB") DataSize resultsDiskMax,
     @DefaultValue Set<AllowedRequester> allowedRequesters,
@@ -85,10 +85,12 @@ public record WorkerProperties(
    * @param known work types with their concurrency; empty if the peer is no worker
    * @throws StartupException if a work type is unknown, or an attribute is malformed
    */
-  WorkerConfig toConfig(String name, SortedMap<WorkType, Integer> known) {
+  WorkerConfig toConfig(
+      String name, SortedMap<WorkType, Integer> known, Set<WorkType> longRunning) {
     return new WorkerConfig(
         processors == 0 ? Runtime.getRuntime().availableProcessors() : processors,
         chosen(known),
+        longRunning,
         RESERVATION,
         payloadSizeMax.toBytes(),
         resultRetention,

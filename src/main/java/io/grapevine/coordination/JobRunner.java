@@ -9,6 +9,7 @@ import io.grapevine.job.Requirements;
 import io.grapevine.job.Usage;
 import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.IOException;
@@ -17,8 +18,10 @@ import java.util.Optional;
 
 /** Port: runs the work of a peer. Only {@code close} waits. */
 public interface JobRunner extends AutoCloseable {
-  /** Whether the handler is ready for a job with these requirements. Never waits. */
-  default Readiness readiness(WorkType type, Requirements wanted) {
+  /**
+   * Whether the handler is ready for a job of this requester with these requirements. Never waits.
+   */
+  default Readiness readiness(WorkType type, Requirements wanted, PeerId requester) {
     return Readiness.READY;
   }
 
@@ -44,6 +47,11 @@ public interface JobRunner extends AutoCloseable {
    */
   void start(StartRun run, RunListener listener);
 
+  /** Like {@link #start}, for a long-running attempt that began before a restart. */
+  default void resume(StartRun run, RunListener listener) {
+    start(run, listener);
+  }
+
   /**
    * Interrupts the handler of a run, if the run is not over. Its progress and result are dropped
    * from now on. {@code failed} follows when the handler has returned or a grace period is over.
@@ -52,7 +60,7 @@ public interface JobRunner extends AutoCloseable {
 
   /**
    * Stops every run, and waits for a limited time until each has been reported. Other workers may
-   * try. Later starts fail.
+   * try. Long-running ones are suspended, and not reported. Later starts fail.
    */
   @Override
   void close();

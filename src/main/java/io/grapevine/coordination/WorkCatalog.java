@@ -5,6 +5,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.WorkType;
 import java.util.List;
+import java.util.Set;
 
 /** The work types whose descriptions and schemas this peer has. */
 public interface WorkCatalog {
@@ -17,6 +18,11 @@ public interface WorkCatalog {
   /** The requirements for a worker that follow from a payload. */
   default Requirements requirements(WorkType type, Content payload) {
     return Requirements.NONE;
+  }
+
+  /** The work types whose jobs may run for hours. */
+  default Set<WorkType> longRunning() {
+    return Set.of();
   }
 
   /** The plan for a batch with these items. Its methods do not throw. */

@@ -17,7 +17,12 @@ public enum Comparison {
   /** Both are numbers, and it is not smaller. */
   AT_LEAST,
   /** Both are numbers, and it is not larger. */
-  AT_MOST;
+  AT_MOST,
+  /**
+   * Like {@link #AT_LEAST}, and the job uses this much of the attribute while it runs. All jobs of
+   * a worker together never use more than it has.
+   */
+  USES;
 
   /** Longer texts do not count as numbers, because arithmetic with them could be expensive. */
   private static final int NUMBER_LENGTH_MAX = 32;
@@ -29,7 +34,7 @@ public enum Comparison {
       case DIFFERS -> actual.filter(wanted::equals).isEmpty();
       case ONE_OF -> actual.filter(value -> contains(wanted, value)).isPresent();
       case CONTAINS -> actual.filter(values -> contains(values, wanted)).isPresent();
-      case AT_LEAST -> compared(actual, wanted).filter(sign -> sign >= 0).isPresent();
+      case AT_LEAST, USES -> compared(actual, wanted).filter(sign -> sign >= 0).isPresent();
       case AT_MOST -> compared(actual, wanted).filter(sign -> sign <= 0).isPresent();
     };
   }
@@ -40,6 +45,7 @@ public enum Comparison {
       case EQUALS, DIFFERS, ONE_OF -> true;
       case CONTAINS -> wanted.equals(wanted.trim()) && wanted.indexOf(',') < 0;
       case AT_LEAST, AT_MOST -> number(wanted).isPresent();
+      case USES -> number(wanted).filter(amount -> amount.signum() > 0).isPresent();
     };
   }
 

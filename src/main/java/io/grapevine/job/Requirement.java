@@ -19,9 +19,11 @@ public record Requirement(String attribute, Comparison comparison, String value)
           "%s needs %s, not '%s'"
               .formatted(
                   comparison,
-                  comparison == Comparison.CONTAINS
-                      ? "one value without commas and outer spaces"
-                      : "a number",
+                  switch (comparison) {
+                    case CONTAINS -> "one value without commas and outer spaces";
+                    case USES -> "a number above 0";
+                    default -> "a number";
+                  },
                   value));
     }
   }

@@ -79,6 +79,16 @@ sealed interface AttemptState {
           attempt, giveUpAt, true, answerBy, backoff, timesOutAt, reconnects, loss);
     }
 
+    /** The requester has lost its patience, and dials on until another worker has the job. */
+    Reconnecting overdue() {
+      return new Reconnecting(
+          attempt, Instant.MAX, isDialed, stepAt, backoff, timesOutAt, reconnects, loss);
+    }
+
+    boolean isOverdue() {
+      return giveUpAt.equals(Instant.MAX);
+    }
+
     Reconnecting waiting(Instant dialAt) {
       return new Reconnecting(
           attempt, giveUpAt, false, dialAt, backoff.next(), timesOutAt, reconnects, loss);

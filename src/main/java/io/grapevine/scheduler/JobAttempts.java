@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * end, and what follows from it.
  */
 final class JobAttempts implements WaitingJob {
-  /** Longest search after a restart; workers keep results for as long by default. */
+  /** Longest search after a restart for the worker of a job that must run at most once. */
   private static final Duration SEARCH_MAX = Duration.ofMinutes(10);
 
   /** A job that no known worker may try in time ends after this pause, since others may bid. */
@@ -64,6 +64,7 @@ final class JobAttempts implements WaitingJob {
   private final Effects effects;
   private final Outbox outbox;
   private final Runnable finished;
+  private final boolean isLongRunning;
   private final AttemptBudget attempts;
   private final OutcomeFactory outcomes;
   private final RetryBackoff backoff = new RetryBackoff();
@@ -75,6 +76,10 @@ final class JobAttempts implements WaitingJob {
   private Instant deadline;
   private Instant lastChance = Instant.MAX;
   private boolean mayRunTwice;
+
+  /** When the latest attempt began. */
+  private Instant startedAt = Instant.EPOCH;
+
   private boolean over;
   private boolean isFinishing;
   private boolean isDeadlineWaiting;
@@ -111,6 +116,7 @@ final class JobAttempts implements WaitingJob {
     this.effects = effects;
     this.outbox = new Outbox(spec, effects);
     this.finished = finished;
+    this.isLongRunning = config.longRunning().contains(spec.type()) && !spec.isLive();
     this.attempts = new AttemptBudget(spec.id(), spec.maxAttempts());
     this.outcomes = new OutcomeFactory(spec, config.self(), attempts);
     this.deadline = submittedAt.plus(spec.timeout());
@@ -152,7 +158,10 @@ final class JobAttempts implements WaitingJob {
 
   /** A dial is not counted as a start yet, so a second one beside it could exceed the budget. */
   private boolean wantsSecondWorker() {
-    return isSlow && live.size() == 1 && attempts.isStarted(live.getFirst().attempt().id());
+    AttemptState first = live.getFirst();
+    return (isSlow || (first instanceof Reconnecting lost && lost.isOverdue()))
+        && live.size() == 1
+        && attempts.isStarted(first.attempt().id());
   }
 
   /** Whether the job has a worker, so that a slot would be its second one. */
@@ -171,6 +180,12 @@ final class JobAttempts implements WaitingJob {
   @Override
   public boolean hasTried(PeerId worker) {
     return attempts.hasTried(worker);
+  }
+
+  /** Long-running jobs are too different, unless they are items of one batch. */
+  @Override
+  public boolean isPredictable() {
+    return !isLongRunning || spec.batch() != null;
   }
 
   /** The workers that must not have the job yet. */
@@ -222,7 +237,7 @@ final class JobAttempts implements WaitingJob {
   }
 
   private void apply(AttemptEvent event) {
-    if (over) {
+    if (over || (!(event instanceof AttemptEvent.ResultReceived) && wakeUp())) {
       return;
     }
     if (!isTimeLeft() && !(event instanceof AttemptEvent.ResultReceived)) {
@@ -280,7 +295,7 @@ final class JobAttempts implements WaitingJob {
 
   private void checkTimers() {
     isDeadlineWaiting = false;
-    if (over) {
+    if (over || wakeUp()) {
       return;
     }
     if (!isTimeLeft()) {
@@ -388,9 +403,10 @@ final class JobAttempts implements WaitingJob {
     outbox.record(
         new JobEvent.Awarded(spec.id(), now, id, attempt.worker(), attempt.reservation(), bids));
     // A small payload is sent before the worker confirms, if the job may run twice: the worker may
-    // begin unheard. That costs no attempt, so it is risked only once.
+    // begin unheard. That costs no attempt, so it is risked only once, and not for hours of work.
     boolean early =
         mayRunTwice
+            && !isLongRunning
             && !attempts.hasUnanswered()
             && spec.payload().size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
     put(new Dialing(attempt, dial(attempt, Instant.MAX, waiting), early));
@@ -426,6 +442,7 @@ final class JobAttempts implements WaitingJob {
         if (!early) {
           outbox.sendPayload(id);
         }
+        startedAt = now;
         run(attempt, timesOutAt(now), 0);
       }
       case Reconnecting back -> {
@@ -435,7 +452,10 @@ final class JobAttempts implements WaitingJob {
         outbox.sendPayload(id);
         // A finished result comes next, and is accepted even if it is late.
         Instant soonest = now.plus(config.reconnect().grace());
-        run(back.attempt(), max(timesOutAt, soonest), back.reconnects() + 1);
+        run(
+            back.attempt(),
+            max(timesOutAt, soonest),
+            Math.min(back.reconnects() + 1, ReconnectPolicy.PER_ATTEMPT_MAX));
       }
       case Running _ -> {}
       case null -> {}
@@ -443,14 +463,29 @@ final class JobAttempts implements WaitingJob {
   }
 
   private void run(Attempt attempt, Instant timesOutAt, int reconnects) {
+    if (isLongRunning && !spec.options().hedged()) {
+      for (AttemptState each : live) {
+        if (each instanceof Reconnecting lost && !lost.attempt().equals(attempt)) {
+          end(lost.attempt(), AttemptEnd.CONNECTION_LOST, lost.loss());
+        }
+      }
+      endOthers(attempt, "attempt " + attempt.id() + " has the job");
+    }
     put(
         new Running(
             attempt,
-            now.plus(config.lease()),
+            now.plus(lease()),
             ProgressThrottle.from(now),
             timesOutAt,
             hedgeAt(),
             reconnects));
+  }
+
+  /** How long the worker may be silent from now on. */
+  private Duration lease() {
+    return isLongRunning
+        ? max(config.lease(), ReconnectPolicy.patience(Duration.between(startedAt, now)))
+        : config.lease();
   }
 
   private Instant hedgeAt() {
@@ -511,7 +546,8 @@ final class JobAttempts implements WaitingJob {
           failOver(dialing, AttemptEnd.CONNECTION_LOST, detail, dialing.early());
       // Output may be lost with the connection, so a live attempt cannot continue.
       case Running running
-          when spec.isLive() || running.reconnects() >= ReconnectPolicy.PER_ATTEMPT_MAX ->
+          when spec.isLive()
+              || (running.reconnects() >= ReconnectPolicy.PER_ATTEMPT_MAX && !isLongRunning) ->
           failOver(running, AttemptEnd.CONNECTION_LOST, detail, true);
       case Running running -> reconnect(running, detail);
       case Reconnecting _ -> dialFailed(id, detail);
@@ -529,7 +565,7 @@ final class JobAttempts implements WaitingJob {
       outbox.record(new JobEvent.ProgressReported(spec.id(), now, id, progress));
       throttle = throttle.recorded(now);
     }
-    put(running.renewed(now.plus(config.lease()), throttle));
+    put(running.renewed(now.plus(lease()), throttle));
   }
 
   /** The handler failed, or was stopped, or will not start. */
@@ -631,6 +667,7 @@ final class JobAttempts implements WaitingJob {
         put(running.hedged());
         isSlow = true;
       }
+      case Running running when isLongRunning -> reconnect(running, silentFor(lease()));
       case Running running ->
           failOver(running, AttemptEnd.HEARTBEATS_MISSED, silentFor(config.lease()), true);
       case Reconnecting lost when isPast(lost.giveUpAt()) -> unreachable(lost, "no answer");
@@ -655,7 +692,7 @@ final class JobAttempts implements WaitingJob {
     Reconnecting lost =
         new Reconnecting(
             running.attempt(),
-            min(atMostIn(limit), running.leaseEndsAt()),
+            min(atMostIn(isLongRunning ? lease() : limit), running.leaseEndsAt()),
             false,
             now,
             policy.backoff(running.reconnects()),
@@ -685,8 +722,22 @@ final class JobAttempts implements WaitingJob {
   }
 
   private void unreachable(Reconnecting lost, String detail) {
+    if (mayWaitForAnother()) {
+      // The fault may be here, and the work would be lost for nothing.
+      put(lost.overdue().waiting(now.plus(lost.backoff().delay())));
+      return;
+    }
     String why = "%s; it cannot be reached again: %s".formatted(lost.loss(), detail);
     failOver(lost, AttemptEnd.CONNECTION_LOST, why, true);
+  }
+
+  /** Whether the silent worker of a long-running job keeps it until another one has a slot. */
+  private boolean mayWaitForAnother() {
+    return isLongRunning
+        && spec.options().delivery() == Delivery.AT_LEAST_ONCE
+        && live.size() == 1
+        && attempts.isStarted(live.getFirst().attempt().id())
+        && !attempts.isUsedUp();
   }
 
   // Ends
@@ -848,30 +899,43 @@ final class JobAttempts implements WaitingJob {
     deadline = max(deadline, now.plus(config.reconnect().grace()));
     for (Job.Attempt begun : own) {
       Attempt attempt = history.attemptOf(begun);
-      Instant startedAt = Objects.requireNonNullElse(begun.startedAt(), now);
+      startedAt = min(Objects.requireNonNullElse(begun.startedAt(), now), now);
       pool.started(attempt, startedAt);
-      put(reconnect(attempt, startedAt));
+      put(search(attempt, timesOutAt(startedAt), "its requester was restarted"));
     }
   }
 
-  /** Dials the worker of an attempt from before a restart. */
-  private Reconnecting reconnect(Attempt attempt, Instant startedAt) {
+  /**
+   * A timer that is a whole search late shows that this machine was asleep. Its workers may have
+   * finished in time, so they are asked first, as after a restart.
+   *
+   * @return whether that was the case
+   */
+  private boolean wakeUp() {
+    Duration search = config.reconnect().limit();
+    if (spec.isLive()
+        || live.stream().noneMatch(each -> isPast(min(each.timer(), deadline).plus(search)))
+        || live.stream().anyMatch(Dialing.class::isInstance)) {
+      return false;
+    }
+    // The network takes some seconds to come back.
+    deadline = max(deadline, now.plus(search));
+    for (AttemptState each : live) {
+      put(search(each.attempt(), timesOutAt(startedAt), "its requester was asleep"));
+    }
+    return true;
+  }
+
+  /** Dials the worker of an attempt after this requester was away. */
+  private Reconnecting search(Attempt attempt, Instant timesOutAt, String loss) {
     ReconnectPolicy policy = config.reconnect();
     // If no other worker may have the job, the search lasts as long as a result is of use.
     Duration search =
         spec.options().delivery() == Delivery.AT_MOST_ONCE
             ? max(policy.limit(), min(timeLeft().minus(policy.grace()), SEARCH_MAX))
             : policy.limit();
-    Instant giveUpAt = atMostIn(search);
-    return new Reconnecting(
-            attempt,
-            giveUpAt,
-            false,
-            now,
-            policy.backoff(0),
-            timesOutAt(startedAt),
-            0,
-            "its requester was restarted")
+    Instant giveUpAt = atMostIn(isLongRunning ? max(search, lease()) : search);
+    return new Reconnecting(attempt, giveUpAt, false, now, policy.backoff(0), timesOutAt, 0, loss)
         .dialed(dial(attempt, giveUpAt, 0));
   }
 

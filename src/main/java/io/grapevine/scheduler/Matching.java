@@ -137,6 +137,7 @@ final class Matching {
       return waitUntil(answersBy);
     }
     if (!isTried
+        && job.isPredictable()
         && policy(job.spec()) == SelectionPolicy.SOONEST
         && jobsDoneSooner(best, options, now) >= waiting) {
       return waitUntil(now.plus(part(best.seconds, LOOKS)));

@@ -1,5 +1,8 @@
 package io.grapevine.scheduler;
 
+import static io.grapevine.limits.Comparables.max;
+import static io.grapevine.limits.Comparables.min;
+
 import io.grapevine.limits.Backoff;
 import java.time.Duration;
 
@@ -21,6 +24,15 @@ public record ReconnectPolicy(
    * accept the award and break the connection for ever.
    */
   static final int PER_ATTEMPT_MAX = 8;
+
+  private static final int PATIENCE_PARTS = 10;
+  private static final Duration PATIENCE_MIN = Duration.ofSeconds(30);
+  private static final Duration PATIENCE_MAX = Duration.ofHours(1);
+
+  /** How long the worker of a long-running job may be silent, after it has worked for this time. */
+  static Duration patience(Duration worked) {
+    return max(PATIENCE_MIN, min(worked.dividedBy(PATIENCE_PARTS), PATIENCE_MAX));
+  }
 
   /** The values of a peer that is not configured. */
   public static ReconnectPolicy defaults() {

@@ -640,7 +640,10 @@ public final class Scheduler {
   /** Cuts a share of a batch for a slot. It is written together with its award. */
   private JobId startShare(ActiveBatch batch, KnownWorker worker) {
     WorkerPool pool = dispatcher.pool(Kind.of(batch.spec()));
-    int itemsMax = pool.throttle().itemsMax(worker.id(), effects.now());
+    int itemsMax =
+        config.longRunning().contains(batch.spec().type())
+            ? 1
+            : pool.throttle().itemsMax(worker.id(), effects.now());
     JobSpec share = batch.cut(ids.get(), worker.id(), pool.slots(effects.now()), itemsMax);
     awaitBatch(batch);
     JobEvent.Submitted entry =

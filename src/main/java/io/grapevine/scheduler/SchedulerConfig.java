@@ -1,8 +1,10 @@
 package io.grapevine.scheduler;
 
 import io.grapevine.job.SelectionPolicy;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
+import java.util.Set;
 
 /**
  * Identity and limits of a scheduler.
@@ -11,6 +13,7 @@ import java.time.Duration;
  * @param policy how to choose a worker for a job without a policy
  * @param dialTimeout for dialling a worker and its answer to the award
  * @param lease how long a worker may be silent before its attempt is given up
+ * @param longRunning the work types whose jobs may run for hours
  * @param reconnect how long a worker is searched that may have a job
  * @param queue limits of active and waiting jobs
  * @param clients limits of each client
@@ -22,6 +25,7 @@ public record SchedulerConfig(
     SelectionPolicy policy,
     Duration dialTimeout,
     Duration lease,
+    Set<WorkType> longRunning,
     ReconnectPolicy reconnect,
     JobQueueLimits queue,
     ClientLimits clients,

@@ -13,4 +13,9 @@ interface WaitingJob {
 
   /** Whether this worker had the job before. */
   boolean hasTried(PeerId worker);
+
+  /** Whether the run times of earlier jobs of its kind say how long this one takes. */
+  default boolean isPredictable() {
+    return true;
+  }
 }

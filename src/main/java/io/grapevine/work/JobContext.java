@@ -13,7 +13,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** The job that a handler runs. Thread-safe. */
 public interface JobContext {
-  /** The job and the number of this attempt; the same pair is never run twice by one worker. */
+  /** The job and the number of this attempt; one worker never begins the same pair twice. */
   AttemptId attempt();
 
   /** The payload as the client sent it. */
@@ -43,6 +43,23 @@ public interface JobContext {
    * blocking need to check; blocking calls are interrupted.
    */
   boolean isCancelled();
+
+  /**
+   * Whether a {@linkplain WorkHandler#isLongRunning long-running} run was interrupted only because
+   * the peer stops. Leave the work as it is: the run is resumed after the next start.
+   */
+  default boolean isSuspended() {
+    return false;
+  }
+
+  /**
+   * Whether this attempt began before a restart of the peer, graceful or not. Continue its work. If
+   * nothing is left of it, throw {@link WorkException#retryable} and do not begin again: the job
+   * may be one that must run at most once.
+   */
+  default boolean isResumed() {
+    return false;
+  }
 
   /**
    * Reports progress to the client. Call it as often as you like: only the latest report is sent, a

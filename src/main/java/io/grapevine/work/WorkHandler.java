@@ -6,6 +6,7 @@ import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
 
 /**
@@ -49,6 +50,21 @@ public interface WorkHandler {
    */
   default Readiness readiness(Requirements wanted) {
     return Readiness.READY;
+  }
+
+  /** The same for a handler that does not work for each requester. */
+  default Readiness readiness(Requirements wanted, PeerId requester) {
+    return readiness(wanted);
+  }
+
+  /**
+   * Whether jobs may run for hours, so that it is better to wait for a silent worker than to begin
+   * again. They have no timeout by default, and each item of a batch runs alone. Their worker may
+   * be silent for a tenth of the time that it has worked, 30 s to 1 h. A restart of its peer does
+   * not end them: see {@link JobContext#isResumed}.
+   */
+  default boolean isLongRunning() {
+    return false;
   }
 
   /**

@@ -34,7 +34,7 @@ record Award(
   static final Duration LEASE_MAX = Duration.ofMinutes(1);
 
   /** Longer jobs are stopped after this time. */
-  static final Duration TIME_LEFT_MAX = Duration.ofDays(7);
+  static final Duration TIME_LEFT_MAX = Duration.ofDays(365);
 
   private static final int HEARTBEATS_PER_LEASE = 3;
 
@@ -43,11 +43,26 @@ record Award(
         bid,
         event.payloadSize(),
         event.payloadDigest(),
-        max(LEASE_MIN, min(event.lease(), LEASE_MAX)),
+        limited(event.lease()),
         now.plus(max(Duration.ZERO, min(event.timeLeft(), TIME_LEFT_MAX))),
         event.submitter() == null
             ? null
             : new Client(event.submitter(), event.assignment().requester()));
+  }
+
+  /** The award of an attempt from before a restart; its requester's lease is not known. */
+  static Award of(StoredAttempt stored, Reservation bid) {
+    Content payload = stored.payload();
+    return new Award(
+        bid, payload.size(), payload.digest(), LEASE_MAX, stored.endsAt(), stored.submitter());
+  }
+
+  Award withLease(Duration asked) {
+    return new Award(bid, payloadSize, payloadDigest, limited(asked), endsAt, submitter);
+  }
+
+  private static Duration limited(Duration lease) {
+    return max(LEASE_MIN, min(lease, LEASE_MAX));
   }
 
   WorkType type() {

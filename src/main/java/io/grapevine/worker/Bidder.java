@@ -99,17 +99,18 @@ final class Bidder {
     int slots =
         demands.values().stream()
             .filter(each -> each.running > 0)
-            .mapToInt(
-                each ->
-                    each.readiness.slots() > 0
-                        ? each.readiness.slots()
-                        : capacity.limit(each.type()))
+            .mapToInt(each -> each.readiness.slots() > 0 ? each.readiness.slots() : limit(each))
             .max()
             .orElse(config.processors());
     int running = sum(_ -> true, each -> each.running);
     int held = sum(_ -> true, each -> each.held);
     return new Load(
         running, held, Math.max(slots, running), rounded(cpuShare), rounded(memoryShare));
+  }
+
+  /** How many such jobs the idle machine can run at once. */
+  private int limit(Demand demand) {
+    return Math.min(capacity.limit(demand.type()), demand.needs.room(List.of()));
   }
 
   /** The load of the slots for which these jobs compete. */
@@ -136,16 +137,19 @@ final class Bidder {
   private Predicate<Demand> rivalsOf(Demand demand) {
     Readiness own = demand.readiness;
     return other ->
-        capacity.areShared(demand.type(), other.type())
-            && (own.slots() == 0 || own.attributes().equals(other.readiness.attributes()));
+        demand.needs.overlaps(other.needs)
+            || (capacity.areShared(demand.type(), other.type())
+                && (own.slots() == 0 || own.attributes().equals(other.readiness.attributes())));
   }
 
   /** How many more slots there are for these jobs. */
   private int room(Demand demand) {
     int room = capacity.room(demand.type());
+    int fitting = demand.needs.room(holders);
     if (room == 0 && capacity.used(demand.type()) == 0 && isBlocked(demand)) {
-      return 1;
+      return Math.min(1, fitting);
     }
+    room = Math.min(room, fitting);
     if (room > 0 && demand.readiness.slots() > 0) {
       int used = holders.stream().filter(rivalsOf(demand)).mapToInt(Demand::slots).sum();
       room = Math.min(room, demand.readiness.slots() - used);
@@ -197,6 +201,7 @@ final class Bidder {
     }
     demand.offer = offer;
     demand.readiness = readiness;
+    demand.needs = Needs.of(offer.requirements(), attributes(readiness));
     demand.isRefused = false;
     heard(demand, offer.jobs());
     boolean isAnswered = grantFree().contains(demand);
@@ -329,12 +334,12 @@ final class Bidder {
    * than is free keeps its turn, or smaller jobs would starve it.
    */
   private @Nullable Demand nextInTurn() {
-    // Without slots of a handler, all demands of a type have the same rivals.
+    // Without needs or slots of a handler, all demands of a type have the same rivals.
     Set<WorkType> seen = new LinkedHashSet<>();
     for (Demand demand : demands.values()) {
       if (demand.wantsSlot()
           && room(demand) > 0
-          && (demand.readiness.slots() > 0 || seen.add(demand.type()))) {
+          && (demand.readiness.slots() > 0 || !demand.needs.isEmpty() || seen.add(demand.type()))) {
         Demand first = firstRival(demand);
         if (room(first) > 0) {
           return first;
@@ -354,6 +359,7 @@ final class Bidder {
     return rivals.stream()
         .filter(Demand::wantsSlot)
         .filter(each -> each.readiness.slots() == 0 || room(each) > 0)
+        .filter(each -> each.needs.room(holders) > 0 || keepsTurn(each, demand))
         .min(
             Comparator.comparingDouble((Demand each) -> shares.getOrDefault(each.requester(), 0.0))
                 .thenComparing(each -> turns.getOrDefault(each.requester(), Instant.EPOCH))
@@ -365,8 +371,19 @@ final class Bidder {
         .orElse(demand);
   }
 
+  /**
+   * Whether a job that does not fit yet holds back smaller ones. It does if they use what it lacks,
+   * and only queues are in its way. A single job in its way may run for days, and the rest of the
+   * machine would be idle meanwhile.
+   */
+  private boolean keepsTurn(Demand large, Demand small) {
+    List<Demand> singles = holders.stream().filter(each -> each.waiting == 0).toList();
+    return large.needs.lacksAnyOf(small.needs, holders) && large.needs.room(singles) > 0;
+  }
+
   private double share(Demand demand) {
-    return (double) demand.slots() / capacity.limit(demand.type());
+    return demand.slots()
+        * Math.max(1.0 / capacity.limit(demand.type()), demand.needs.dominantShare());
   }
 
   private void hold(Demand demand) {
@@ -450,6 +467,32 @@ final class Bidder {
     demand.held--;
     demand.running++;
     heard(demand, waiting);
+    context.bids.used(bid, context.now());
+    return true;
+  }
+
+  /**
+   * Gives a slot to an attempt from before a restart. Its requester gets further ones only by an
+   * offer.
+   *
+   * @return false if the work type has no free slot
+   */
+  boolean resume(Reservation bid, Readiness readiness) {
+    Kind kind = bid.purpose().kind();
+    if (capacity.room(kind.type()) == 0) {
+      return false;
+    }
+    Demand demand = demands.get(bid.purpose());
+    if (demand == null) {
+      PeerId requester = bid.purpose().requester();
+      Offer offer = new Offer(0, kind.type(), requester, 1, 1, kind.requirements(), Set.of());
+      demand = add(bid.purpose(), offer, readiness);
+      demand.needs = Needs.of(kind.requirements(), attributes(readiness));
+      demand.isRefused = true;
+    }
+    hold(demand);
+    demand.held--;
+    demand.running++;
     context.bids.used(bid, context.now());
     return true;
   }

@@ -5,6 +5,7 @@ import io.grapevine.job.Readiness;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
+import java.util.Map;
 
 /** What one requester wants for one kind of job, and the slots that it has for them. */
 final class Demand {
@@ -12,6 +13,7 @@ final class Demand {
 
   Offer offer;
   Readiness readiness;
+  Needs needs = new Needs(Map.of());
 
   /** Whether the latest offer was refused, so that no more slots are granted. */
   boolean isRefused;

@@ -65,6 +65,11 @@ sealed interface LiveAttempt {
       return new Running(award, startedAt, items, isConnected, heartbeatAt, progressAt, latest);
     }
 
+    Running withLease(Duration lease) {
+      return new Running(
+          award.withLease(lease), startedAt, items, isConnected, heartbeatAt, progressAt, progress);
+    }
+
     Running disconnected() {
       return new Running(award, startedAt, items, false, heartbeatAt, progressAt, progress);
     }

@@ -154,6 +154,10 @@ final class UnacknowledgedResults {
         .forEach(this::acknowledged);
   }
 
+  boolean has(Assignment assignment) {
+    return results.containsKey(assignment);
+  }
+
   boolean isEmpty() {
     return results.isEmpty();
   }

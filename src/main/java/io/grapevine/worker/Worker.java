@@ -8,8 +8,10 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.JobId;
+import io.grapevine.job.Kind;
 import io.grapevine.job.Load;
 import io.grapevine.job.Progress;
+import io.grapevine.job.Readiness;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
@@ -26,6 +28,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The worker of a peer: gives slots to requesters, accepts awards, starts handlers, and keeps
@@ -34,7 +37,8 @@ import java.util.stream.Stream;
  * <p>Two guarantees hold whatever requesters and the network do. Held slots and attempts never use
  * more slots than there are; if assertions are enabled, this is verified after each event. And an
  * attempt runs at most once, because it begins only on a bid that this worker has made since its
- * start, and which it forgets together with the attempts on it.
+ * start, and which it forgets together with the attempts on it. An attempt of a long-running work
+ * type is stored, and resumed after a restart.
  *
  * <p>No message of a requester makes the worker throw: an invalid one is declined or ignored.
  */
@@ -119,11 +123,18 @@ public final class Worker {
   }
 
   /**
-   * Whether the worker accepts no new work and has none left: no attempt is live, and no requester
-   * is about to acknowledge a result.
+   * Whether the worker accepts no new work and has none to wait for: only long-running attempts are
+   * live, and no requester is about to acknowledge a result.
    */
   public boolean isDrained() {
-    return context.isDraining && live.isEmpty() && !results.isAnyAwaited();
+    return context.isDraining
+        && live.values().stream().allMatch(this::isStored)
+        && !results.isAnyAwaited();
+  }
+
+  private boolean isStored(LiveAttempt attempt) {
+    return attempt instanceof Running
+        && context.config.longRunning().contains(attempt.award().type());
   }
 
   private void dispatch(WorkerEvent event) {
@@ -145,6 +156,7 @@ public final class Worker {
       case WorkerEvent.RunTimesFound(WorkType type, List<Duration> took) ->
           bidder.remember(type, took);
       case WorkerEvent.ResultsFound(List<StoredResult> found) -> results.found(found);
+      case WorkerEvent.AttemptFound it -> resume(it.attempt(), it.readiness());
       case WorkerEvent.ResultStored it -> results.stored(it.assignment());
       case WorkerEvent.ResultNotStored it -> results.notStored(it.assignment());
       case WorkerEvent.ResultLoaded it -> results.loaded(it.assignment(), it.result());
@@ -165,7 +177,7 @@ public final class Worker {
 
   private void awardReceived(WorkerEvent.AwardReceived event) {
     Assignment assignment = event.assignment();
-    if (answerAgain(assignment)) {
+    if (answerAgain(assignment, event.lease())) {
       return;
     }
     if (context.isDraining) {
@@ -213,7 +225,7 @@ public final class Worker {
   }
 
   /** Answers an award that is repeated; false if it is new. */
-  private boolean answerAgain(Assignment assignment) {
+  private boolean answerAgain(Assignment assignment, Duration lease) {
     if (results.answerAgain(assignment)) {
       return true;
     }
@@ -223,7 +235,7 @@ public final class Worker {
       }
       case AwaitingPayload waiting -> accept(assignment, waiting.award());
       case Running running -> {
-        live.put(assignment, running.heardAt(context.now()));
+        live.put(assignment, running.withLease(lease).heardAt(context.now()));
         context.emit(new WorkerEffect.ConfirmAward(assignment));
       }
     }
@@ -245,13 +257,43 @@ public final class Worker {
     Instant heartbeatAt = now.plus(award.heartbeatInterval());
     Instant progressAt = now.plus(Running.PROGRESS_PAUSE);
     int items = ShareFormat.isShare(payload) ? ShareFormat.count(payload) : 1;
-    live.put(assignment, new Running(award, now, items, true, heartbeatAt, progressAt, null));
+    Running running = new Running(award, now, items, true, heartbeatAt, progressAt, null);
+    live.put(assignment, running);
+    if (isStored(running)) {
+      Kind kind = award.bid().purpose().kind();
+      context.emit(
+          new WorkerEffect.StoreAttempt(
+              new StoredAttempt(assignment, kind, payload, award.endsAt(), award.submitter())));
+    }
     if (items == 1 && ShareFormat.isShare(payload)) {
       stalls.started(assignment, award.bid(), now);
     }
-    Duration limit = Duration.between(now, award.endsAt());
-    context.emit(
-        new WorkerEffect.StartRun(assignment, award.type(), payload, limit, award.submitter()));
+    context.emit(run(assignment, award, payload));
+  }
+
+  private WorkerEffect.StartRun run(Assignment assignment, Award award, Content payload) {
+    Duration limit = Duration.between(context.now(), award.endsAt());
+    return new WorkerEffect.StartRun(assignment, award.type(), payload, limit, award.submitter());
+  }
+
+  /** Continues an attempt from before a restart, until its requester presents the award again. */
+  private void resume(StoredAttempt stored, Readiness readiness) {
+    Assignment assignment = stored.assignment();
+    Reservation bid =
+        new Reservation(
+            assignment.reservation(),
+            new Reservation.Purpose(assignment.requester(), stored.kind()));
+    if (context.config.longRunning().contains(stored.kind().type())
+        && !context.isPast(stored.endsAt())
+        && !results.has(assignment)
+        && bidder.resume(bid, readiness)) {
+      Instant now = context.now();
+      Award award = Award.of(stored, bid);
+      live.put(assignment, new Running(award, now, 1, false, now, now, null));
+      context.emit(new WorkerEffect.ResumeRun(run(assignment, award, stored.payload())));
+    } else {
+      context.emit(new WorkerEffect.DeleteAttempt(assignment));
+    }
   }
 
   // Handler
@@ -333,10 +375,13 @@ public final class Worker {
     }
   }
 
-  /** Gives all attempts back, and stops their handlers. */
+  /** Gives all attempts back that are not stored, and stops their handlers. */
   private void handBackAll() {
     for (Map.Entry<Assignment, LiveAttempt> entry : List.copyOf(live.entrySet())) {
       LiveAttempt attempt = entry.getValue();
+      if (isStored(attempt)) {
+        continue;
+      }
       String state = attempt instanceof Running ? "was not done yet" : "had not begun";
       Failure failure =
           Failure.transientFailure(
@@ -388,8 +433,7 @@ public final class Worker {
   }
 
   private void stop(Assignment assignment, LiveAttempt attempt) {
-    live.remove(assignment);
-    stalls.ended(assignment);
+    remove(assignment);
     bidder.stopped(attempt.award().bid());
     context.bids.end(assignment);
     if (attempt instanceof Running) {
@@ -407,8 +451,16 @@ public final class Worker {
 
   /** Returns how long the slot is held for the next job of the requester. */
   private Duration free(Assignment assignment) {
+    LiveAttempt attempt = remove(assignment);
+    return attempt == null ? Duration.ZERO : bidder.freed(attempt.award().bid());
+  }
+
+  private @Nullable LiveAttempt remove(Assignment assignment) {
     LiveAttempt attempt = live.remove(assignment);
     stalls.ended(assignment);
-    return attempt == null ? Duration.ZERO : bidder.freed(attempt.award().bid());
+    if (attempt != null && isStored(attempt)) {
+      context.emit(new WorkerEffect.DeleteAttempt(assignment));
+    }
+    return attempt;
   }
 }

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param processors how many jobs that compute can run at once
  * @param concurrency number of attempts at once for each work type, 0 to find it; the worker does
  *     no other types
+ * @param longRunning the types whose attempts survive a restart
  * @param reservation how long a slot is held for a requester that does not use it
  * @param payloadSizeMax largest payload, in bytes
  * @param resultRetention how long a result is kept that is not acknowledged
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public record WorkerConfig(
     int processors,
     SortedMap<WorkType, Integer> concurrency,
+    Set<WorkType> longRunning,
     Duration reservation,
     long payloadSizeMax,
     Duration resultRetention,
@@ -37,6 +39,7 @@ public record WorkerConfig(
   /** Copies the collections. */
   public WorkerConfig {
     concurrency = new TreeMap<>(concurrency);
+    longRunning = Set.copyOf(longRunning);
     allowedRequesters = Set.copyOf(allowedRequesters);
   }
 

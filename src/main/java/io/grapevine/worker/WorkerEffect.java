@@ -46,6 +46,9 @@ public sealed interface WorkerEffect {
       @Nullable Client submitter)
       implements WorkerEffect {}
 
+  /** Start the handler again for an attempt from before a restart. */
+  record ResumeRun(StartRun run) implements WorkerEffect {}
+
   /** Interrupt the handler; its result is ignored. */
   record StopRun(Assignment assignment) implements WorkerEffect {}
 
@@ -83,6 +86,12 @@ public sealed interface WorkerEffect {
    * WorkerEvent.ResultUnreadable}.
    */
   record LoadResult(Assignment assignment) implements StorageEffect {}
+
+  /** Write an attempt, so that it is found after a restart. */
+  record StoreAttempt(StoredAttempt attempt) implements StorageEffect {}
+
+  /** Delete an attempt that was written. */
+  record DeleteAttempt(Assignment assignment) implements StorageEffect {}
 
   /** Delete a result. */
   record DeleteResult(Assignment assignment) implements StorageEffect {}

@@ -92,6 +92,14 @@ public sealed interface WorkerEvent {
     }
   }
 
+  /**
+   * An attempt was running when the worker's process ended. This event comes before the first
+   * award.
+   *
+   * @param readiness of the handler for such jobs
+   */
+  record AttemptFound(StoredAttempt attempt, Readiness readiness) implements WorkerEvent {}
+
   /** A result was written to disk. */
   record ResultStored(Assignment assignment) implements WorkerEvent {}
 
@@ -107,7 +115,7 @@ public sealed interface WorkerEvent {
   /** The worker accepts no new work from now on. */
   record DrainRequested() implements WorkerEvent {}
 
-  /** The worker stops: it gives all attempts back to their requesters at once. */
+  /** The worker stops: it gives all attempts back at once, except for long-running ones. */
   record StopRequested() implements WorkerEvent {}
 
   /** The instant of {@code nextDeadline} has come. An event that comes too early is harmless. */

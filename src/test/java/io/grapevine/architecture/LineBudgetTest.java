@@ -49,6 +49,11 @@ class LineBudgetTest {
       worker            50  items that hang leave room for the others
       job              100  files are named by their content
       files           2000  folders as trees: scanned, synced and merged without leaving them
+      worker           300  processors, memory and GPUs are counted, and long attempts survive a restart
+      scheduler        100  patience with the workers of long jobs, and after sleep
+      storage          100  long attempts survive a restart
+      coordination      50  long attempts survive a restart
+      work             100  long attempts survive a restart
       """;
 
   @ParameterizedTest

@@ -179,7 +179,13 @@ class PackageArrowsArchTest {
           .resideInAPackage(WORK)
           .should()
           .onlyDependOnClassesThat()
-          .resideInAnyPackage(WORK, named("job"), "java..", "tools.jackson..", "org.jspecify..");
+          .resideInAnyPackage(
+              WORK,
+              named("job"),
+              named("libp2p.peer"),
+              "java..",
+              "tools.jackson..",
+              "org.jspecify..");
 
   @ArchTest
   static final ArchRule runnerIsAnAdapterOnHandlers =
@@ -189,6 +195,7 @@ class PackageArrowsArchTest {
           "coordination",
           "worker",
           "job",
+          "libp2p.peer",
           "com.networknt",
           "tools.jackson",
           "org.slf4j");

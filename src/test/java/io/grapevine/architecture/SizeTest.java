@@ -34,6 +34,8 @@ class SizeTest {
       Map.of(
           "Scheduler.java",
           "all events of a requester, and nothing but their order",
+          "Bidder.java",
+          "one decision: which requester gets which slot",
           "JobAttempts.java",
           "one state machine: the attempts of a job, from award to outcome");
 

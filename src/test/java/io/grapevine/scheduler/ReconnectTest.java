@@ -59,6 +59,22 @@ class ReconnectTest {
   }
 
   @Test
+  void requesterThatWasAsleepAsksForTheResultFirst() {
+    JobFixture fixture = JobFixture.of(3, Delivery.AT_MOST_ONCE).award(1).confirmed(1);
+
+    assertThat(fixture.after(Duration.ofHours(8)).lines()).containsExactly("dial #1 worker 1");
+    assertThat(fixture.confirmed(1).result(1, 1).outcome().failure()).isNull();
+  }
+
+  @Test
+  void requesterThatWakesUpToABrokenConnectionAsksToo() {
+    JobFixture fixture = JobFixture.running();
+    fixture.now = fixture.now.plus(Duration.ofHours(8));
+
+    assertThat(fixture.connectionLost(1).lines()).containsExactly("dial #1 worker 1");
+  }
+
+  @Test
   void atMostOnceJobWaitsForItsWorkerDuringTheLease() {
     JobFixture fixture = JobFixture.of(3, Delivery.AT_MOST_ONCE).award(1).confirmed(1);
     fixture.connectionLost(1);

@@ -251,6 +251,7 @@ class SchedulerTest {
                 usual.policy(),
                 usual.dialTimeout(),
                 usual.lease(),
+                usual.longRunning(),
                 usual.reconnect(),
                 new JobQueueLimits(2, 10_000, 100, 10_000),
                 usual.clients(),

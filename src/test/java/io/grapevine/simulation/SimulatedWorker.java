@@ -19,6 +19,7 @@ import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.StoredAttempt;
 import io.grapevine.worker.StoredResult;
 import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
@@ -37,6 +38,7 @@ final class SimulatedWorker {
   private final Map<Assignment, WorkStream> streams = new LinkedHashMap<>();
   private final Map<Assignment, Copy> disk = new LinkedHashMap<>();
   private final Map<Assignment, Copy> writing = new LinkedHashMap<>();
+  private final Map<Assignment, StoredAttempt> attempts = new LinkedHashMap<>();
   private long recovered;
 
   /**
@@ -79,7 +81,12 @@ final class SimulatedWorker {
     writing.clear();
     if (!keepsDisk) {
       disk.clear();
+      attempts.clear();
     }
+  }
+
+  List<StoredAttempt> attempts() {
+    return List.copyOf(attempts.values());
   }
 
   /** What is found on disk by the next life. */
@@ -108,6 +115,9 @@ final class SimulatedWorker {
               new AttemptEvent.AwardDeclined(
                   decline.assignment().attempt(), decline.reason(), decline.detail()));
       case WorkerEffect.StartRun start -> run(start);
+      case WorkerEffect.ResumeRun(WorkerEffect.StartRun start) -> run(start);
+      case WorkerEffect.StoreAttempt(StoredAttempt one) -> attempts.put(one.assignment(), one);
+      case WorkerEffect.DeleteAttempt(Assignment assignment) -> attempts.remove(assignment);
       case WorkerEffect.StopRun stop -> stopped(stop.assignment());
       case WorkerEffect.SendHeartbeat heartbeat -> {
         if (behaviour != Behaviour.SILENT) {

@@ -50,7 +50,7 @@ import java.util.random.RandomGenerator;
  * deadline, no slot may be lost, and new jobs must succeed.
  */
 final class Simulation {
-  private static final WorkType RARE = new WorkType("rare");
+  private static final WorkType RARE = Settings.LONG_RUNNING;
   private static final Duration STORM = Duration.ofSeconds(15);
   private static final Duration LONGEST_JOB = Duration.ofSeconds(20);
   private static final Duration PROBE_TIME = Duration.ofMinutes(2);
@@ -152,6 +152,7 @@ final class Simulation {
               usual.policy(),
               usual.dialTimeout(),
               PROBE_TIME,
+              Set.of(),
               usual.reconnect(),
               usual.queue(),
               usual.clients(),
@@ -250,6 +251,7 @@ final class Simulation {
         SelectionPolicy.SOONEST,
         world.between(100, 2_000),
         world.between(300, 3_000),
+        Set.of(RARE),
         random.nextBoolean() ? ReconnectPolicy.defaults() : anyReattachment(),
         small
             ? new JobQueueLimits(1 + random.nextInt(3), 1_000, random.nextInt(3), 500)

@@ -10,9 +10,13 @@ import io.grapevine.scheduler.ReconnectPolicy;
 import io.grapevine.scheduler.SchedulerConfig;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 
 /** Settings that fit most tests. */
 public final class Settings {
+  /** The work type that is long-running with these settings. */
+  public static final WorkType LONG_RUNNING = new WorkType("train");
+
   private Settings() {}
 
   /** A scheduler with a durable journal. */
@@ -22,6 +26,7 @@ public final class Settings {
         SelectionPolicy.SOONEST,
         Duration.ofSeconds(3),
         Duration.ofSeconds(5),
+        Set.of(LONG_RUNNING),
         ReconnectPolicy.defaults(),
         queue(),
         clients(),

@@ -78,6 +78,7 @@ public final class WorkerSettings {
     return new WorkerConfig(
         processors,
         new TreeMap<>(concurrency),
+        Set.of(Settings.LONG_RUNNING),
         reservation,
         payloadSizeMax,
         resultRetention,

@@ -338,6 +338,9 @@ final class WorkerFixture {
       case WorkerEffect.DeclineAward decline ->
           "decline " + name(decline.assignment()) + " " + decline.reason();
       case WorkerEffect.StartRun start -> "start " + name(start.assignment());
+      case WorkerEffect.ResumeRun resume -> "resume " + name(resume.run().assignment());
+      case WorkerEffect.StoreAttempt store -> "store attempt " + name(store.attempt().assignment());
+      case WorkerEffect.DeleteAttempt delete -> "delete attempt " + name(delete.assignment());
       case WorkerEffect.StopRun stop -> "stop " + name(stop.assignment());
       case WorkerEffect.SendHeartbeat heartbeat ->
           "heartbeat " + name(heartbeat.assignment()) + percent(heartbeat);

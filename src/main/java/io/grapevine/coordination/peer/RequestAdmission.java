@@ -1,5 +1,6 @@
 package io.grapevine.coordination.peer;
 
+import static io.grapevine.limits.Comparables.min;
 import static java.util.Objects.requireNonNullElse;
 
 import io.grapevine.coordination.CoordinationConfig;
@@ -9,6 +10,7 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bytes;
+import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
@@ -34,6 +36,9 @@ final class RequestAdmission {
 
   /** The default time for one attempt of an item, so that one that hangs does not last for days. */
   private static final Duration ITEM_TIMEOUT = Duration.ofMinutes(10);
+
+  /** The default time of a batch. */
+  private static final Duration BATCH_TIMEOUT = Duration.ofDays(7);
 
   /** Most items with an error in one answer. */
   private static final int FAULTS_MAX = 20;
@@ -84,14 +89,15 @@ final class RequestAdmission {
     List<Requirement> hard = new ArrayList<>(asked.requirements().hard());
     // All items of a valid batch require the same.
     hard.addAll(implied(request, isBatch ? json(ShareFormat.items(payload).getFirst()) : payload));
-    // A batch has the longest timeout, because its duration is unknown.
-    Duration timeout = isBatch ? config.maxTimeout() : config.defaultTimeout();
+    boolean isLongRunning = catalog.longRunning().contains(request.type());
+    Duration usual = isBatch ? min(BATCH_TIMEOUT, config.maxTimeout()) : config.defaultTimeout();
+    Duration timeout = isLongRunning ? config.maxTimeout() : usual;
     JobOptions options =
         asked.toBuilder()
             .timeout(requireNonNullElse(asked.timeout(), timeout))
             .maxAttempts(requireNonNullElse(asked.maxAttempts(), config.defaultAttempts()))
             .attemptTimeout(
-                isBatch
+                isBatch && !isLongRunning
                     ? requireNonNullElse(asked.attemptTimeout(), ITEM_TIMEOUT)
                     : asked.attemptTimeout())
             .requirements(new Requirements(hard, asked.requirements().soft()))
@@ -136,14 +142,16 @@ final class RequestAdmission {
 
   /**
    * The hard requirements that follow from a payload, as far as there is room for them. The client
-   * can require another value of an attribute itself.
+   * can require another value of an attribute itself, but not use less of one.
    */
   private List<Requirement> implied(JobRequest request, Content payload) {
     Requirements own = request.options().requirements();
     return catalog.requirements(request.type(), payload).hard().stream()
         .filter(
             implied ->
-                own.hard().stream().noneMatch(one -> one.attribute().equals(implied.attribute())))
+                implied.comparison() == Comparison.USES
+                    || own.hard().stream()
+                        .noneMatch(one -> one.attribute().equals(implied.attribute())))
         .limit(Requirements.COUNT_MAX - own.hard().size() - own.soft().size())
         .toList();
   }

@@ -106,6 +106,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
             bounds.policy(),
             bounds.dialTimeout(),
             bounds.lease(),
+            components.catalog().longRunning(),
             ReconnectPolicy.defaults(),
             bounds.queue(),
             bounds.clients(),

@@ -14,10 +14,12 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.Kind;
 import io.grapevine.job.Load;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
+import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
@@ -25,6 +27,7 @@ import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.StoredAttempt;
 import io.grapevine.worker.StoredResult;
 import io.grapevine.worker.Worker;
 import io.grapevine.worker.WorkerConfig;
@@ -95,17 +98,30 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   }
 
   /**
-   * Reads the list of results that an earlier process left on disk. Waits for it, because the
-   * worker would deny these results until then.
+   * Reads the results and attempts that an earlier process left on disk. Waits for them, because
+   * the worker would deny them until then.
    */
   void recoverResults() {
     try {
-      readStoredResults().get(RECALL_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
+      readStoredResults()
+          .thenCompose(_ -> results.recallAttempts())
+          .get(RECALL_LIMIT.toNanos(), TimeUnit.NANOSECONDS)
+          .forEach(this::resume);
     } catch (ExecutionException | TimeoutException fault) {
       LOG.warn("peer {} cannot read the results on its disk", self, fault);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private void resume(StoredAttempt attempt) {
+    Readiness readiness = readiness(attempt.kind(), attempt.assignment().requester());
+    post(new WorkerEvent.AttemptFound(attempt, readiness));
+  }
+
+  private Readiness readiness(Kind kind, PeerId requester) {
+    return runner.readiness(
+        kind.type(), new Requirements(kind.requirements(), List.of()), requester);
   }
 
   /** Reads the run times of earlier jobs, so that bids have an expected time from the start. */
@@ -147,10 +163,9 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   /** An offer arrived for a work type of this peer. */
   void hear(Offer offer) {
     LoadProbe.Sample sample = probe.sample();
-    Requirements wanted = new Requirements(offer.requirements(), List.of());
-    handle(
-        new WorkerEvent.OfferReceived(
-            offer, sample.cpu(), sample.memory(), runner.readiness(offer.type(), wanted)));
+    Readiness readiness =
+        readiness(new Kind(offer.type(), offer.requirements()), offer.requester());
+    handle(new WorkerEvent.OfferReceived(offer, sample.cpu(), sample.memory(), readiness));
   }
 
   /** The outcome of a job arrived from its requester. */
@@ -241,7 +256,8 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     for (WorkerEffect effect : effects) {
       switch (effect) {
         case WorkerEffect.ToRequester message -> network.send(message);
-        case WorkerEffect.StartRun start -> start(start);
+        case WorkerEffect.StartRun start -> start(start, false);
+        case WorkerEffect.ResumeRun(WorkerEffect.StartRun run) -> start(run, true);
         case WorkerEffect.StopRun stop -> stop(stop.assignment());
         case WorkerEffect.StorageEffect task -> carryOut(task);
         case WorkerEffect.Report(var report) ->
@@ -268,6 +284,12 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
                 .whenComplete((result, fault) -> post(loaded(assignment, result, fault)));
       }
       case WorkerEffect.DeleteResult(Assignment assignment) -> results.forget(assignment);
+      case WorkerEffect.StoreAttempt(StoredAttempt attempt) -> {
+        if (!network.isLive(attempt.assignment())) {
+          results.storeAttempt(attempt);
+        }
+      }
+      case WorkerEffect.DeleteAttempt(Assignment assignment) -> results.forgetAttempt(assignment);
     }
   }
 
@@ -293,7 +315,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     loop.post(EventPriority.COMMANDS, () -> handle(event));
   }
 
-  private void start(WorkerEffect.StartRun start) {
+  private void start(WorkerEffect.StartRun start, boolean isResumed) {
     runs.add(start.assignment());
     Client submitter = start.submitter();
     LOG.info(
@@ -303,7 +325,11 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
         submitter == null ? "" : submitter.name() + "@",
         names.label(start.assignment().requester()));
     try {
-      runner.start(start, this);
+      if (isResumed) {
+        runner.resume(start, this);
+      } else {
+        runner.start(start, this);
+      }
     } catch (RuntimeException refused) {
       LOG.error("attempt {} could not be started", start.assignment(), refused);
       failed(start.assignment(), internalFailure());
@@ -322,6 +348,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     List<Assignment> orphans = List.copyOf(runs);
     for (Assignment orphan : orphans) {
       stop(orphan);
+      results.forgetAttempt(orphan);
       network.send(new WorkerEffect.SendFailure(orphan, internalFailure(), true, Duration.ZERO));
     }
     if (draining) {

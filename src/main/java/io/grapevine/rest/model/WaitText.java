@@ -103,7 +103,7 @@ public final class WaitText {
           case DIFFERS -> " other than ";
           case ONE_OF -> " among ";
           case CONTAINS -> " with ";
-          case AT_LEAST -> " of at least ";
+          case AT_LEAST, USES -> " of at least ";
           case AT_MOST -> " of at most ";
         };
     return wanted.attribute() + comparison + wanted.value();

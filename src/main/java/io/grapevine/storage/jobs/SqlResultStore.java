@@ -2,14 +2,20 @@ package io.grapevine.storage.jobs;
 
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Client;
+import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
+import io.grapevine.job.Kind;
+import io.grapevine.job.Requirement;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.Usage;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.StoredAttempt;
 import io.grapevine.worker.StoredResult;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -18,10 +24,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/** The unacknowledged results of one worker in SQL. */
+/** The unacknowledged results and long-running attempts of one worker in SQL. */
 public final class SqlResultStore implements ResultStore {
   private static final String BY_KEY =
       " WHERE worker = ? AND requester = ? AND job = ? AND attempt = ? AND reservation = ?";
@@ -46,10 +55,7 @@ public final class SqlResultStore implements ResultStore {
   private static StoredResult about(ResultSet row) throws SQLException {
     long size = row.getLong("size");
     return new StoredResult(
-        new Assignment(
-            Columns.peer(row.getString("requester")),
-            new AttemptId(Columns.job(row.getBytes("job")), row.getInt("attempt")),
-            new ReservationId(row.getLong("reservation"))),
+        assignment(row),
         Digest.ofDigest(row.getBytes("digest")),
         size,
         new Usage(Duration.ofNanos(row.getLong("run_time")), row.getLong("payload_size"), size),
@@ -92,6 +98,64 @@ public final class SqlResultStore implements ResultStore {
   public void forget(Assignment assignment) {
     Object[] key = key(assignment).toArray();
     var _ = database.writer().submit(rows -> rows.add("DELETE FROM worker_results" + BY_KEY, key));
+  }
+
+  @Override
+  public CompletableFuture<List<StoredAttempt>> recallAttempts() {
+    String sql = "SELECT * FROM worker_attempts WHERE worker = ?";
+    return read(
+        () -> database.reads().sql(sql).param(worker).query((row, _) -> attempt(row)).list());
+  }
+
+  private static StoredAttempt attempt(ResultSet row) throws SQLException {
+    List<Requirement> requirements =
+        row.getString("requirements")
+            .lines()
+            .map(line -> line.split("\t", 3))
+            .map(cells -> new Requirement(cells[0], Comparison.valueOf(cells[1]), cells[2]))
+            .toList();
+    String client = row.getString("client");
+    String peer = row.getString("client_peer");
+    return new StoredAttempt(
+        assignment(row),
+        new Kind(new WorkType(row.getString("type")), requirements),
+        Content.of(row.getString("media_type"), row.getBytes("content")),
+        Instant.ofEpochSecond(0, row.getLong("ends_at")),
+        client == null ? null : new Client(client, peer == null ? null : Columns.peer(peer)));
+  }
+
+  @Override
+  public void storeAttempt(StoredAttempt attempt) {
+    String sql =
+        "INSERT INTO worker_attempts (worker, requester, job, attempt, reservation, type,"
+            + " requirements, ends_at, client, client_peer, media_type, content)"
+            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING";
+    Client client = attempt.submitter();
+    List<@Nullable Object> row = new ArrayList<>(key(attempt.assignment()));
+    row.add(attempt.kind().type().toString());
+    row.add(
+        attempt.kind().requirements().stream()
+            .map(one -> one.attribute() + "\t" + one.comparison() + "\t" + one.value())
+            .collect(Collectors.joining("\n")));
+    row.add(Columns.nanos(attempt.endsAt()));
+    row.add(client == null ? null : client.name());
+    row.add(client == null ? null : Objects.toString(client.peer(), null));
+    row.add(attempt.payload().mediaType());
+    row.add(attempt.payload().bytes().array());
+    var _ = database.writer().submit(batch -> batch.add(sql, row.toArray()));
+  }
+
+  @Override
+  public void forgetAttempt(Assignment assignment) {
+    Object[] key = key(assignment).toArray();
+    var _ = database.writer().submit(rows -> rows.add("DELETE FROM worker_attempts" + BY_KEY, key));
+  }
+
+  private static Assignment assignment(ResultSet row) throws SQLException {
+    return new Assignment(
+        Columns.peer(row.getString("requester")),
+        new AttemptId(Columns.job(row.getBytes("job")), row.getInt("attempt")),
+        new ReservationId(row.getLong("reservation")));
   }
 
   private List<Object> key(Assignment assignment) {

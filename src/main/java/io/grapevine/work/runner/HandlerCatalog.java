@@ -15,10 +15,12 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
 
 /**
  * All handlers of this peer by work type, with compiled schemas. An invalid handler stops the peer
@@ -32,6 +34,7 @@ public final class HandlerCatalog implements WorkCatalog {
   private static final Executor CHECKS = HandlerThreads.perProcessor("grapevine-check");
 
   private final SortedMap<WorkType, Entry> entries = new TreeMap<>();
+  private final Set<WorkType> longRunning;
 
   /**
    * @throws IllegalArgumentException with a sentence that names the work type, if two handlers
@@ -51,6 +54,16 @@ public final class HandlerCatalog implements WorkCatalog {
                     handler.getClass().getName()));
       }
     }
+    longRunning =
+        handlers.stream()
+            .filter(WorkHandler::isLongRunning)
+            .map(WorkHandler::type)
+            .collect(Collectors.toUnmodifiableSet());
+  }
+
+  @Override
+  public Set<WorkType> longRunning() {
+    return longRunning;
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Progress;
 import io.grapevine.job.TraceParent;
+import io.grapevine.job.WorkType;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.IOException;
@@ -32,6 +33,8 @@ final class HandlerRun {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerRun.class);
 
   private final Assignment assignment;
+  private final WorkType type;
+  private final boolean isResumed;
   private final Content payload;
   private final @Nullable Client submitter;
   private final RunListener listener;
@@ -52,8 +55,14 @@ final class HandlerRun {
   private long progressNotBefore = startedNanos;
 
   HandlerRun(
-      StartRun start, RunListener listener, ScheduledExecutorService timer, RunnerConfig config) {
+      StartRun start,
+      boolean isResumed,
+      RunListener listener,
+      ScheduledExecutorService timer,
+      RunnerConfig config) {
     this.assignment = start.assignment();
+    this.type = start.type();
+    this.isResumed = isResumed;
     this.payload = start.payload();
     this.submitter = start.submitter();
     this.limitNanos = TimeUnit.NANOSECONDS.convert(start.limit());
@@ -64,6 +73,18 @@ final class HandlerRun {
 
   Assignment assignment() {
     return assignment;
+  }
+
+  WorkType type() {
+    return type;
+  }
+
+  boolean isResumed() {
+    return isResumed;
+  }
+
+  synchronized boolean isSuspended() {
+    return stopReason instanceof RunResult.Suspended;
   }
 
   Content payload() {
@@ -171,6 +192,7 @@ final class HandlerRun {
         case RunResult.Completed(var result, var usage) ->
             listener.completed(assignment, result, usage);
         case RunResult.Failed(var failure) -> listener.failed(assignment, failure);
+        case RunResult.Suspended() -> {}
       }
     } catch (RuntimeException e) {
       LOG.error("The listener failed at the end of {}", assignment, e);

@@ -13,6 +13,7 @@ import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
 import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.worker.Assignment;
@@ -93,10 +94,10 @@ public final class HandlerRunner implements JobRunner {
   }
 
   @Override
-  public Readiness readiness(WorkType type, Requirements wanted) {
+  public Readiness readiness(WorkType type, Requirements wanted, PeerId requester) {
     return offDuty()
         .map(why -> new Readiness(why, false, null, Attributes.NONE, 0))
-        .or(() -> catalog.handler(type).map(handler -> handler.readiness(wanted)))
+        .or(() -> catalog.handler(type).map(handler -> handler.readiness(wanted, requester)))
         .orElse(Readiness.READY);
   }
 
@@ -128,9 +129,18 @@ public final class HandlerRunner implements JobRunner {
 
   @Override
   public void start(StartRun start, RunListener listener) {
+    start(start, listener, false);
+  }
+
+  @Override
+  public void resume(StartRun start, RunListener listener) {
+    start(start, listener, true);
+  }
+
+  private void start(StartRun start, RunListener listener, boolean isResumed) {
     Assignment assignment = start.assignment();
     Duration limit = start.limit();
-    HandlerRun run = new HandlerRun(start, listener, timer, config);
+    HandlerRun run = new HandlerRun(start, isResumed, listener, timer, config);
     if (runs.putIfAbsent(assignment, run) != null) {
       throw new IllegalStateException(assignment + " runs already");
     }
@@ -288,7 +298,11 @@ public final class HandlerRunner implements JobRunner {
   public void close() {
     closed = true;
     List<HandlerRun> left = List.copyOf(runs.values());
-    left.forEach(run -> run.stop(new RunResult.Failed(SHUTTING_DOWN)));
+    Set<WorkType> longRunning = catalog.longRunning();
+    for (HandlerRun run : left) {
+      boolean isSuspended = longRunning.contains(run.type()) && !run.isLive();
+      run.stop(isSuspended ? new RunResult.Suspended() : new RunResult.Failed(SHUTTING_DOWN));
+    }
     long until = System.nanoTime() + config.stopGrace().toNanos();
     try {
       for (HandlerRun run : left) {

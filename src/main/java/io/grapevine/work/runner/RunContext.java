@@ -75,6 +75,16 @@ final class RunContext implements JobContext {
     return run.isCancelled();
   }
 
+  @Override
+  public boolean isSuspended() {
+    return run.isSuspended();
+  }
+
+  @Override
+  public boolean isResumed() {
+    return run.isResumed();
+  }
+
   /** An item reports none: its share counts items. */
   @Override
   public void progress(int percent, String message) {

@@ -11,4 +11,7 @@ sealed interface RunResult {
 
   /** The handler failed or was stopped. */
   record Failed(Failure failure) implements RunResult {}
+
+  /** The peer stops, and resumes the run after its next start. */
+  record Suspended() implements RunResult {}
 }

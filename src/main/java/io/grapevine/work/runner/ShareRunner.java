@@ -120,6 +120,7 @@ final class ShareRunner {
     Duration pause = context.pause();
     return switch (ending) {
       case RunResult.Completed done -> result(item, done.result());
+      case RunResult.Suspended _ -> ItemResult.deferred(item.number(), Duration.ZERO);
       case RunResult.Failed _ when pause != null -> ItemResult.deferred(item.number(), pause);
       case RunResult.Failed(Failure failure) -> ItemResult.failed(item.number(), failure);
     };

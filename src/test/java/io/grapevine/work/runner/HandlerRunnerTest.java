@@ -551,7 +551,7 @@ class HandlerRunnerTest {
             JobTracing.NONE);
     made.set(runner);
 
-    Readiness readiness = runner.readiness(TestHandler.TYPE, Requirements.NONE);
+    Readiness readiness = runner.readiness(TestHandler.TYPE, Requirements.NONE, FIRST.requester());
 
     assertThat(readiness.obstacle()).isEqualTo(runner.offDuty().orElseThrow());
     assertThat(readiness.isFault()).isFalse();
