@@ -3,6 +3,7 @@ package io.grapevine.config;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.files.FileExchange;
 import io.grapevine.job.SharedPace;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.discovery.Discovery;
@@ -22,6 +23,7 @@ import java.util.List;
  * @param coordination answers clients
  * @param http connects to the HTTP API of other peers
  * @param pace that all workers keep together
+ * @param files moves trees of files between peers
  * @param journal the peer's jobs
  * @param ledger the outcomes of all peers
  * @param ledgerSync reads missed outcomes from other peers
@@ -33,6 +35,7 @@ public record Peer(
     PeerCoordination coordination,
     PeerHttp http,
     SharedPace pace,
+    FileExchange files,
     JobJournal journal,
     OutcomeLedger ledger,
     LedgerSync ledgerSync)

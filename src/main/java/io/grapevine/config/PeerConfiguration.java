@@ -11,6 +11,7 @@ import io.grapevine.doctor.MachineCheck;
 import io.grapevine.doctor.NetworkCheck;
 import io.grapevine.doctor.PeerDoctor;
 import io.grapevine.files.BlockStore;
+import io.grapevine.files.FileExchange;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -63,15 +64,21 @@ class PeerConfiguration {
       PeerFactory factory,
       KeyPair identity,
       Store store,
+      BlockStore blocks,
       PeerNames names,
       PeerObservers observers) {
-    return factory.start(identity, store, names, observers);
+    return factory.start(identity, store, blocks, names, observers);
   }
 
   /** Closed with its peer, hence not by itself. */
   @Bean(destroyMethod = "")
   CoordinationService coordinationService(Peer peer) {
     return peer.coordination();
+  }
+
+  @Bean
+  FileExchange fileExchange(Peer peer) {
+    return peer.files();
   }
 
   @Bean
@@ -134,7 +141,8 @@ class PeerConfiguration {
       KeyPair key = KeyFile.loadOrCreate(identity.keyFile().resolveSibling(name + ".key"));
       Store own = store.inMemory();
       databases.add(own.database());
-      workers.add(factory.startLocalWorker(peer, key, own, name));
+      BlockStore blocks = new BlockStore(identity.keyFile().resolveSibling(name + "-blocks"));
+      workers.add(factory.startLocalWorker(peer, key, own, blocks, name));
     }
     return new LocalNetwork(List.copyOf(workers), List.copyOf(databases));
   }

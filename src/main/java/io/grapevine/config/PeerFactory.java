@@ -7,6 +7,8 @@ import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.peer.PeerComponents;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.files.BlockStore;
+import io.grapevine.files.FileExchange;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.libp2p.discovery.DiscoveryConfig;
@@ -23,6 +25,7 @@ import io.grapevine.network.Libp2pJobNetwork;
 import io.grapevine.network.NetworkConfig;
 import io.grapevine.network.PeerNetwork;
 import io.grapevine.network.Topics;
+import io.grapevine.network.blocks.BlockExchange;
 import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.work.runner.Availability;
@@ -92,7 +95,8 @@ final class PeerFactory {
    *
    * @throws StartupException if a setting is wrong, or if the peer cannot listen
    */
-  Peer start(KeyPair identity, Store store, PeerNames names, PeerObservers observers) {
+  Peer start(
+      KeyPair identity, Store store, BlockStore blocks, PeerNames names, PeerObservers observers) {
     Set<Multiaddr> bootstrap = new LinkedHashSet<>(network.bootstrap());
     bootstrap.addAll(membership.addresses());
     Location location =
@@ -101,11 +105,11 @@ final class PeerFactory {
             network.announce(),
             discovery(
                 bootstrap.stream().limit(DiscoveryConfig.BOOTSTRAP_MAX).toList(), network.mdns()));
-    return start(identity, store, names, location, peer.roles(), observers);
+    return start(identity, store, blocks, names, location, peer.roles(), observers);
   }
 
   /** Starts a worker that listens on loopback and joins the first peer of this process. */
-  Peer startLocalWorker(Peer first, KeyPair identity, Store store, String name) {
+  Peer startLocalWorker(Peer first, KeyPair identity, Store store, BlockStore blocks, String name) {
     List<Multiaddr> bootstrap =
         first.addresses().stream()
             .map(address -> address.withPeer(first.peerId().toMultihash()))
@@ -113,6 +117,7 @@ final class PeerFactory {
     return start(
         identity,
         store,
+        blocks,
         store.names(identity.peerId(), name),
         new Location(
             List.of(Multiaddr.ofTcp(InetAddress.getLoopbackAddress(), 0)),
@@ -126,6 +131,7 @@ final class PeerFactory {
   private Peer start(
       KeyPair identity,
       Store store,
+      BlockStore blocks,
       PeerNames names,
       Location location,
       Set<Role> roles,
@@ -145,6 +151,7 @@ final class PeerFactory {
       catalog.concurrency().keySet().forEach(type -> discovery.want(Topics.offers(type)));
     }
     PeerNetwork peers = new PeerNetwork(host, pubSub, Optional.of(discovery));
+    FileExchange files = new BlockExchange(host, blocks, observers.network());
     Libp2pJobNetwork exchange =
         new Libp2pJobNetwork(peers, exchange(), observers.network(), observers.tracing());
     PeerCoordination coordination =
@@ -175,6 +182,7 @@ final class PeerFactory {
         coordination,
         exchange.http(!network.open()),
         exchange.pace(coordination::workers),
+        files,
         journal,
         ledger,
         ledgerSync);

@@ -117,6 +117,15 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     return block;
   }
 
+  /** Checks a block that a reader found damaged. */
+  public void removeIfDamaged(Digest digest) throws IOException {
+    try {
+      var _ = read(digest);
+    } catch (NoSuchFileException removed) {
+      // Reading removes it.
+    }
+  }
+
   /**
    * Reads a block without a check, for a reader that checks it.
    *

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Port: moves blobs and trees between the block stores of peers. Safe for use by many threads.
+ * Port: moves trees between the block stores of peers. Safe for use by many threads.
  *
  * <p>An owner is any value with {@code equals}, such as the id of a job. It may have several roots,
  * and a root may have several owners. Each call pins its root for the owner until {@link #release},
@@ -19,12 +19,6 @@ public interface FileExchange {
 
   /** Serves a tree and its files to each peer that knows its id. It does not block. */
   void shareTree(Object owner, BlobId tree);
-
-  /**
-   * Serves a blob to one peer. It does not block. A blob needs a named reader, since a peer that
-   * guesses the content knows the id.
-   */
-  void shareBlob(Object owner, BlobId blob, PeerId reader);
 
   /**
    * Brings all blocks of a root into the store, and blocks until they are there. It continues after

@@ -21,6 +21,9 @@ public final class Manifest {
   /** Most blocks of a root. */
   public static final int BLOCKS_MAX = 1 << 18;
 
+  /** Of a root of which nothing is known. */
+  public static final Manifest EMPTY = new Manifest(Set.of(), false);
+
   private static final int ENTRY_SIZE = Digest.SIZE_BYTES + Integer.BYTES;
 
   /** Packed, since a manifest stays on the heap while its root is shared. */
@@ -55,7 +58,7 @@ public final class Manifest {
     try {
       return of(blocks, root);
     } catch (IOException malformed) {
-      return new Manifest(Set.of(), false);
+      return EMPTY;
     }
   }
 

@@ -22,6 +22,9 @@ public final class Topics {
   /** Stream that reserves a turn, see {@link PaceKeepers}. */
   public static final String PACE_PROTOCOL = "/grapevine/1/pace";
 
+  /** Stream that fetches the blocks of a tree of files. */
+  public static final String BLOCKS_PROTOCOL = "/grapevine/1/blocks";
+
   /** Stream of one HTTP call, named by the libp2p specification "HTTP". */
   public static final String HTTP_PROTOCOL = "/http/1.1";
 

@@ -31,6 +31,7 @@ class LineBudgetTest {
       limits           200  memory, waits, rates
       membership       750  who belongs to the private network
       network         5900  messages and streams between peers
+      network          700  trees of files move between peers, and workers trade their blocks
       observability   1400  meters, log lines, traces
       rest            8400  the front doors
       scheduler       6700  all jobs and batches of a requester

@@ -158,6 +158,7 @@ class PackageArrowsArchTest {
               "worker",
               "job",
               "membership",
+              "files",
               "com.google.protobuf",
               "org.apache.hc",
               "org.slf4j"));

@@ -1,0 +1,147 @@
+package io.grapevine.network.blocks;
+
+import static io.grapevine.network.wire.WireFields.require;
+
+import com.google.protobuf.ByteString;
+import io.grapevine.files.BlockStore;
+import io.grapevine.files.Manifest;
+import io.grapevine.job.BlobId;
+import io.grapevine.libp2p.host.ProtocolBinding;
+import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.multiformats.LengthPrefixed;
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.transport.Sockets;
+import io.grapevine.network.NetworkObserver;
+import io.grapevine.network.Topics;
+import io.grapevine.network.wire.BlockAnswer;
+import io.grapevine.network.wire.BlockRequest;
+import io.grapevine.network.wire.WireFields;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+
+/** Answers requests for blocks. A stream holds one frame and one buffer on the heap. */
+final class BlockServer {
+  /** Longest request or answer, in bytes. */
+  static final int FRAME_MAX = 128 << 10;
+
+  static final int RECORD_MAX = 4096;
+  private static final int STREAMS_PER_PEER = 32;
+  private static final int THREADS_MAX = 256;
+
+  private final BlockStore store;
+  private final Function<BlobId, Optional<ServedTree>> trees;
+  private final NetworkObserver observer;
+  private final Semaphore threads = new Semaphore(THREADS_MAX);
+
+  BlockServer(
+      BlockStore store, Function<BlobId, Optional<ServedTree>> trees, NetworkObserver observer) {
+    this.store = store;
+    this.trees = trees;
+    this.observer = observer;
+  }
+
+  ProtocolBinding binding() {
+    return new ProtocolBinding(Topics.BLOCKS_PROTOCOL, STREAMS_PER_PEER, this::handle);
+  }
+
+  private void handle(Stream stream) throws IOException {
+    if (!threads.tryAcquire()) {
+      stream.reset();
+      return;
+    }
+    FutureTask<Boolean> served = new FutureTask<>(() -> serve(stream));
+    try {
+      Thread.ofPlatform().daemon().name("blocks-send").start(served);
+      if (!served.get()) {
+        stream.reset();
+      }
+    } catch (ExecutionException failed) {
+      throw new IOException("blocks cannot be served", failed.getCause());
+    } catch (InterruptedException interrupted) {
+      throw Sockets.interrupted(interrupted);
+    } finally {
+      threads.release();
+    }
+  }
+
+  /** Returns whether the stream has ended in order. */
+  private boolean serve(Stream stream) throws IOException {
+    try {
+      while (true) {
+        byte[] frame = LengthPrefixed.read(stream.input(), FRAME_MAX);
+        BlockRequest request = WireFields.parse(BlockRequest.parser(), frame);
+        Optional<ServedTree> tree = trees.apply(treeOf(request));
+        if (tree.isEmpty()) {
+          send(BlockAnswer.newBuilder().setUnknown(true), stream);
+          return true;
+        }
+        answer(request, tree.get(), stream);
+        stream.output().flush();
+      }
+    } catch (EOFException end) {
+      return true;
+    } catch (MalformedException malformed) {
+      observer.streamMalformed(stream.protocol());
+      return false;
+    } catch (SocketException | SocketTimeoutException gone) {
+      // A download ends its streams as soon as it has all blocks.
+      return false;
+    }
+  }
+
+  private static BlobId treeOf(BlockRequest request) throws MalformedException {
+    try {
+      return BlobId.parse(request.getTree());
+    } catch (IllegalArgumentException malformed) {
+      throw new MalformedException("a request names no tree", malformed);
+    }
+  }
+
+  private void answer(BlockRequest request, ServedTree tree, Stream stream) throws IOException {
+    require(request.getRecord().size() <= RECORD_MAX, "a peer record is too long");
+    BlockAnswer.Builder answer = BlockAnswer.newBuilder();
+    BitSet wanted = BitSet.valueOf(request.getWanted().asReadOnlyByteBuffer());
+    boolean isSource = tree.isShared();
+    if (!isSource) {
+      BitSet available = tree.received();
+      answer.setAvailable(ByteString.copyFrom(available.toByteArray()));
+      wanted.and(available);
+    } else if (!request.getRecord().isEmpty()) {
+      answer.addAllPartners(tree.introduce(stream.remotePeer(), request.getRecord()));
+    }
+    Manifest manifest = tree.manifest(wanted.length());
+    wanted = wanted.get(0, manifest.count());
+    if (request.hasDamaged() && request.getDamaged() >= 0 && wanted.get(request.getDamaged())) {
+      store.removeIfDamaged(manifest.block(request.getDamaged()).digest());
+    }
+    long bytesMax = Integer.toUnsignedLong(request.getBytesMax());
+    List<Integer> chosen =
+        isSource
+            ? tree.leastSent(manifest, wanted, bytesMax)
+            : ServedTree.some(manifest, wanted, bytesMax);
+    chosen.removeIf(number -> !store.has(manifest.block(number)));
+    send(answer.addAllBlocks(chosen), stream);
+    byte[] buffer = new byte[chosen.isEmpty() ? 0 : 64 << 10];
+    for (int number : chosen) {
+      try (InputStream block = store.open(manifest.block(number).digest())) {
+        for (int count = block.read(buffer); count > 0; count = block.read(buffer)) {
+          stream.output().write(buffer, 0, count);
+        }
+      }
+    }
+  }
+
+  private static void send(BlockAnswer.Builder answer, Stream stream) throws IOException {
+    stream.output().write(LengthPrefixed.frame(answer.build().toByteArray()));
+  }
+}

@@ -1,0 +1,165 @@
+package io.grapevine.files;
+
+import static io.grapevine.job.BlobId.BLOCK_SIZE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Digest;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class BlockStoreTest {
+  @TempDir Path folder;
+  private Instant now = Instant.parse("2030-01-01T00:00:00Z");
+  private long free = Long.MAX_VALUE / 4;
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, BLOCK_SIZE, BLOCK_SIZE + 1})
+  void blobIsReadAsItWasWritten(int size) throws IOException {
+    BlockStore store = store(Long.MAX_VALUE / 2);
+    byte[] content = bytes(size, 1);
+
+    BlobId id = Blobs.write(store, new ByteArrayInputStream(content));
+
+    assertThat(id.size()).isEqualTo(size);
+    assertThat(id.digest().equals(Digest.of(content))).isEqualTo(size <= BLOCK_SIZE);
+    assertThat(Blobs.read(store, id).readAllBytes()).isEqualTo(content);
+    assertThat(Blobs.read(store, id, size / 2).readAllBytes())
+        .isEqualTo(Arrays.copyOfRange(content, size / 2, size));
+  }
+
+  @Test
+  void blobWithAFalseSizeIsNotRead() throws IOException {
+    BlockStore store = store(1000);
+    BlobId id = new BlobId(store.write(bytes(100, 1)), 99);
+
+    assertThatThrownBy(() -> Blobs.read(store, id).read()).hasMessageContaining("do not fit");
+  }
+
+  @Test
+  void blockThatIsWrongOrShortLeavesNoFile() throws IOException {
+    BlockStore store = store(1000);
+    Digest digest = Digest.of(bytes(100, 1));
+
+    assertThat(store.write(digest, 100, new ByteArrayInputStream(bytes(100, 2)))).isFalse();
+    assertThatThrownBy(() -> store.write(digest, 100, new ByteArrayInputStream(bytes(50, 1))))
+        .isInstanceOf(EOFException.class);
+
+    try (var files = Files.walk(folder)) {
+      assertThat(files.filter(Files::isRegularFile)).isEmpty();
+    }
+  }
+
+  @Test
+  void damagedBlockIsRemovedWhenItIsRead() throws IOException {
+    BlockStore store = store(1000);
+    Digest digest = store.write(bytes(100, 1));
+    Files.write(folder.resolve(digest.hex().substring(0, 2), digest.hex()), bytes(100, 2));
+
+    assertThatThrownBy(() -> store.read(digest)).isInstanceOf(NoSuchFileException.class);
+    assertThat(store.has(digest)).isFalse();
+  }
+
+  @Test
+  void leastRecentlyUsedBlocksGoAboveTheSize() throws IOException {
+    BlockStore store = store(300);
+    Digest first = writeLater(store, 1);
+    Digest second = writeLater(store, 2);
+    Digest third = writeLater(store, 3);
+    now = now.plusSeconds(1);
+    var _ = store.read(first);
+
+    Digest fourth = writeLater(store, 4);
+
+    assertThat(List.of(first, second, third, fourth))
+        .filteredOn(store::has)
+        .containsExactly(first, third, fourth);
+  }
+
+  @Test
+  void recentBlockStaysAboveTheSize() throws IOException {
+    BlockStore store = store(100);
+    Digest first = store.write(bytes(100, 1));
+    now = now.plus(BlockStore.GRACE).minusSeconds(1);
+
+    store.write(bytes(100, 2));
+
+    assertThat(store.has(first)).isTrue();
+  }
+
+  @Test
+  void pinnedTreeStaysUntilItsLastOwnerUnpinsIt() throws IOException {
+    BlockStore store = store(0);
+    Root tree = tree(store);
+    store.pin("one", tree);
+    store.pin("two", tree);
+
+    store.unpin("one");
+    writeLater(store, 2);
+    assertThat(store.has(tree)).isTrue();
+
+    store.unpin("two");
+    writeLater(store, 3);
+    assertThat(store.has(tree)).isFalse();
+  }
+
+  @Test
+  void keptTreeStaysAcrossARestartUntilItsTime() throws IOException {
+    Root tree = tree(store(0));
+    store(0).keep(tree, now.plus(Duration.ofHours(3)));
+    BlockStore restarted = store(0);
+
+    writeLater(restarted, 2);
+    assertThat(restarted.has(tree)).isTrue();
+
+    writeLater(restarted, 3);
+    assertThat(restarted.has(tree)).isFalse();
+  }
+
+  @Test
+  void fullDiskRefusesBlocksUntilThereIsRoom() throws IOException {
+    BlockStore store = store(1000);
+    free = BlockStore.RESERVE + 99;
+
+    assertThatThrownBy(() -> store.write(bytes(100, 1)))
+        .isInstanceOf(DiskFullException.class)
+        .hasMessageContaining("is full");
+
+    free++;
+    assertThat(store.has(store.write(bytes(100, 1)))).isTrue();
+  }
+
+  private BlockStore store(long sizeMax) {
+    return new BlockStore(folder, sizeMax, () -> free, () -> now);
+  }
+
+  private Digest writeLater(BlockStore store, int seed) throws IOException {
+    now = now.plus(Duration.ofHours(2));
+    return store.write(bytes(100, seed));
+  }
+
+  private static Root tree(BlockStore store) throws IOException {
+    BlobId file = new BlobId(store.write(bytes(100, 1)), 100);
+    return Root.tree(Tree.of(List.of(Tree.Entry.file("a", file, 0))).write(store));
+  }
+
+  private static byte[] bytes(int size, int seed) {
+    byte[] bytes = new byte[size];
+    new Random(seed).nextBytes(bytes);
+    return bytes;
+  }
+}

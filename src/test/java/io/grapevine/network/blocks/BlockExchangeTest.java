@@ -1,0 +1,329 @@
+package io.grapevine.network.blocks;
+
+import static io.grapevine.job.BlobId.BLOCK_SIZE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.grapevine.files.Blobs;
+import io.grapevine.files.BlockStore;
+import io.grapevine.files.DiskFullException;
+import io.grapevine.files.FileExchange.Listener;
+import io.grapevine.files.Manifest;
+import io.grapevine.files.Root;
+import io.grapevine.files.Tree;
+import io.grapevine.job.BlobId;
+import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.host.ProtocolBinding;
+import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.host.StreamHandler;
+import io.grapevine.libp2p.multiformats.LengthPrefixed;
+import io.grapevine.network.NetworkObserver;
+import io.grapevine.network.Networks;
+import io.grapevine.network.Topics;
+import io.grapevine.network.wire.BlockAnswer;
+import io.grapevine.network.wire.BlockRequest;
+import io.grapevine.network.wire.TradingPartner;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("slow")
+@Timeout(120)
+class BlockExchangeTest {
+  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final String JOB = "job";
+
+  @TempDir Path folder;
+  private final List<Host> hosts = new ArrayList<>();
+  private final Random random = new Random(1);
+  private volatile long free = Long.MAX_VALUE / 4;
+  private Duration patience = Duration.ofMinutes(2);
+
+  private record Peer(Host host, BlockExchange files, Path folder) {
+    BlockStore store() {
+      return files.store();
+    }
+
+    long fetch(BlobId tree, Host source) throws IOException, InterruptedException {
+      host.connect(source.peerId(), source.addresses(), SOON);
+      return files.fetch(JOB, Root.tree(tree), List.of(source.peerId()), Listener.NONE);
+    }
+  }
+
+  @AfterEach
+  void closeHosts() {
+    hosts.forEach(Host::close);
+  }
+
+  @Test
+  void treeArrivesOnceAndThenOnlyItsChanges() throws Exception {
+    Peer source = peer();
+    Peer worker = peer();
+    byte[] large = bytes(BLOCK_SIZE + 1000);
+    BlobId tree = share(source, large, bytes(10), new byte[0]);
+
+    assertThat(worker.fetch(tree, source.host)).isEqualTo(tree.size() + 64 + large.length + 10);
+    assertThat(worker.store().has(Root.tree(tree))).isTrue();
+    assertThat(worker.fetch(tree, source.host)).isZero();
+
+    large[BLOCK_SIZE]++;
+    BlobId changed = share(source, large);
+    assertThat(worker.fetch(changed, source.host)).isEqualTo(changed.size() + 64 + 1000);
+  }
+
+  @Test
+  void sourceSendsManySmallBlocksInOneAnswerAndOthersToTheNextPeer() throws Exception {
+    Peer source = peer();
+    BlobId tree = share(source, files(100, 10));
+    Host first = host();
+
+    BlockAnswer one = ask(first, source.host, all(tree, 1, 101).setBytesMax(500).setRecord(of(1)));
+    BlockAnswer two = ask(host(), source.host, all(tree, 1, 101).setRecord(of(2)));
+
+    assertThat(one.getBlocksList()).hasSize(50);
+    assertThat(two.getBlocksList()).hasSize(50).doesNotContainAnyElementsOf(one.getBlocksList());
+    assertThat(two.getPartnersList()).containsExactly(partner(first).setRecord(of(1)).build());
+  }
+
+  @Test
+  void workerGetsFromAPartnerWhatTheSourceDoesNotSend() throws Exception {
+    Peer source = peer();
+    Peer first = peer();
+    BlobId tree = share(source, files(3, 3 << 20));
+    first.fetch(tree, source.host);
+    first.files.release(JOB);
+    Host slow =
+        scripted(
+            stream -> {
+              var _ = request(stream);
+              send(stream, source, tree, BlockAnswer.newBuilder().addBlocks(0));
+              int number = wanted(request(stream)).nextSetBit(0);
+              var answer = BlockAnswer.newBuilder().addPartners(partner(first.host));
+              send(stream, source, tree, answer.addBlocks(number));
+              stream.input().readAllBytes();
+            });
+    Peer second = peer();
+
+    second.fetch(tree, slow);
+
+    assertThat(second.store().has(Root.tree(tree))).isTrue();
+  }
+
+  @Test
+  void fetchContinuesAfterABreakWithoutTheBlocksThatItHas() throws Exception {
+    Peer source = peer();
+    BlobId tree = share(source, files(3, 1000));
+    AtomicInteger streams = new AtomicInteger();
+    Host breaking =
+        scripted(
+            stream -> {
+              boolean breaks = streams.incrementAndGet() == 1;
+              for (int round = 0; !breaks || round < 2; round++) {
+                int number = wanted(request(stream)).nextSetBit(0);
+                send(stream, source, tree, BlockAnswer.newBuilder().addBlocks(number));
+              }
+            });
+
+    assertThat(peer().fetch(tree, breaking)).isEqualTo(tree.size() + 3000);
+    assertThat(streams).hasValueGreaterThan(1);
+  }
+
+  @Test
+  void fetchOfAReleasedTreeFails() throws Exception {
+    Peer source = peer();
+    BlobId tree = share(source, bytes(10));
+    source.files.release(JOB);
+
+    assertThatThrownBy(() -> peer().fetch(tree, source.host))
+        .isInstanceOf(NoSuchFileException.class)
+        .hasMessageContaining("does not have the files");
+  }
+
+  @Test
+  void partnerGivesNoBlockThatItHadBefore() throws Exception {
+    Peer source = peer();
+    Peer worker = peer();
+    byte[] secret = bytes(10);
+    worker.store().write(secret);
+    BlobId tree = share(source, secret, bytes(10));
+    worker.fetch(tree, source.host);
+
+    BlockAnswer answer = ask(host(), worker.host, all(tree, 0, 3));
+
+    assertThat(answer.getBlocksList()).containsExactlyInAnyOrder(0, 2);
+  }
+
+  @Test
+  void damagedBlockIsNotStoredAndTheSourceRemovesIt() throws Exception {
+    Peer source = peer();
+    Peer worker = peer();
+    BlobId tree = share(source, bytes(10));
+    BlobId block = Manifest.of(source.store(), Root.tree(tree)).block(1);
+    String name = block.digest().hex();
+    Files.write(source.folder.resolve(name.substring(0, 2), name), bytes(10));
+
+    assertThatThrownBy(() -> worker.fetch(tree, source.host)).hasMessageContaining("again");
+
+    assertThat(worker.store().has(block)).isFalse();
+    assertThat(source.store().has(block)).isFalse();
+  }
+
+  @Test
+  void answerWithAnUnwantedBlockIsRefused() throws Exception {
+    patience = Duration.ZERO;
+    BlobId tree = share(peer(), bytes(10));
+    Host hostile =
+        scripted(
+            stream -> {
+              var _ = request(stream);
+              BlockAnswer answer = BlockAnswer.newBuilder().addBlocks(7).build();
+              stream.output().write(LengthPrefixed.frame(answer.toByteArray()));
+            });
+
+    assertThatThrownBy(() -> peer().fetch(tree, hostile)).hasMessageContaining("not wanted");
+  }
+
+  @Test
+  void fullDiskFailsTheFetchBeforeTheContentComes() throws Exception {
+    Peer source = peer();
+    Peer worker = peer();
+    BlobId tree = share(source, files(2, 1000));
+    free = (256 << 20) + 1500;
+
+    assertThatThrownBy(() -> worker.fetch(tree, source.host)).isInstanceOf(DiskFullException.class);
+
+    free = Long.MAX_VALUE / 4;
+    assertThat(worker.fetch(tree, source.host)).isEqualTo(2000);
+  }
+
+  @Test
+  void interruptEndsTheFetchAndItsStream() throws Exception {
+    BlobId tree = share(peer(), bytes(10));
+    CountDownLatch asked = new CountDownLatch(1);
+    CompletableFuture<String> ended = new CompletableFuture<>();
+    Host silent =
+        scripted(
+            stream -> {
+              var _ = request(stream);
+              asked.countDown();
+              stream.readTimeout(Duration.ofMinutes(5));
+              try {
+                stream.input().readAllBytes();
+              } finally {
+                ended.complete("");
+              }
+            });
+    Peer worker = peer();
+    FutureTask<Long> fetch = new FutureTask<>(() -> worker.fetch(tree, silent));
+    Thread thread = Thread.ofVirtual().start(fetch);
+    asked.await();
+
+    thread.interrupt();
+
+    assertThatThrownBy(fetch::get).hasCauseInstanceOf(InterruptedException.class);
+    assertThat(ended).succeedsWithin(Duration.ofSeconds(25));
+  }
+
+  private Host host() throws IOException {
+    hosts.add(Networks.host());
+    return hosts.getLast();
+  }
+
+  private Peer peer() throws IOException {
+    Host host = host();
+    Path own = folder.resolve("peer-" + hosts.size());
+    BlockStore store = new BlockStore(own, 1L << 40, () -> free, InstantSource.system());
+    return new Peer(host, new BlockExchange(host, store, NetworkObserver.NONE, patience), own);
+  }
+
+  private Host scripted(StreamHandler handler) throws IOException {
+    Host host = host();
+    host.register(new ProtocolBinding(Topics.BLOCKS_PROTOCOL, 8, handler));
+    return host;
+  }
+
+  private static BlobId share(Peer peer, byte[]... files) throws IOException {
+    List<Tree.Entry> entries = new ArrayList<>();
+    for (byte[] file : files) {
+      BlobId content = Blobs.write(peer.store(), new ByteArrayInputStream(file));
+      entries.add(Tree.Entry.file("%03d".formatted(entries.size()), content, 0));
+    }
+    BlobId tree = Tree.of(entries).write(peer.store());
+    peer.files.shareTree(JOB, tree);
+    return tree;
+  }
+
+  private static BlockRequest.Builder all(BlobId tree, int from, int to) {
+    BitSet wanted = new BitSet();
+    wanted.set(from, to);
+    return BlockRequest.newBuilder()
+        .setTree(tree.toString())
+        .setWanted(ByteString.copyFrom(wanted.toByteArray()))
+        .setBytesMax(BLOCK_SIZE);
+  }
+
+  private static BlockAnswer ask(Host from, Host to, BlockRequest.Builder request)
+      throws IOException {
+    from.connect(to.peerId(), to.addresses(), SOON);
+    try (Stream stream = from.open(to.peerId(), List.of(Topics.BLOCKS_PROTOCOL), SOON)) {
+      stream.output().write(LengthPrefixed.frame(request.build().toByteArray()));
+      return BlockAnswer.parseFrom(LengthPrefixed.read(stream.input(), BlockServer.FRAME_MAX));
+    }
+  }
+
+  private static BlockRequest request(Stream stream) throws IOException {
+    return BlockRequest.parseFrom(LengthPrefixed.read(stream.input(), BlockServer.FRAME_MAX));
+  }
+
+  private static BitSet wanted(BlockRequest request) {
+    return BitSet.valueOf(request.getWanted().toByteArray());
+  }
+
+  private static void send(Stream stream, Peer source, BlobId tree, BlockAnswer.Builder answer)
+      throws IOException {
+    BlobId block = Manifest.of(source.store(), Root.tree(tree)).block(answer.getBlocks(0));
+    stream.output().write(LengthPrefixed.frame(answer.build().toByteArray()));
+    stream.output().write(source.store().read(block.digest()));
+  }
+
+  private static TradingPartner.Builder partner(Host host) {
+    return TradingPartner.newBuilder()
+        .setPeer(ByteString.copyFrom(host.peerId().toBytes()))
+        .setRecord(ByteString.copyFrom(host.signedRecord().encoded()));
+  }
+
+  private static ByteString of(int value) {
+    return ByteString.copyFrom(new byte[] {(byte) value});
+  }
+
+  private byte[][] files(int count, int size) {
+    byte[][] files = new byte[count][];
+    Arrays.setAll(files, _ -> bytes(size));
+    return files;
+  }
+
+  private byte[] bytes(int size) {
+    byte[] bytes = new byte[size];
+    random.nextBytes(bytes);
+    return bytes;
+  }
+}
