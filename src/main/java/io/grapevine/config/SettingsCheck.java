@@ -13,7 +13,9 @@ import jakarta.validation.constraints.AssertTrue;
 import jakarta.validation.valueextraction.ExtractedValue;
 import jakarta.validation.valueextraction.UnwrapByDefault;
 import jakarta.validation.valueextraction.ValueExtractor;
+import java.beans.PropertyEditorSupport;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -87,6 +89,7 @@ final class SettingsCheck
   public void initialize(ConfigurableApplicationContext context) {
     ConfigurableEnvironment environment = context.getEnvironment();
     addConverters(environment.getConversionService());
+    context.getBeanFactory().registerCustomEditor(Path.class, FilePathEditor.class);
     Validator validator =
         Validation.byDefaultProvider()
             .configure()
@@ -264,6 +267,14 @@ final class SettingsCheck
 
   private interface Parser<T> {
     T parse(String text) throws IOException;
+  }
+
+  /** Spring's own editor looks for a resource of the web application first, and fails at "../". */
+  private static final class FilePathEditor extends PropertyEditorSupport {
+    @Override
+    public void setAsText(String text) {
+      setValue(text.isBlank() ? null : Path.of(text));
+    }
   }
 
   /** Lets constraints for numbers check a size in bytes. */

@@ -2,6 +2,7 @@ package io.grapevine.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
@@ -12,6 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.env.OriginTrackedMapPropertySource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -96,7 +99,7 @@ class SettingsCheckTest {
         "grapevine.worker.attributes[a.b]=1",
         "grapevine.http.endpoints.word-count.url=http://a/",
         "grapevine.access.keys.nas.key=0123456789abcdef",
-        "grapevine.network.alone=",
+        "grapevine.network.key-file=",
         "spring.application.name=1",
       })
   void knownPropertyIsAccepted(String given) {
@@ -211,6 +214,24 @@ class SettingsCheckTest {
                 "grapevine.worker.result-retention=1h",
                 "grapevine.http.endpoints.resize.url=http://127.0.0.1/"))
         .isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"../swarm.key", "application.yaml"})
+  void pathIsAFileAndNoResourceOfTheApplication(String path) {
+    try (GenericApplicationContext context = new GenericApplicationContext()) {
+      context.setEnvironment(environment(Map.of(), Map.of("grapevine.network.key-file", path)));
+      new SettingsCheck().initialize(context);
+      Binder binder =
+          new Binder(
+              ConfigurationPropertySources.get(context.getEnvironment()),
+              null,
+              context.getEnvironment().getConversionService(),
+              context.getBeanFactory()::copyRegisteredEditorsTo);
+
+      assertThat(binder.bind("grapevine.network.key-file", Path.class).get())
+          .isEqualTo(Path.of(path));
+    }
   }
 
   @Test
