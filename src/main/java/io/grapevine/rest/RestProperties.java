@@ -29,6 +29,8 @@ import org.springframework.util.unit.DataSize;
  *     the same limit holds for results of jobs that are being sent, and for those of batches
  * @param eventStreamHeartbeat pause after which a silent event stream gets a comment, which detects
  *     lost clients
+ * @param stopDelay time for which a stopping peer still accepts jobs, so that a load balancer can
+ *     take it out; clients are told to close their connections
  */
 @ConfigurationProperties("grapevine.rest")
 public record RestProperties(
@@ -38,7 +40,8 @@ public record RestProperties(
     @DurationMin(millis = 1) @DefaultValue("25s") Duration waitMax,
     @DefaultValue("X-Client-Id") String clientHeader,
     @Min(1) @DefaultValue("256") int eventStreamsMax,
-    @DurationMin(millis = 1) @DefaultValue("15s") Duration eventStreamHeartbeat) {
+    @DurationMin(millis = 1) @DefaultValue("15s") Duration eventStreamHeartbeat,
+    @DurationMin @DefaultValue("0s") Duration stopDelay) {
 
   private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._-]+");
 

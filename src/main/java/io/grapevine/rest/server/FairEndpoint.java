@@ -103,6 +103,21 @@ final class FairEndpoint extends NioEndpoint {
     return false;
   }
 
+  /** Closes the connections that are between two requests. */
+  void closeUnused() {
+    for (SocketWrapperBase<NioChannel> connection : connections.values()) {
+      if (connection.getLock().tryLock()) {
+        try {
+          if (connection.getCurrentProcessor() == null) {
+            connection.close();
+          }
+        } finally {
+          connection.getLock().unlock();
+        }
+      }
+    }
+  }
+
   @Override
   public void setExecutor(@Nullable Executor threads) {
     super.setExecutor(

@@ -3,6 +3,8 @@ package io.grapevine.rest.server;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import org.apache.coyote.Processor;
+import org.apache.coyote.Request;
+import org.apache.coyote.Response;
 import org.apache.coyote.http11.Http11NioProtocol;
 import org.apache.coyote.http11.Http11Processor;
 import org.apache.tomcat.util.buf.MessageBytes;
@@ -17,6 +19,27 @@ public final class LenientHttpProtocol extends Http11NioProtocol {
 
   public LenientHttpProtocol() {
     super(new FairEndpoint());
+  }
+
+  /** From now on each response ends its connection, and says so. */
+  void stopKeepingConnections() {
+    setMaxKeepAliveRequests(1);
+  }
+
+  void closeUnusedConnections() {
+    ((FairEndpoint) getEndpoint()).closeUnused();
+  }
+
+  /**
+   * Tomcat decides at the beginning of a request whether it keeps the connection. This is its last
+   * call before it writes the headers, so it also reaches a client that waits for a job already.
+   */
+  @Override
+  public boolean useCompression(Request request, Response response) {
+    if (getMaxKeepAliveRequests() == 1) {
+      response.setHeader("Connection", "close");
+    }
+    return super.useCompression(request, response);
   }
 
   @Override

@@ -18,6 +18,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
 import org.springframework.boot.web.server.WebServerFactoryCustomizer;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.Ordered;
@@ -110,6 +111,11 @@ class ServerConfiguration {
     Map<String, String> others = new HashMap<>(type.getParameters());
     others.keySet().removeIf("charset"::equalsIgnoreCase);
     return new MediaType(type, others);
+  }
+
+  @Bean
+  StopDelay stopDelay(ApplicationContext context, RestProperties properties) {
+    return new StopDelay(context, properties.stopDelay());
   }
 
   @Bean
