@@ -49,10 +49,11 @@ USER 10001:10001
 ENV SERVER_ADDRESS=0.0.0.0
 # HTTP (API, health, metrics) and libp2p.
 EXPOSE 8080 4001
-# Liveness, not readiness: an orchestrator must not replace a healthy peer that waits for others.
+# Liveness, not readiness: an orchestrator must not replace a healthy peer that is starting or stopping.
 HEALTHCHECK --interval=15s --timeout=10s --start-period=60s --retries=3 CMD ["/grapevine/probe", "/actuator/health/liveness"]
 # No shell, so Java is process 1 and gets the signals. Put further options into JAVA_TOOL_OPTIONS. The JVM exits when it is out of memory.
-ENTRYPOINT ["java", "-XX:MaxRAMPercentage=70", "-XX:+ExitOnOutOfMemoryError", "@options"]
+# Beside its heap it needs up to 200 MB, which 60 % leaves from a limit of 512 MB on.
+ENTRYPOINT ["java", "-XX:MaxRAMPercentage=60", "-XX:+ExitOnOutOfMemoryError", "@options"]
 ARG VERSION=unknown
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="Grapevine" \

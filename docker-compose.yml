@@ -13,9 +13,9 @@ x-peer: &peer
   tmpfs: [/tmp]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  mem_limit: 512m
+  mem_limit: 1g
   healthcheck:
-    # Ready: the peer is connected with another one.
+    # Ready: the peer is connected with another one, or has tried it for 15 s.
     test: [CMD, /grapevine/probe, /actuator/health/readiness]
     interval: 5s
     timeout: 10s

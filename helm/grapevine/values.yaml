@@ -1,7 +1,19 @@
-# Number of peers. A single peer is ready by itself. With several, a peer is ready when it is connected with another one.
-replicaCount: 3
+# Number of peers. null: three at the installation, and upgrades keep the number that runs, so kubectl scale works.
+replicaCount: null
+
+# A HorizontalPodAutoscaler; the fields are those of its spec. It replaces replicaCount.
+autoscaling:
+  enabled: false
+  minReplicas: 2
+  maxReplicas: 10
+  metrics:
+    - type: Resource
+      resource:
+        name: cpu
+        target: {type: AverageValue, averageValue: 750m}
 
 image:
+  # No registry has the image. docs/operate/kubernetes.md says how to build and push it.
   repository: grapevine
   # Default: the chart's appVersion.
   tag: ""
@@ -22,8 +34,6 @@ peer:
   allowedRequesters: []
   # Addresses of peers of another release to join, such as /dns4/OTHER-grapevine-peers.NAMESPACE.svc/tcp/4001.
   bootstrap: []
-  # Whether a peer is ready without a connection. null: only with one replica and no bootstrap.
-  alone: null
 
 # Settings of the service as YAML, see docs/operate/configuration.md. A change restarts the peers.
 configuration: {}
@@ -35,7 +45,8 @@ configuration: {}
 extraEnv: []
 
 # Containers beside each peer, such as a model server or a worker in Python. The peer calls them at 127.0.0.1.
-extraContainers: []
+# They start before the peer and stop after it, so running jobs can end.
+sidecars: []
 #   - name: word-count
 #     image: registry.example.org/word-count:1.0
 # with configuration:
@@ -44,6 +55,8 @@ extraContainers: []
 #       endpoints:
 #         word-count:
 #           url: http://127.0.0.1:9000/
+# Containers that run to their end before the sidecars and the peer start.
+initContainers: []
 # Further volumes of the pod, and their mounts in the container of the peer.
 extraVolumes: []
 extraVolumeMounts: []
@@ -56,6 +69,10 @@ persistence:
   # null: the default class of the cluster.
   storageClassName: null
   accessModes: [ReadWriteOnce]
+  # Retain or Delete: what becomes of a volume when the release is uninstalled, and when its pod is scaled away.
+  retention:
+    whenDeleted: Retain
+    whenScaled: Retain
 
 # The store of jobs. Without a url, each peer has an SQLite file on its own volume.
 storage:
@@ -73,25 +90,35 @@ storage:
 # Empty: the chart makes the secret. Tools that only render the chart, such as Argo CD, need a name here, or they make new keys each time.
 existingSecret: ""
 
-# The HTTP API. With an ingress, set its host as grapevine.rest.allowed-hosts in configuration, or its requests are refused.
+# The HTTP API. Health checks and meters are at port 8081 of the headless service, inside the cluster only.
 service:
   type: ClusterIP
   port: 8080
   annotations: {}
 
+ingress:
+  # Names such as grapevine.example.org. Empty: no ingress. With a proxy of your own, put its names into
+  # grapevine.rest.allowed-hosts in configuration, or its requests are refused.
+  hosts: []
+  className: ""
+  # Name of a secret with the certificate for these names.
+  tlsSecret: ""
+  annotations: {}
+
+# The heap is 60 % of the limit, and the rest of Java needs up to 200 MB. So the limit must be at least 512Mi.
 resources:
   requests:
     cpu: 250m
-    memory: 512Mi
+    memory: 1Gi
   limits:
-    memory: 512Mi
+    memory: 1Gi
 
-# Java starts slowly on a quarter of a core, so it has 60 x 2 s.
+# Java starts slowly on a quarter of a core, so it has 150 x 2 s.
 startupProbe:
   initialDelaySeconds: 3
   periodSeconds: 2
   timeoutSeconds: 5
-  failureThreshold: 60
+  failureThreshold: 150
 livenessProbe:
   periodSeconds: 10
   timeoutSeconds: 5
@@ -101,11 +128,17 @@ readinessProbe:
   timeoutSeconds: 5
   failureThreshold: 3
 
-# Time for running jobs to end. Longer than grapevine.jobs.drain-limit.
-terminationGracePeriodSeconds: 45
+# An upgrade stops the next pod when the last one has been ready for this time, so load balancers know it by then.
+minReadySeconds: 5
+# A stopping pod still accepts jobs for this time, while the service and its clients move to the others.
+# Raise it for a load balancer that needs longer.
+stopDelaySeconds: 5
+# Longer than stopDelaySeconds and grapevine.jobs.drain-limit together.
+terminationGracePeriodSeconds: 60
+# Hooks of the peer's container. Stopping needs none.
+lifecycle: {}
 
 podDisruptionBudget:
-  # Applies only with more than one replica.
   enabled: true
   maxUnavailable: 1
 
@@ -127,9 +160,28 @@ serviceAccount:
   name: ""
   annotations: {}
 
+# null removes a field, for a cluster that assigns users itself.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  # "Always" would make the key readable for the group at each start, and a peer refuses such a key.
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+
+priorityClassName: ""
 podAnnotations: {}
 podLabels: {}
 nodeSelector: {}
 tolerations: []
 affinity: {}
-topologySpreadConstraints: []
+# A constraint without a labelSelector selects the peers of this release.
+topologySpreadConstraints:
+  - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway}

@@ -9,6 +9,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           description: Its jobs wait until it is started again, or until another requester on the same database takes them over.
+      # Remove this rule if the network has a single machine.
+      - alert: GrapevinePeerAlone
+        expr: sum by (instance) (grapevine_connections) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is connected with no other peer"
+          description: It accepts jobs, and only its own worker can do them. Its log says whether an address or the network's key is the cause.
       - alert: GrapevineStoreFails
         expr: increase(grapevine_store_writes_failed_total[5m]) > 0
         labels: {severity: critical}

@@ -5,7 +5,10 @@ configuration:
       endpoints:
         word-count:
           url: http://127.0.0.1:9000/
-extraContainers:
+initContainers:
+  - name: dictionary
+    image: registry.example.org/dictionary:1.0
+sidecars:
   - name: word-count
     image: registry.example.org/word-count:1.0
     volumeMounts:

@@ -1,7 +1,8 @@
 # Workers that join the peers of another release, with every option switched on.
-replicaCount: 2
+autoscaling:
+  enabled: true
 image:
-  tag: "1.2.3"
+  tag: 20260101
 imagePullSecrets:
   - name: registry
 peer:
@@ -19,6 +20,19 @@ extraEnv:
     value: -Xss512k
 persistence:
   storageClassName: fast
+  retention:
+    whenScaled: Delete
+ingress:
+  hosts: [grapevine.example.org]
+  className: traefik
+  tlsSecret: certificate
+priorityClassName: batch
+podSecurityContext:
+  runAsUser: null
+lifecycle:
+  postStart:
+    exec:
+      command: [/bin/true]
 serviceMonitor:
   enabled: true
   labels:
@@ -39,5 +53,5 @@ nodeSelector:
   kubernetes.io/os: linux
 topologySpreadConstraints:
   - maxSkew: 1
-    topologyKey: kubernetes.io/hostname
-    whenUnsatisfiable: ScheduleAnyway
+    topologyKey: topology.kubernetes.io/zone
+    whenUnsatisfiable: DoNotSchedule

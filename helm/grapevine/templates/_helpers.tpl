@@ -40,7 +40,10 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
 {{- define "grapevine.image" -}}
-{{ .Values.image.repository }}:{{ default .Chart.AppVersion .Values.image.tag }}
+{{- $tag := .Values.image.tag -}}
+{{- /* A number in a values file is a float, which prints as 2.0260101e+07. */ -}}
+{{- if kindIs "float64" $tag }}{{ $tag = int64 $tag }}{{ end -}}
+{{ .Values.image.repository }}:{{ if kindIs "int64" $tag }}{{ $tag }}{{ else }}{{ default .Chart.AppVersion $tag }}{{ end }}
 {{- end }}
 
 {{- define "grapevine.serviceAccountName" -}}
@@ -57,33 +60,19 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- prepend .Values.peer.bootstrap $own | join "," }}
 {{- end }}
 
-{{- define "grapevine.alone" -}}
-{{- if kindIs "bool" .Values.peer.alone -}}
-{{ .Values.peer.alone }}
-{{- else -}}
-{{ and (eq (int .Values.replicaCount) 1) (empty .Values.peer.bootstrap) }}
+{{/* Empty leaves the number to the autoscaler. An upgrade repeats the running number, so it changes nothing. */}}
+{{- define "grapevine.replicas" -}}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "grapevine.fullname" .) -}}
+{{- if and (not .Values.autoscaling.enabled) (not (kindIs "invalid" .Values.replicaCount)) -}}
+{{ int .Values.replicaCount }}
+{{- else if $running -}}
+{{ $running.spec.replicas }}
+{{- else if not .Values.autoscaling.enabled -}}
+3
 {{- end }}
 {{- end }}
 
-{{- define "grapevine.containerSecurityContext" -}}
-allowPrivilegeEscalation: false
-readOnlyRootFilesystem: true
-capabilities:
-  drop: [ALL]
-{{- end }}
-
-{{- define "grapevine.podSecurityContext" -}}
-runAsNonRoot: true
-runAsUser: 10001
-runAsGroup: 10001
-fsGroup: 10001
-# "Always" would make the key readable for the group at each start, and a peer refuses such a key.
-fsGroupChangePolicy: OnRootMismatch
-seccompProfile:
-  type: RuntimeDefault
-{{- end }}
-
-{{/* The names of the service, and those in the configuration, which the variable would hide. */}}
+{{/* The names of the service and the ingress, and those in the configuration, which the variable would hide. */}}
 {{- define "grapevine.allowedHosts" -}}
 {{- $name := include "grapevine.fullname" . -}}
 {{- $full := printf "%s.%s" $name .Release.Namespace -}}
@@ -91,5 +80,5 @@ seccompProfile:
 {{- $own := list $name $full (printf "%s.svc" $full) (printf "%s.svc.cluster.local" $full) -}}
 {{- $nested := dig "grapevine" "rest" "allowed-hosts" "" $configuration | join "," -}}
 {{- $flat := get $configuration "grapevine.rest.allowed-hosts" | join "," -}}
-{{- concat $own (list $nested $flat) | compact | join "," -}}
+{{- concat $own .Values.ingress.hosts (list $nested $flat) | compact | join "," -}}
 {{- end }}

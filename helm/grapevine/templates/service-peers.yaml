@@ -1,10 +1,11 @@
-# The name resolves to all peers, ready or not, because a peer is ready only after it has reached another one.
+# The name resolves to all peers, ready or not, so that starting peers find each other. It has no address outside the cluster.
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "grapevine.peersService" . }}
   labels:
     {{- include "grapevine.labels" . | nindent 4 }}
+    grapevine/service: peers
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -14,3 +15,6 @@ spec:
     - name: libp2p
       port: 4001
       targetPort: libp2p
+    - name: management
+      port: 8081
+      targetPort: management

@@ -4,7 +4,6 @@ metadata:
   name: {{ include "grapevine.fullname" . }}
   labels:
     {{- include "grapevine.labels" . | nindent 4 }}
-    grapevine/service: http
   {{- with .Values.service.annotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
@@ -17,6 +16,3 @@ spec:
     - name: http
       port: {{ .Values.service.port }}
       targetPort: http
-    - name: management
-      port: 8081
-      targetPort: management

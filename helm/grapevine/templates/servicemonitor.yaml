@@ -9,10 +9,11 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
+  jobLabel: app.kubernetes.io/name
   selector:
     matchLabels:
       {{- include "grapevine.selectorLabels" . | nindent 6 }}
-      grapevine/service: http
+      grapevine/service: peers
   endpoints:
     - port: management
       path: /actuator/prometheus

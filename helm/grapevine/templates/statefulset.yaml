@@ -6,9 +6,16 @@ metadata:
     {{- include "grapevine.labels" . | nindent 4 }}
 spec:
   serviceName: {{ include "grapevine.peersService" . }}
-  replicas: {{ .Values.replicaCount }}
-  # All at once, because a peer is ready only after it has reached another one.
+  {{- with include "grapevine.replicas" . }}
+  replicas: {{ . }}
+  {{- end }}
+  # Peers are equal, so none has to wait for another one.
   podManagementPolicy: Parallel
+  minReadySeconds: {{ .Values.minReadySeconds }}
+  {{- if .Values.persistence.enabled }}
+  persistentVolumeClaimRetentionPolicy:
+    {{- toYaml .Values.persistence.retention | nindent 4 }}
+  {{- end }}
   selector:
     matchLabels:
       {{- include "grapevine.selectorLabels" . | nindent 6 }}
@@ -34,13 +41,29 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       securityContext:
-        {{- include "grapevine.podSecurityContext" . | nindent 8 }}
+        {{- toYaml .Values.podSecurityContext | nindent 8 }}
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ . | quote }}
+      {{- end }}
+      {{- if or .Values.initContainers .Values.sidecars }}
+      initContainers:
+        {{- with .Values.initContainers }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- range .Values.sidecars }}
+        - {{ merge (dict "restartPolicy" "Always") . | toYaml | nindent 10 | trim }}
+        {{- end }}
+      {{- end }}
       containers:
         - name: grapevine
           image: {{ include "grapevine.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           securityContext:
-            {{- include "grapevine.containerSecurityContext" . | nindent 12 }}
+            {{- toYaml .Values.securityContext | nindent 12 }}
+          {{- with .Values.lifecycle }}
+          lifecycle:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - name: http
               containerPort: 8080
@@ -94,8 +117,8 @@ spec:
               value: /grapevine/network/swarm.key
             - name: GRAPEVINE_NETWORK_MDNS
               value: "false"
-            - name: GRAPEVINE_NETWORK_ALONE
-              value: {{ include "grapevine.alone" . | quote }}
+            - name: GRAPEVINE_REST_STOPDELAY
+              value: {{ .Values.stopDelaySeconds }}s
             {{- with .Values.peer.processors }}
             - name: GRAPEVINE_WORKER_PROCESSORS
               value: {{ . | quote }}
@@ -154,9 +177,6 @@ spec:
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
-        {{- with .Values.extraContainers }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
       volumes:
         - name: tmp
           emptyDir: {}
@@ -192,8 +212,11 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.topologySpreadConstraints }}
+      {{- $own := dict "matchLabels" (include "grapevine.selectorLabels" $ | fromYaml) }}
       topologySpreadConstraints:
-        {{- toYaml . | nindent 8 }}
+        {{- range . }}
+        - {{ set (deepCopy .) "labelSelector" (.labelSelector | default $own) | toYaml | nindent 10 | trim }}
+        {{- end }}
       {{- end }}
   {{- if .Values.persistence.enabled }}
   volumeClaimTemplates:

@@ -1,4 +1,4 @@
-# For helm test: submits a job and waits for its result. Without workers it only checks that the requester is ready.
+# For helm test: submits a job and waits for its result. Without workers it only checks that the requester answers.
 {{- if has "requester" .Values.peer.roles }}
 apiVersion: v1
 kind: Pod
@@ -16,7 +16,7 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   securityContext:
-    {{- include "grapevine.podSecurityContext" . | nindent 4 }}
+    {{- toYaml .Values.podSecurityContext | nindent 4 }}
   {{- with .Values.imagePullSecrets }}
   imagePullSecrets:
     {{- toYaml . | nindent 4 }}
@@ -31,17 +31,13 @@ spec:
         - /api/v1/jobs
         - '{"type": "echo", "payload": {"greeting": "hello from helm test"}}'
         {{- else }}
-        - /actuator/health/readiness
+        - /api/v1/network
         {{- end }}
       env:
         - name: HOST
           value: {{ include "grapevine.fullname" . }}
         - name: PORT
-          {{- if has "worker" .Values.peer.roles }}
           value: {{ .Values.service.port | quote }}
-          {{- else }}
-          value: "8081"
-          {{- end }}
         {{- if not (include "grapevine.open" .) }}
         - name: KEY
           valueFrom:
@@ -50,5 +46,5 @@ spec:
               key: access-key
         {{- end }}
       securityContext:
-        {{- include "grapevine.containerSecurityContext" . | nindent 8 }}
+        {{- toYaml .Values.securityContext | nindent 8 }}
 {{- end }}

@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,12 +38,14 @@ final class MembershipLoader {
     try {
       Path given = properties.keyFile();
       if (given != null) {
-        return Membership.unlisted(identity, Optional.of(readOrCreate(given)));
+        List<PreSharedKey> keys = readOrCreate(given);
+        LOG.info("This peer admits peers with {}, from {}", PreSharedKey.describe(keys), given);
+        return Membership.unlisted(identity, keys);
       }
       MembershipFile file = MembershipFile.beside(keyFile);
       boolean isNew = Files.notExists(file.path());
       if (properties.open() || (isNew && !isReachable(properties.listen()))) {
-        return Membership.unlisted(identity, Optional.empty());
+        return Membership.unlisted(identity, List.of());
       }
       if (isNew) {
         found(properties, identity, file);
@@ -81,13 +82,13 @@ final class MembershipLoader {
   }
 
   /** Peers that share the file and start together agree on one key. */
-  private static PreSharedKey readOrCreate(Path file) throws IOException {
+  private static List<PreSharedKey> readOrCreate(Path file) throws IOException {
     if (!Files.exists(file)) {
       SecretFile.createIfAbsent(
           file, PreSharedKey.generate(new SecureRandom()).toFileText().getBytes(UTF_8));
     }
     try {
-      return PreSharedKey.parse(Files.readString(file));
+      return PreSharedKey.parseAll(Files.readString(file));
     } catch (MalformedException wrong) {
       throw new IOException(
           "The network key in %s, which grapevine.network.key-file names, is broken: %s."

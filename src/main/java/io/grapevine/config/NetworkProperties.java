@@ -3,9 +3,7 @@ package io.grapevine.config;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import jakarta.validation.constraints.AssertTrue;
 import java.nio.file.Path;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -20,10 +18,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     name may stand for many peers, and /dnsaddr for those in its TXT records
  * @param mdns whether to find peers on the local network by multicast DNS
  * @param keyFile file with the key of the private network, in the format of libp2p's swarm.key;
- *     created if it does not exist; by default the key comes with an invitation
+ *     created if it does not exist; it has two keys while one replaces the other; by default the
+ *     key comes with an invitation
  * @param open whether peers may connect without the network's key
- * @param alone whether this peer is ready without a connection; by default it is if it has both
- *     roles and no bootstrap address
  */
 @ConfigurationProperties("grapevine.network")
 public record NetworkProperties(
@@ -32,18 +29,10 @@ public record NetworkProperties(
     @DefaultValue List<Multiaddr> bootstrap,
     @DefaultValue("true") boolean mdns,
     @Nullable Path keyFile,
-    @DefaultValue("false") boolean open,
-    @Nullable Boolean alone) {
+    @DefaultValue("false") boolean open) {
 
   @AssertTrue(message = "{open} makes the key in {key-file} useless; remove one of the two")
   boolean isOpenOrPrivate() {
     return !open || keyFile == null;
-  }
-
-  /** A peer that does its own jobs needs no other one, unless it was told to join some. */
-  boolean isReadyAlone(Set<Role> roles) {
-    return alone != null
-        ? alone
-        : bootstrap.isEmpty() && roles.containsAll(EnumSet.allOf(Role.class));
   }
 }

@@ -9,6 +9,7 @@ import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobTracing;
+import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.observability.JobLog;
@@ -79,8 +80,9 @@ class ObservabilityConfiguration {
   /** Named {@code network} in the readiness group. */
   @Bean("network")
   NetworkHealthIndicator networkHealth(
-      CoordinationService coordination, NetworkProperties network, PeerProperties peer) {
-    return new NetworkHealthIndicator(coordination::network, network.isReadyAlone(peer.roles()));
+      CoordinationService coordination, NetworkProperties network) {
+    return new NetworkHealthIndicator(
+        coordination::network, !network.bootstrap().isEmpty(), new MonotonicClock());
   }
 
   /**

@@ -1,37 +1,55 @@
 package io.grapevine.observability;
 
 import io.grapevine.coordination.NetworkSnapshot;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.function.Supplier;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
-/** Up if a topic has a mesh, or if the peer needs no others. Part of readiness. */
+/**
+ * Part of readiness. A peer without neighbours accepts and keeps jobs, so it is up, and the details
+ * say that it is alone. Only at the start does it wait for them for a moment: until then it cannot
+ * answer for their jobs.
+ */
 public final class NetworkHealthIndicator implements HealthIndicator {
+  /** Longest wait for the first neighbour. */
+  static final Duration JOIN_LIMIT = Duration.ofSeconds(15);
+
   private final Supplier<NetworkSnapshot> network;
-  private final boolean alone;
+  private final InstantSource clock;
+  private final Instant joinEnd;
+  private volatile boolean isJoining;
 
   /**
-   * @param alone whether the peer is of use without others
+   * @param hasBootstrap whether the peer was given addresses of others
    */
-  public NetworkHealthIndicator(Supplier<NetworkSnapshot> network, boolean alone) {
+  public NetworkHealthIndicator(
+      Supplier<NetworkSnapshot> network, boolean hasBootstrap, InstantSource clock) {
     this.network = network;
-    this.alone = alone;
+    this.clock = clock;
+    this.joinEnd = clock.instant().plus(JOIN_LIMIT);
+    this.isJoining = hasBootstrap;
   }
 
   @Override
   public Health health() {
     NetworkSnapshot view = network.get();
     long meshes = view.topics().stream().filter(topic -> !topic.mesh().isEmpty()).count();
-    Health.Builder health = alone || meshes > 0 ? Health.up() : Health.outOfService();
+    if (meshes > 0 || !clock.instant().isBefore(joinEnd)) {
+      isJoining = false;
+    }
+    Health.Builder health = isJoining ? Health.outOfService() : Health.up();
     health
         .withDetail("connections", view.connections().size())
-        .withDetail("topicsWithMesh", meshes)
-        .withDetail("alone", alone);
-    if (!alone && meshes == 0) {
+        .withDetail("topicsWithMesh", meshes);
+    if (meshes == 0) {
       health.withDetail(
           "advice",
           view.connections().isEmpty()
-              ? "no peer is connected; check the bootstrap addresses and that one of them is up"
+              ? "no peer is connected; if there are others, check the log and the bootstrap"
+                  + " addresses"
               : "peers are connected and none of them gossips with this one yet");
     }
     return health.build();

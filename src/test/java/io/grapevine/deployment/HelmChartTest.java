@@ -147,7 +147,7 @@ class HelmChartTest {
             "Pod");
     Path everything = Helm.CHART.resolve("ci").resolve("workers-values.yaml");
     assertThat(kinds(helm.render("--values", everything.toString())))
-        .contains("ServiceMonitor", "ConfigMap");
+        .contains("ServiceMonitor", "ConfigMap", "Ingress", "HorizontalPodAutoscaler");
   }
 
   @Test
@@ -208,13 +208,53 @@ class HelmChartTest {
   }
 
   @Test
-  void singlePeerIsReadyAlone() {
-    assertThat(alone("--set", "replicaCount=1")).isEqualTo("true");
-    assertThat(alone("--set", "replicaCount=2")).isEqualTo("false");
-    assertThat(
-            alone("--set", "replicaCount=1", "--set", "peer.bootstrap={/ip4/192.0.2.1/tcp/4001}"))
-        .isEqualTo("false");
-    assertThat(alone("--set", "peer.alone=true")).isEqualTo("true");
+  void numberOfReplicasIsLeftToAnAutoscaler() {
+    assertThat(peers().at("/spec/replicas").asInt()).isEqualTo(3);
+    assertThat(peers("replicaCount=0").at("/spec/replicas").asString()).isEqualTo("0");
+    assertThat(peers("autoscaling.enabled=true").path("spec").has("replicas")).isFalse();
+  }
+
+  @Test
+  void imageTagMayBeANumber() {
+    String values = Helm.CHART.resolve("ci/workers-values.yaml").toString();
+    JsonNode peers = one(helm.render("--values", values), "StatefulSet");
+
+    assertThat(peers.at(CONTAINER + "/image").asString()).isEqualTo("grapevine:20260101");
+    assertThat(peers("image.tag=1").at(CONTAINER + "/image").asString()).isEqualTo("grapevine:1");
+  }
+
+  @Test
+  void spreadSelectsThePeersOfTheRelease() {
+    JsonNode peers = peers();
+
+    assertThat(peers.at("/spec/template/spec/topologySpreadConstraints/0/labelSelector"))
+        .isEqualTo(peers.at("/spec/selector"));
+  }
+
+  @Test
+  void loadBalancerPublishesOnlyTheApi() {
+    List<JsonNode> objects =
+        helm.render("--set", "service.type=LoadBalancer,serviceMonitor.enabled=true");
+    JsonNode headless = service(objects, "demo-grapevine-peers");
+
+    assertThat(names(service(objects, "demo-grapevine").at("/spec/ports"))).containsExactly("http");
+    assertThat(names(headless.at("/spec/ports"))).contains("management");
+    assertThat(headless.at("/metadata/labels").properties())
+        .containsAll(one(objects, "ServiceMonitor").at("/spec/selector/matchLabels").properties());
+  }
+
+  @Test
+  void hostOfTheIngressIsAllowed() {
+    assertThat(environment(peers("ingress.hosts={jobs.example}"), "GRAPEVINE_REST_ALLOWEDHOSTS"))
+        .endsWith(",jobs.example");
+  }
+
+  @Test
+  void memoryLimitHasRoomForTheRestOfJava() throws IOException {
+    int heapPercent = Integer.parseInt(first("MaxRAMPercentage=(\\d+)", "Dockerfile"));
+
+    // What values.yaml promises for the smallest limit.
+    assertThat(512 * (100 - heapPercent) / 100).isGreaterThanOrEqualTo(200);
   }
 
   @Test
@@ -247,10 +287,12 @@ class HelmChartTest {
   }
 
   @Test
-  void extraContainersRunBesideThePeer() {
+  void sidecarsStopAfterThePeer() {
     String values = Helm.CHART.resolve("ci/sidecar-values.yaml").toString();
     JsonNode pod = one(helm.render("--values", values), "StatefulSet").at("/spec/template/spec");
-    assertThat(names(pod.path("containers"))).containsExactly("grapevine", "word-count");
+    assertThat(names(pod.path("initContainers"))).containsExactly("dictionary", "word-count");
+    assertThat(pod.at("/initContainers/0").has("restartPolicy")).isFalse();
+    assertThat(pod.at("/initContainers/1/restartPolicy").asString()).isEqualTo("Always");
     assertThat(names(pod.path("volumes"))).contains("tmp", "words");
     assertThat(names(pod.at("/containers/0/volumeMounts"))).contains("data", "words");
   }
@@ -260,7 +302,7 @@ class HelmChartTest {
     assertRefused("peer.roles={boss}", "/peer/roles/0");
     assertRefused("peers.slots=3", "peers");
     assertRefused("replicaCount=many", "/replicaCount");
-    assertRefused("extraContainers[0].image=word-count", "/extraContainers/0");
+    assertRefused("sidecars[0].image=word-count", "/sidecars/0");
     assertRefused("peer.bootstrap={10.0.0.5:4001}", "/peer/bootstrap/0");
   }
 
@@ -270,8 +312,9 @@ class HelmChartTest {
     assertThat(run.output()).contains("schema", where);
   }
 
-  private String alone(String... options) {
-    return environment(one(helm.render(options), "StatefulSet"), "GRAPEVINE_NETWORK_ALONE");
+  private JsonNode peers(String... settings) {
+    String all = String.join(",", settings);
+    return one(all.isEmpty() ? helm.render() : helm.render("--set", all), "StatefulSet");
   }
 
   private static String environment(JsonNode peers, String name) {

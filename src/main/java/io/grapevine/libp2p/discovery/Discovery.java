@@ -388,9 +388,10 @@ public final class Discovery implements AutoCloseable {
       table.foreign(candidate, clock.instant());
       LOG.atLevel(loggedForeign ? Level.DEBUG : Level.WARN)
           .log(
-              "{} belongs to another network. To bring both together, run"
-                  + " `java -jar grapevine.jar invite` on one machine and join on the other.",
-              describe(candidate));
+              "{} belongs to another network: {}. Give both machines the same key file, or run"
+                  + " `java -jar grapevine.jar invite` on one and join on the other.",
+              describe(candidate),
+              failure.why());
       loggedForeign = true;
       return;
     }

@@ -91,6 +91,10 @@ final class Connector implements ConnectionListener {
     MuxConnection connection;
     try {
       connection = upgrader.accepted(socket, network.keys(), host.times().handshake(), this);
+    } catch (ForeignNetworkException e) {
+      String keys = PreSharedKey.describe(network.keys());
+      host.refusals().refused(HostRefusal.NETWORK_KEY, address + " does not use " + keys);
+      return;
     } catch (IOException | RuntimeException e) {
       host.refusals().failed(HostRefusal.HANDSHAKE_FAILED);
       LOG.debug("handshake with {} failed", address, e);
@@ -134,7 +138,10 @@ final class Connector implements ConnectionListener {
         return upgradeOutbound(peer, address, keys.stream().skip(next).findFirst(), deadline);
       } catch (ForeignNetworkException e) {
         if (next + 1 >= keys.size() || deadline.over()) {
-          throw new DialException(Reason.FOREIGN_NETWORK, address + ": " + e.getMessage(), e);
+          throw new DialException(
+              Reason.FOREIGN_NETWORK,
+              "%s refuses a peer with %s".formatted(address, PreSharedKey.describe(keys)),
+              e);
         }
       }
     }

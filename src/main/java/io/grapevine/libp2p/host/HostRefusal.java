@@ -31,6 +31,8 @@ public enum HostRefusal {
   TRIMMED(Kind.LIMIT),
   /** The access list denies an address or a peer. */
   GATED(Kind.POLICY),
+  /** An inbound connection that does not begin with a key of the private network. */
+  NETWORK_KEY(Kind.POLICY),
   /** An inbound connection that did not finish its handshake, in time or at all. */
   HANDSHAKE_FAILED(Kind.FAILURE),
   /** An inbound stream whose protocol negotiation failed or took too long. */
@@ -49,7 +51,7 @@ public enum HostRefusal {
   public enum Kind {
     /** A limit was reached. */
     LIMIT,
-    /** The access list forbids it. */
+    /** The access list or the private network forbids it. */
     POLICY,
     /** The remote peer or a handler failed. */
     FAILURE,

@@ -104,7 +104,7 @@ final class Refusals {
 
   private static Level level(HostRefusal reason) {
     return switch (reason) {
-      case TRIMMED, GATED, UNRESPONSIVE -> Level.INFO;
+      case TRIMMED, GATED, NETWORK_KEY, UNRESPONSIVE -> Level.INFO;
       default -> Level.WARN;
     };
   }

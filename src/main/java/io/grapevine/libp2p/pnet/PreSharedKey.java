@@ -2,11 +2,14 @@ package io.grapevine.libp2p.pnet;
 
 import io.grapevine.libp2p.multiformats.MalformedException;
 import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
 
 /** The key that all members of a private network share. */
 public final class PreSharedKey {
@@ -68,6 +71,36 @@ public final class PreSharedKey {
     } catch (IllegalArgumentException wrong) {
       throw new MalformedException("the digits of the network key are broken");
     }
+  }
+
+  /**
+   * Reads one or more {@code swarm.key} files that were written one behind the other.
+   *
+   * @throws MalformedException if one of them is anything else
+   */
+  public static List<PreSharedKey> parseAll(String files) throws MalformedException {
+    List<PreSharedKey> keys = new ArrayList<>();
+    for (String file : files.strip().split("(?=" + Pattern.quote(HEADER) + ")", -1)) {
+      keys.add(parse(file));
+    }
+    return List.copyOf(keys);
+  }
+
+  /** Names the key in a log without revealing it: the first eight digits of its SHA-256. */
+  public String fingerprint() {
+    try {
+      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes), 0, 4);
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new IllegalStateException("every Java has SHA-256", impossible);
+    }
+  }
+
+  /** Such as {@code network key 1a2b3c4d or 5e6f7a8b}; {@code no network key} for none. */
+  public static String describe(List<PreSharedKey> keys) {
+    return keys.isEmpty()
+        ? "no network key"
+        : "network key "
+            + String.join(" or ", keys.stream().map(PreSharedKey::fingerprint).toList());
   }
 
   /** The text for a {@code swarm.key} file. */

@@ -77,10 +77,11 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   /**
    * A network without a list of members.
    *
-   * @param key that the operator distributes; empty if all peers may connect
+   * @param keys that the operator distributes, each of which admits a peer; empty if all may
+   *     connect
    */
-  public static Membership unlisted(KeyPair identity, Optional<PreSharedKey> key) {
-    NetworkState state = NetworkState.of(key.stream().toList());
+  public static Membership unlisted(KeyPair identity, List<PreSharedKey> keys) {
+    NetworkState state = NetworkState.of(List.copyOf(keys));
     return new Membership(identity, state, null, InstantSource.system());
   }
 
@@ -298,8 +299,8 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
       throw new MembershipException(
           isPrivate()
               ? "This network has no list of members: its key comes from"
-                  + " grapevine.network.key-file. To remove a machine, put a new key there for"
-                  + " all others, and restart them."
+                  + " grapevine.network.key-file. To remove a machine, change the key on all"
+                  + " others, as docs/operate/network-key.md describes."
               : "This peer has no private network: it is for trials, listens on loopback only, or"
                   + " is open to all. To begin a network, stop it and run java -jar grapevine.jar"
                   + " without grapevine.network.listen and grapevine.network.open.");

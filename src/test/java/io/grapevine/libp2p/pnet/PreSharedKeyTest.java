@@ -26,6 +26,20 @@ class PreSharedKeyTest {
     assertThat(PreSharedKey.parse(key.toFileText())).isEqualTo(key);
   }
 
+  @Test
+  void fileMayHaveSeveralKeys() throws Exception {
+    PreSharedKey first = PreSharedKey.of(HEX.parseHex(KEY));
+    PreSharedKey second = PreSharedKey.generate(new Random(1));
+
+    assertThat(PreSharedKey.parseAll(first.toFileText().strip() + second.toFileText()))
+        .containsExactly(first, second);
+  }
+
+  @Test
+  void fingerprintIsTheBeginningOfTheDigest() throws Exception {
+    assertThat(PreSharedKey.of(new byte[PreSharedKey.BYTES]).fingerprint()).isEqualTo("66687aad");
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -37,7 +51,7 @@ class PreSharedKeyTest {
         "/key/swarm/psk/2.0.0/\n/base16/\n" + KEY
       })
   void anythingElseIsRefused(String text) {
-    assertThatThrownBy(() -> PreSharedKey.parse(text)).isInstanceOf(MalformedException.class);
+    assertThatThrownBy(() -> PreSharedKey.parseAll(text)).isInstanceOf(MalformedException.class);
   }
 
   /** The vector of the NaCl library for XSalsa20. */

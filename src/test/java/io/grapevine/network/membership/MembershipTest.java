@@ -32,7 +32,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -361,7 +360,7 @@ class MembershipTest {
   @Test
   void networkWithAGivenKeyInvitesWithThatKeyAndCannotRemove() throws Exception {
     KeyPair keys = KeyPair.generate(random);
-    Membership given = Membership.unlisted(keys, Optional.of(PreSharedKey.generate(random)));
+    Membership given = Membership.unlisted(keys, List.of(PreSharedKey.generate(random)));
     Machine anna = start("anna", keys, file("unused"), given);
     Machine bert = invited("bert", anna);
 
@@ -369,6 +368,26 @@ class MembershipTest {
 
     assertThat(bert.membership.invite().ticket()).isNull();
     assertThatThrownBy(() -> given.remove(bert.id())).hasMessageContaining("key-file");
+  }
+
+  @Test
+  void peerWithTwoKeysConnectsWithPeersOfEither() throws Exception {
+    PreSharedKey old = PreSharedKey.generate(random);
+    PreSharedKey next = PreSharedKey.generate(random);
+    Machine before = given("before", old);
+    Machine between = given("between", old, next);
+    Machine after = given("after", next);
+
+    before.connect(between);
+    between.connect(after);
+
+    assertThatThrownBy(() -> after.connect(before))
+        .hasMessageContaining("network key " + next.fingerprint());
+  }
+
+  private Machine given(String name, PreSharedKey... keys) throws Exception {
+    KeyPair identity = KeyPair.generate(random);
+    return start(name, identity, file(name), Membership.unlisted(identity, List.of(keys)));
   }
 
   /** A peer that has the key, and neither greets nor exchanges lists. */
