@@ -1,11 +1,24 @@
 package io.grapevine.config;
 
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.network.CheckpointExchange;
 import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.work.run.Lending;
+import io.grapevine.work.run.RunHandler;
+import io.grapevine.work.run.RunPeer;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.springframework.boot.env.ConfigTreePropertySource;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.PropertySource;
 
 /** Commands of other machines. Their files are beside the identity of the peer. */
 @Configuration(proxyBeanMethods = false)
@@ -18,5 +31,47 @@ class LendingConfiguration {
     } catch (IOException unusable) {
       throw new StartupException(String.valueOf(unusable.getMessage()), unusable);
     }
+  }
+
+  @Bean
+  RunHandler runHandler(
+      Lending lending,
+      IdentityProperties identity,
+      AccessProperties access,
+      StorageProperties storage,
+      WorkerProperties worker,
+      ConfigurableEnvironment environment) {
+    Path data = Objects.requireNonNull(identity.keyFile().toAbsolutePath().getParent());
+    List<Path> secrets =
+        new ArrayList<>(List.of(data, access.keyFile(), Path.of("/etc/default/grapevine")));
+    secrets.addAll(SettingsFiles.of(environment));
+    for (PropertySource<?> source : environment.getPropertySources()) {
+      if (source instanceof ConfigTreePropertySource tree) {
+        secrets.add(tree.getSource());
+      }
+    }
+    Stream.of("", "-wal", "-shm")
+        .map(storage.url().replaceAll("^jdbc:sqlite:|\\?.*", "")::concat)
+        .filter(name -> new File(name).exists())
+        .forEach(name -> secrets.add(Path.of(name)));
+    Stream.of("server.ssl.key-store", "server.ssl.certificate-private-key")
+        .map(setting -> environment.getProperty(setting, "").replaceFirst("^file:", ""))
+        .filter(name -> new File(name).exists())
+        .forEach(name -> secrets.add(Path.of(name)));
+    return new RunHandler(lending, data.resolve("runs"), secrets, worker.onlyWhenIdle());
+  }
+
+  /** The peer needs its handlers, so the handler gets its peer only here. */
+  @Bean
+  CheckpointExchange checkpoints(
+      Peer peer, PeerNames names, IdentityProperties identity, RunHandler handler) {
+    CheckpointExchange checkpoints =
+        new CheckpointExchange(
+            peer.host(),
+            peer.files(),
+            identity.keyFile().resolveSibling("checkpoints"),
+            id -> peer.journal().find(id).filter(job -> job.spec().type().equals(Lending.TYPE)));
+    handler.start(new RunPeer(peer.peerId(), names.own(), peer.files(), checkpoints));
+    return checkpoints;
   }
 }

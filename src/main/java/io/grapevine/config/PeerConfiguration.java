@@ -17,6 +17,7 @@ import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.work.run.RunHandler;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -24,7 +25,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
@@ -106,11 +106,15 @@ class PeerConfiguration {
   }
 
   @Bean
-  PeerDrain peerDrain(Peer peer, LocalNetwork others) {
-    return new PeerDrain(
-        Stream.concat(Stream.of(peer), others.workers().stream())
-            .map(PeerConfiguration::drain)
-            .toList());
+  PeerDrain peerDrain(Peer peer, LocalNetwork others, RunHandler commands) {
+    List<Callable<Void>> drains = new ArrayList<>(List.of(drain(peer)));
+    others.workers().forEach(worker -> drains.add(drain(worker)));
+    drains.add(
+        () -> {
+          commands.drain();
+          return null;
+        });
+    return new PeerDrain(drains);
   }
 
   private static Callable<Void> drain(Peer peer) {

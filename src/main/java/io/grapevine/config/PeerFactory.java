@@ -9,6 +9,7 @@ import io.grapevine.coordination.peer.PeerComponents;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
+import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.libp2p.discovery.DiscoveryConfig;
@@ -28,6 +29,7 @@ import io.grapevine.network.Topics;
 import io.grapevine.network.blocks.BlockExchange;
 import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.network.membership.Membership;
+import io.grapevine.work.run.Lending;
 import io.grapevine.work.runner.Availability;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
@@ -41,6 +43,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -66,9 +70,13 @@ final class PeerFactory {
    * Where a peer is, and how it finds others.
    *
    * @param announce addresses that it announces instead of those at which it listens; may be empty
+   * @param isFirst false for a further worker in the same process
    */
   private record Location(
-      List<Multiaddr> listen, List<Multiaddr> announce, DiscoveryConfig discovery) {}
+      List<Multiaddr> listen,
+      List<Multiaddr> announce,
+      DiscoveryConfig discovery,
+      boolean isFirst) {}
 
   PeerFactory(
       PeerProperties peer,
@@ -104,7 +112,8 @@ final class PeerFactory {
             network.listen(),
             network.announce(),
             discovery(
-                bootstrap.stream().limit(DiscoveryConfig.BOOTSTRAP_MAX).toList(), network.mdns()));
+                bootstrap.stream().limit(DiscoveryConfig.BOOTSTRAP_MAX).toList(), network.mdns()),
+            true);
     return start(identity, store, blocks, names, location, peer.roles(), observers);
   }
 
@@ -122,7 +131,8 @@ final class PeerFactory {
         new Location(
             List.of(Multiaddr.ofTcp(InetAddress.getLoopbackAddress(), 0)),
             List.of(),
-            discovery(bootstrap, false)),
+            discovery(bootstrap, false),
+            false),
         Set.of(Role.WORKER),
         PeerObservers.NONE);
   }
@@ -137,10 +147,7 @@ final class PeerFactory {
       Set<Role> roles,
       PeerObservers observers) {
     WorkerConfig work =
-        worker.toConfig(
-            names.own(),
-            roles.contains(Role.WORKER) ? catalog.concurrency() : Collections.emptySortedMap(),
-            catalog.longRunning());
+        worker.toConfig(names.own(), workTypes(roles, location), catalog.longRunning());
     JobJournal journal = store.journal(identity.peerId());
     OutcomeLedger ledger = store.ledger(identity.peerId());
 
@@ -186,6 +193,15 @@ final class PeerFactory {
         journal,
         ledger,
         ledgerSync);
+  }
+
+  private SortedMap<WorkType, Integer> workTypes(Set<Role> roles, Location location) {
+    SortedMap<WorkType, Integer> types = new TreeMap<>(catalog.concurrency());
+    if (!location.isFirst()) {
+      // The machine is lent once.
+      types.remove(Lending.TYPE);
+    }
+    return roles.contains(Role.WORKER) ? types : Collections.emptySortedMap();
   }
 
   private Host listen(KeyPair identity, Location location, PeerObservers observers) {

@@ -3,7 +3,11 @@ package io.grapevine.config;
 import io.grapevine.coordination.PrivateFiles;
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
@@ -73,27 +77,40 @@ final class SettingsFiles implements EnvironmentPostProcessor, Ordered {
     @Override
     public void postProcessEnvironment(
         ConfigurableEnvironment environment, SpringApplication application) {
-      for (PropertySource<?> source : environment.getPropertySources()) {
-        if (source instanceof OriginTrackedMapPropertySource file) {
-          for (String name : file.getPropertyNames()) {
-            if (file.getOrigin(name) instanceof TextResourceOrigin text
-                && text.getResource() instanceof OriginTrackedResource tracked) {
-              check(tracked.getResource());
-              break;
-            }
-          }
-        }
-      }
-    }
-
-    private static void check(Resource resource) {
       try {
-        if (resource instanceof FileSystemResource || resource instanceof FileUrlResource) {
-          PrivateFiles.requireTrusted(resource.getFile().toPath());
+        for (Path file : of(environment)) {
+          PrivateFiles.requireTrusted(file);
         }
       } catch (IOException unsafe) {
         throw new StartupException(String.valueOf(unsafe.getMessage()), unsafe);
       }
+    }
+  }
+
+  /** The files from which the settings were read. */
+  static List<Path> of(ConfigurableEnvironment environment) {
+    List<Path> files = new ArrayList<>();
+    for (PropertySource<?> source : environment.getPropertySources()) {
+      if (source instanceof OriginTrackedMapPropertySource file) {
+        for (String name : file.getPropertyNames()) {
+          if (file.getOrigin(name) instanceof TextResourceOrigin text
+              && text.getResource() instanceof OriginTrackedResource tracked) {
+            fileOf(tracked.getResource()).ifPresent(files::add);
+            break;
+          }
+        }
+      }
+    }
+    return files;
+  }
+
+  private static Optional<Path> fileOf(Resource resource) {
+    try {
+      return resource instanceof FileSystemResource || resource instanceof FileUrlResource
+          ? Optional.of(resource.getFile().toPath())
+          : Optional.empty();
+    } catch (IOException unusable) {
+      throw new StartupException(String.valueOf(unusable.getMessage()), unusable);
     }
   }
 }

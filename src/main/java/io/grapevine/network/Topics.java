@@ -25,6 +25,9 @@ public final class Topics {
   /** Stream that fetches the blocks of a tree of files. */
   public static final String BLOCKS_PROTOCOL = "/grapevine/1/blocks";
 
+  /** Stream that saves or loads a checkpoint, see {@link CheckpointExchange}. */
+  public static final String CHECKPOINT_PROTOCOL = "/grapevine/1/checkpoint";
+
   /** Stream of one HTTP call, named by the libp2p specification "HTTP". */
   public static final String HTTP_PROTOCOL = "/http/1.1";
 

@@ -3,7 +3,9 @@ package io.grapevine.work;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
+import io.grapevine.job.JobId;
 import io.grapevine.job.TraceParent;
+import io.grapevine.libp2p.peer.PeerId;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Optional;
@@ -15,6 +17,14 @@ import tools.jackson.databind.json.JsonMapper;
 public interface JobContext {
   /** The job and the number of this attempt; one worker never begins the same pair twice. */
   AttemptId attempt();
+
+  /** The peer that awarded the job and gets its result. */
+  PeerId requester();
+
+  /** For an item of a batch, the job in which it came to this worker. */
+  default Optional<JobId> share() {
+    return Optional.empty();
+  }
 
   /** The payload as the client sent it. */
   Content payload();

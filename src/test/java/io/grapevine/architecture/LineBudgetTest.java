@@ -38,8 +38,10 @@ class LineBudgetTest {
       storage         4000  jobs, results and ledger in two databases
       work           10700  the interface of work types, its runner, four built-in types
       worker          2550  bids, slots, kept results
-      work            2000  commands of other machines run here, in a sandbox
+      work            2550  commands of other machines run here, in a sandbox
       rest             150  the owner lends the machine, and commands need a right
+      network          200  checkpoints of commands go to their requesters
+      files             50  checkpoints of commands
       config           100  the work type for commands
       coordination      50  programs of the same user cannot pose as a peer
       work             700  crawls that read large sitemaps whole, come to an end, and say what they left out

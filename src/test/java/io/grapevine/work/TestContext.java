@@ -2,6 +2,7 @@ package io.grapevine.work;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
+import io.grapevine.libp2p.peer.PeerId;
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -22,6 +23,11 @@ public record TestContext(Content payload, Duration timeLeft, ByteArrayOutputStr
   @Override
   public AttemptId attempt() {
     return Runs.assignment(3).attempt();
+  }
+
+  @Override
+  public PeerId requester() {
+    return Runs.assignment(3).requester();
   }
 
   @Override

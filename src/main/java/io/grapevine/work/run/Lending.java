@@ -1,14 +1,17 @@
 package io.grapevine.work.run;
 
+import io.grapevine.job.Client;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.SecretFile;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.work.JobContext;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -22,6 +25,7 @@ public final class Lending {
   private final Path file;
   private final boolean isOpen;
   private final boolean isRoot;
+  private final Supplier<Optional<ContainerEngine>> engines;
   private volatile Terms terms = Terms.NONE;
   private volatile Optional<ContainerEngine> engine = Optional.empty();
 
@@ -61,16 +65,18 @@ public final class Lending {
    * @throws IOException if the file is damaged
    */
   public Lending(Path file, boolean isOpen) throws IOException {
-    this(file, isOpen, Linux.IS_HERE && Linux.user() == 0);
+    this(file, isOpen, Linux.IS_HERE && Linux.user() == 0, ContainerEngine::find);
   }
 
-  Lending(Path file, boolean isOpen, boolean isRoot) throws IOException {
+  Lending(Path file, boolean isOpen, boolean isRoot, Supplier<Optional<ContainerEngine>> engines)
+      throws IOException {
+    this.engines = engines;
     this.file = file;
     this.isOpen = isOpen;
     this.isRoot = isRoot;
     if (Files.exists(file) && !isOpen && Linux.IS_HERE) {
       terms = read(file);
-      engine = ContainerEngine.find();
+      engine = engines.get();
     }
   }
 
@@ -126,7 +132,7 @@ public final class Lending {
       return Optional.of(
           "Only Linux on x86-64 or Arm can be lent. Start a peer in a virtual machine with Linux.");
     }
-    engine = ContainerEngine.find();
+    engine = engines.get();
     return engine.isEmpty() && isContainersOnly() ? warning() : Optional.empty();
   }
 
@@ -172,5 +178,11 @@ public final class Lending {
 
   boolean isLentTo(PeerId peer) {
     return terms.to().contains(peer);
+  }
+
+  /** A job can be handed over, so the peer that has accepted it needs the consent as well. */
+  boolean allows(JobContext job) {
+    return isLentTo(job.requester())
+        && job.submitter().map(Client::peer).filter(this::isLentTo).isPresent();
   }
 }

@@ -90,6 +90,16 @@ record Processes(long mark) {
         && sum(ids, "smaps_rollup", "Pss_Anon", "Pss_Shmem") > bytes;
   }
 
+  /** The id of this start of the system. */
+  static String boot() {
+    return read(PROC.resolve("sys/kernel/random/boot_id"));
+  }
+
+  /** The memory of the machine, in bytes. */
+  static long memory() {
+    return bytes(read(PROC.resolve("meminfo")), "MemTotal");
+  }
+
   /** Whether less than a twentieth of the machine's memory is available. */
   static boolean isMemoryShort() {
     String memory = read(PROC.resolve("meminfo"));

@@ -6,6 +6,7 @@ import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.TraceParent;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import java.io.ByteArrayOutputStream;
@@ -48,6 +49,16 @@ final class RunContext implements JobContext {
     // Another attempt of the share is another attempt of each item.
     int number = item.attempt() + attempt.number() - 1;
     return new AttemptId(new JobId(new UUID(id.getMostSignificantBits(), named)), number);
+  }
+
+  @Override
+  public PeerId requester() {
+    return run.assignment().requester();
+  }
+
+  @Override
+  public Optional<JobId> share() {
+    return item == null ? Optional.empty() : Optional.of(run.assignment().attempt().job());
   }
 
   @Override

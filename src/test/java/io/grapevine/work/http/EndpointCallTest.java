@@ -7,6 +7,7 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Progress;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkException;
@@ -192,6 +193,11 @@ class EndpointCallTest {
 
   /** Keeps what it hears. */
   private record WatchedContext(TestContext context, List<Progress> heard) implements JobContext {
+    @Override
+    public PeerId requester() {
+      return context.requester();
+    }
+
     @Override
     public AttemptId attempt() {
       return context.attempt();
