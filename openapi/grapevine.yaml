@@ -118,6 +118,9 @@ paths:
         "200":
           description: "It ended within the time of Prefer: wait."
           headers:
+            Idempotency-Warning:
+              description: Names the machines that may have the Idempotency-Key and could not be asked.
+              schema: {type: string}
             Preference-Applied:
               description: The longest wait.
               schema: {type: string}
@@ -130,6 +133,9 @@ paths:
         "202":
           description: It is accepted and stored.
           headers:
+            Idempotency-Warning:
+              description: Names the machines that may have the Idempotency-Key and could not be asked.
+              schema: {type: string}
             Location:
               description: Its address.
               schema: {type: string}
@@ -330,6 +336,34 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/jobs/{id}/requester/{peerId}:
+    put:
+      operationId: handOverJob
+      tags: [jobs]
+      summary: Hand a job or batch over to another machine
+      description: >-
+        That machine continues it under the same id, so this one can be switched off. It sees the payload, and gives up
+        attempts that run already. Send the call to the peer that has the job.
+      security: [{key: [submit]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - name: peerId
+          in: path
+          description: Peer id of the machine.
+          required: true
+          schema: {type: string}
+      responses:
+        "204":
+          description: The other machine has stored the job.
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/NotHandedOver"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/jobs/{id}/result:
     get:
       operationId: getJobResult
@@ -432,6 +466,9 @@ paths:
         "200":
           description: "It ended within the time of Prefer: wait."
           headers:
+            Idempotency-Warning:
+              description: Names the machines that may have the Idempotency-Key and could not be asked.
+              schema: {type: string}
             Preference-Applied:
               description: The longest wait.
               schema: {type: string}
@@ -444,6 +481,9 @@ paths:
         "202":
           description: It is accepted and stored.
           headers:
+            Idempotency-Warning:
+              description: Names the machines that may have the Idempotency-Key and could not be asked.
+              schema: {type: string}
             Location:
               description: Its address.
               schema: {type: string}
@@ -586,6 +626,9 @@ paths:
         "200":
           description: "It ended within the time of Prefer: wait."
           headers:
+            Idempotency-Warning:
+              description: Names the machines that may have the Idempotency-Key and could not be asked.
+              schema: {type: string}
             Preference-Applied:
               description: The longest wait.
               schema: {type: string}
@@ -598,6 +641,9 @@ paths:
         "202":
           description: It is accepted and stored.
           headers:
+            Idempotency-Warning:
+              description: Names the machines that may have the Idempotency-Key and could not be asked.
+              schema: {type: string}
             Location:
               description: Its address.
               schema: {type: string}
@@ -789,6 +835,29 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
         "409": {$ref: "#/components/responses/MembersFixed"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/network/leave:
+    post:
+      operationId: leaveNetwork
+      tags: [network]
+      summary: Leave the network
+      description: >-
+        This peer accepts no more jobs, waits for running work, hands its unfinished jobs to an administrator and has
+        itself removed from the members. That can take a minute.
+      security: [{key: [admin]}]
+      responses:
+        "200":
+          description: It is no member any more.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Departure"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "409": {$ref: "#/components/responses/NotHandedOver"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
@@ -1188,7 +1257,7 @@ components:
       in: header
       description: >-
         The client's own name for this request, 1 to 255 printable ASCII characters: the same request with the same key
-        is submitted once.
+        is submitted once, at whichever peer of a private network it arrives.
       schema: {type: string, maxLength: 255, minLength: 1}
     LabelFilter:
       name: label
@@ -1213,7 +1282,9 @@ components:
     Prefer:
       name: Prefer
       in: header
-      description: "wait=N: wait up to N seconds for the outcome (RFC 7240)."
+      description: >-
+        wait=N: wait up to N seconds for the outcome. handling=strict: refuse a new Idempotency-Key while a machine that
+        may have it is off (RFC 7240).
       schema: {type: string}
       example: wait=20
     ResultsAfter:
@@ -1348,6 +1419,16 @@ components:
             title: No result
             status: 409
             detail: The job is not over, or it did not succeed.
+    NotHandedOver:
+      description: "Jobs were not handed over: `not-handed-over`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example:
+            type: /problems/not-handed-over
+            title: Jobs were not handed over
+            status: 409
+            detail: nas does not answer. Start it, or use another machine.
     MembersFixed:
       description: "Members cannot be changed here: `members-fixed`."
       content:
@@ -1452,6 +1533,12 @@ components:
             detail: A live job was not done within its timeout.
 
   schemas:
+    Departure:
+      type: object
+      description: What a machine did when it left its network.
+      required: [handedOver]
+      properties:
+        handedOver: {type: integer, format: int32, description: Unfinished jobs and batches that it handed over.}
     Activity:
       type: object
       description: What happened to the jobs of this peer in one minute.

@@ -12,6 +12,7 @@ enum Command {
   MEMBERS("", "Lists the machines of the network"),
   APPOINT("MACHINE", "Makes a machine an administrator, which can invite and remove"),
   REMOVE("MACHINE", "Removes a machine from the network"),
+  LEAVE("", "Hands the jobs of this machine over, and removes it from the network"),
   DOCTOR("", "Finds out what is wrong with the peer, and what to do"),
   FOLDER("", "Prints the folder of your peer, which has its data/"),
   INSTALL("", "Installs the command grapevine for you, with completion for bash, zsh and fish"),

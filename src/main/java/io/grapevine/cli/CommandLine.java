@@ -100,6 +100,7 @@ public final class CommandLine {
       case INVITE -> members.invite();
       case JOIN -> Joining.join(operands, settings, terminal);
       case MEMBERS -> members.list();
+      case LEAVE -> members.leave();
       case APPOINT -> members.appoint(String.join(" ", operands));
       case REMOVE -> members.remove(String.join(" ", operands));
       case DOCTOR -> members.doctor();

@@ -68,6 +68,13 @@ final class MemberCommands {
     out.printf("%s is an administrator: it can invite and remove machines.%n", label(wanted, id));
   }
 
+  void leave() throws IOException {
+    int jobs = peer.call("POST", "/api/v1/network/leave").path("handedOver").asInt();
+    out.printf(
+        "This machine has left its network. Jobs that it handed over: %d. Stop the peer now.%n",
+        jobs);
+  }
+
   void remove(String wanted) throws IOException {
     String id = peerId(wanted, peer);
     peer.call("DELETE", MEMBERS + "/" + id);

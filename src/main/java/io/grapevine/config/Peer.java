@@ -12,7 +12,9 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.network.ledgersync.LedgerSync;
+import io.grapevine.network.requesters.Requesters;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One running peer.
@@ -27,6 +29,7 @@ import java.util.List;
  * @param journal the peer's jobs
  * @param ledger the outcomes of all peers
  * @param ledgerSync reads missed outcomes from other peers
+ * @param requesters shares keys and jobs with other requesters; absent in a network that is open
  */
 public record Peer(
     Host host,
@@ -38,7 +41,8 @@ public record Peer(
     FileExchange files,
     JobJournal journal,
     OutcomeLedger ledger,
-    LedgerSync ledgerSync)
+    LedgerSync ledgerSync,
+    @Nullable Requesters requesters)
     implements AutoCloseable {
 
   public PeerId peerId() {
@@ -53,6 +57,9 @@ public record Peer(
   @Override
   public void close() {
     coordination.close();
+    if (requesters != null) {
+      requesters.close();
+    }
     ledgerSync.close();
     ledger.close();
     journal.close();

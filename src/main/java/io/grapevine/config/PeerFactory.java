@@ -1,6 +1,5 @@
 package io.grapevine.config;
 
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.LoadProbe;
 import io.grapevine.coordination.MachineLoad;
 import io.grapevine.coordination.MonotonicClock;
@@ -9,6 +8,7 @@ import io.grapevine.coordination.peer.PeerComponents;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
+import io.grapevine.job.Digest;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.discovery.Discovery;
@@ -29,6 +29,10 @@ import io.grapevine.network.Topics;
 import io.grapevine.network.blocks.BlockExchange;
 import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.network.membership.Membership;
+import io.grapevine.network.requesters.Requesters;
+import io.grapevine.network.requesters.RequestersConfig;
+import io.grapevine.rest.access.Access;
+import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.work.run.Lending;
 import io.grapevine.work.runner.Availability;
 import io.grapevine.work.runner.HandlerCatalog;
@@ -41,10 +45,12 @@ import java.security.SecureRandom;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -59,6 +65,7 @@ final class PeerFactory {
   private final PeerProperties peer;
   private final NetworkProperties network;
   private final AccessList access;
+  private final Access clients;
   private final Membership membership;
   private final JobProperties jobs;
   private final WorkerProperties worker;
@@ -82,6 +89,7 @@ final class PeerFactory {
       PeerProperties peer,
       NetworkProperties network,
       NetworkAccessProperties access,
+      Access clients,
       Membership membership,
       JobProperties jobs,
       WorkerProperties worker,
@@ -90,6 +98,7 @@ final class PeerFactory {
     this.peer = peer;
     this.network = network;
     this.access = access.toAccessList();
+    this.clients = clients;
     this.membership = membership;
     this.jobs = jobs;
     this.worker = worker;
@@ -148,7 +157,7 @@ final class PeerFactory {
       PeerObservers observers) {
     WorkerConfig work =
         worker.toConfig(names.own(), workTypes(roles, location), catalog.longRunning());
-    JobJournal journal = store.journal(identity.peerId());
+    SqlJobJournal journal = store.journal(identity.peerId());
     OutcomeLedger ledger = store.ledger(identity.peerId());
 
     Host host = listen(identity, location, observers);
@@ -181,6 +190,7 @@ final class PeerFactory {
     LedgerSync ledgerSync =
         LedgerSync.start(peers, ledger, new MonotonicClock(), observers.network());
     membership.serve(host, names);
+    var requesters = requesters(coordination, host, journal, names, config(work, location));
     discovery.start(observers.network()::peerDialled);
     return new Peer(
         host,
@@ -192,7 +202,33 @@ final class PeerFactory {
         files,
         journal,
         ledger,
-        ledgerSync);
+        ledgerSync,
+        requesters);
+  }
+
+  /** Absent in a network that is open, since strangers are members there. */
+  private @Nullable Requesters requesters(
+      PeerCoordination own,
+      Host host,
+      SqlJobJournal journal,
+      PeerNames names,
+      RequestersConfig config) {
+    return network.open()
+        ? null
+        : own.join(
+            local -> Requesters.start(host, config, local, journal.handOvers(), membership, names));
+  }
+
+  private RequestersConfig config(WorkerConfig work, Location location) {
+    // Without keys all peers have the same clients, and only a key that is hard to guess is safe.
+    Digest none = Digest.of(new byte[0]);
+    List<Digest> administrators = clients.isOpen() ? List.of(none) : clients.administratorSecrets();
+    return new RequestersConfig(
+        client -> clients.secretOf(client).orElse(none),
+        jobs.handOver() ? administrators : List.of(),
+        client -> work.allows(Objects.requireNonNull(client.peer()), client.name()),
+        heir -> jobs.allowedWorkers().isEmpty() || jobs.allowedWorkers().contains(heir),
+        !location.discovery().bootstrap().isEmpty());
   }
 
   private SortedMap<WorkType, Integer> workTypes(Set<Role> roles, Location location) {

@@ -1,6 +1,5 @@
 package io.grapevine.config;
 
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.ledger.OutcomeLedger;
@@ -37,7 +36,7 @@ record Store(Database database, JournalConfig jobsKept, int outcomesKept) implem
     return new Store(Database.open(DatabaseConfig.of(Database.MEMORY)), jobsKept, outcomesKept);
   }
 
-  JobJournal journal(PeerId self) {
+  SqlJobJournal journal(PeerId self) {
     return SqlJobJournal.open(database, self, jobsKept, InstantSource.system());
   }
 

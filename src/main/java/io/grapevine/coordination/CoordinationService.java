@@ -102,6 +102,9 @@ public interface CoordinationService {
   /** The connections of this peer. */
   NetworkSnapshot network();
 
+  /** The other requesters of the private network. */
+  OtherRequesters others();
+
   /** The names of the peers. */
   PeerNames names();
 

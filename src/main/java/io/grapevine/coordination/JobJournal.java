@@ -151,6 +151,12 @@ public interface JobJournal extends AutoCloseable {
    * @param value the client and its key, so that another client cannot get the job
    * @param fingerprint digest of everything else in the request, which differs if another request
    *     has the same key
+   * @param claim what other peers may learn of it; absent without a private network
    */
-  record Key(String value, Digest fingerprint) {}
+  record Key(String value, Digest fingerprint, @Nullable KeyClaim claim) {
+    /** A key that holds at this peer only. */
+    public Key(String value, Digest fingerprint) {
+      this(value, fingerprint, null);
+    }
+  }
 }

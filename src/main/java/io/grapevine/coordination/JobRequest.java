@@ -25,13 +25,26 @@ import org.jspecify.annotations.Nullable;
  * @param client name of the client; quotas and idempotency keys are per client
  * @param idempotencyKey chosen by the client: the same key with the same request gives the same
  *     job; 1 to 255 characters
+ * @param isStrict whether the request is refused while a peer that may have its key is off
  */
 public record JobRequest(
     WorkType type,
     Content payload,
     JobOptions options,
     String client,
-    @Nullable String idempotencyKey) {
+    @Nullable String idempotencyKey,
+    boolean isStrict) {
+  /** A request that is not strict. */
+  public JobRequest(
+      WorkType type, Content payload, JobOptions options, String client, @Nullable String key) {
+    this(type, payload, options, client, key, false);
+  }
+
+  /** The same request, but strict. */
+  public JobRequest strict() {
+    return new JobRequest(type, payload, options, client, idempotencyKey, true);
+  }
+
   /** Whether the request is for a batch: its payload has one item per line. */
   public boolean isBatch() {
     return ShareFormat.isBatch(payload);

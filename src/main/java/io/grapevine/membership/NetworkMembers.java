@@ -13,6 +13,9 @@ public interface NetworkMembers {
   /** The members, also those that are off. Without a list, the peers that this one knows. */
   Set<PeerId> members();
 
+  /** Whether a peer is a member, or was removed. Without a list, any peer may be one. */
+  boolean isOrWasMember(PeerId peer);
+
   /** The administrators by seniority; empty if the network has no list of members. */
   List<PeerId> administrators();
 

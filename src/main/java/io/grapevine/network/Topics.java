@@ -28,6 +28,12 @@ public final class Topics {
   /** Stream that saves or loads a checkpoint, see {@link CheckpointExchange}. */
   public static final String CHECKPOINT_PROTOCOL = "/grapevine/1/checkpoint";
 
+  /** Stream that claims an idempotency key. */
+  public static final String KEYS_PROTOCOL = "/grapevine/1/keys";
+
+  /** Stream on which requesters greet each other and hand jobs over. */
+  public static final String REQUESTERS_PROTOCOL = "/grapevine/1/requesters";
+
   /** Stream of one HTTP call, named by the libp2p specification "HTTP". */
   public static final String HTTP_PROTOCOL = "/http/1.1";
 

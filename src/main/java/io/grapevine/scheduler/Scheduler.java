@@ -28,6 +28,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
@@ -150,6 +151,8 @@ public final class Scheduler {
       case SchedulerEvent.EffectFailed(var job, var effect, var fault) -> fault(job, effect, fault);
       case SchedulerEvent.OwnershipLost() -> loseOwnership();
       case SchedulerEvent.OwnershipRegained() -> owned = true;
+      case SchedulerEvent.Suspend(var ids) ->
+          suspendAll(spec -> ids.contains(Objects.requireNonNullElse(spec.batch(), spec.id())));
       case SchedulerEvent.Drain() -> drain();
       case SchedulerEvent.CancelAll(var reason) -> cancelAll(reason);
       case SchedulerEvent.DeadlineReached() -> deadlineReached();
@@ -450,11 +453,15 @@ public final class Scheduler {
 
   private void loseOwnership() {
     owned = false;
+    suspendAll(_ -> true);
+  }
+
+  private void suspendAll(Predicate<JobSpec> wanted) {
     Map<JobId, JobSpec> all = new LinkedHashMap<>();
     jobs.forEach((id, job) -> all.put(id, job.spec()));
     batches.forEach((id, batch) -> all.put(id, batch.spec()));
     conclusions.values().forEach(conclusion -> all.put(conclusion.spec().id(), conclusion.spec()));
-    all.values().stream().filter(Scheduler::needsStore).forEach(this::suspend);
+    all.values().stream().filter(Scheduler::needsStore).filter(wanted).forEach(this::suspend);
   }
 
   /** Suspends a job until its history can be read. Its workers continue. */

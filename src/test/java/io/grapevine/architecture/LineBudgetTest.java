@@ -50,6 +50,10 @@ class LineBudgetTest {
       scheduler        300  limits use no attempts, and a loss does not fail the items beside it
       work             200  endpoints and sites report their limits, and a share ends when an item hangs
       worker            50  items that hang leave room for the others
+      network         1750  idempotency keys hold at any peer, and jobs move to an heir
+      storage          500  a hand-over has one outcome, whatever crashes
+      coordination     400  the ports for keys and hand-overs
+      rest             300  any peer answers a repeated request, and for a job that has moved
       job              100  files are named by their content
       files           2000  folders as trees: scanned, synced and merged without leaving them
       worker           300  processors, memory and GPUs are counted, and long attempts survive a restart

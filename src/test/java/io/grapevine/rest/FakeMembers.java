@@ -61,6 +61,11 @@ public final class FakeMembers implements NetworkMembers {
   }
 
   @Override
+  public boolean isOrWasMember(PeerId peer) {
+    return members().contains(peer);
+  }
+
+  @Override
   public List<PeerId> administrators() {
     return List.copyOf(administrators);
   }

@@ -49,6 +49,7 @@ class StrangersTourTest extends RestTest {
           "submitJob",
           "runJob",
           "cancelJob",
+          "handOverJob",
           "submitBatch",
           "cancelBatch",
           "submitCrawl",

@@ -11,6 +11,7 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.NetworkSnapshot;
+import io.grapevine.coordination.OtherRequesters;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Submission;
@@ -371,6 +372,11 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
   @Override
   public List<Activity> activity() {
     return List.of(new Activity(Instant.EPOCH, 3, 5, 2, Duration.ofSeconds(1)));
+  }
+
+  @Override
+  public OtherRequesters others() {
+    return OtherRequesters.NONE;
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.NetworkSnapshot;
+import io.grapevine.coordination.OtherRequesters;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
@@ -58,6 +59,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -101,6 +103,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private final Announcer announcer;
   private final AtomicBoolean closing = new AtomicBoolean();
   private volatile boolean isStopping;
+  private volatile OtherRequesters others = OtherRequesters.NONE;
 
   private PeerCoordination(PeerComponents components) {
     this.components = components;
@@ -137,7 +140,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     this.worker = new WorkerDriver(components, listeners, loop);
     this.announcer =
         new Announcer(this::announcement, this::announce, ANNOUNCE_INTERVAL, clock.instant());
-    this.shutdown = new GracefulShutdown(components, loop, scheduler, worker);
+    this.shutdown =
+        new GracefulShutdown(components, loop, scheduler, worker, () -> others.handOverToReplica());
   }
 
   /**
@@ -188,13 +192,22 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         admission
             .check(request)
             .or(() -> key.flatMap(scheduler::recall))
-            .orElseGet(() -> submitNew(request, key.orElse(null)));
+            .orElseGet(
+                () -> key.isEmpty() ? submitNew(request, ids.next(), null) : submitOnce(request));
     listeners.notifyEach(each -> each.requestAnswered(answer));
     return answer;
   }
 
-  private Submission submitNew(JobRequest request, JobJournal.@Nullable Key key) {
+  private Submission submitOnce(JobRequest request) {
     JobId id = ids.next();
+    Submission answer = others.submit(request, id, key -> submitNew(request, id, key));
+    // The job may have been handed over to this peer.
+    return answer instanceof Submission.Elsewhere(JobId job)
+        ? find(job).<Submission>map(Submission.Repeated::new).orElse(answer)
+        : answer;
+  }
+
+  private Submission submitNew(JobRequest request, JobId id, JobJournal.@Nullable Key key) {
     JobSpec spec = admission.spec(request, id);
     var entry = new JobEvent.Submitted(id, clock.instant(), spec, components.network().self());
     live.submitted(entry);
@@ -322,6 +335,18 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   @Override
+  public OtherRequesters others() {
+    return others;
+  }
+
+  /** Works with the other requesters of a private network. Called once, before clients come. */
+  public <R extends OtherRequesters> R join(Function<OtherRequesters.Local, R> start) {
+    R started = start.apply(new LocalRequester());
+    others = started;
+    return started;
+  }
+
+  @Override
   public PeerNames names() {
     return components.names();
   }
@@ -430,6 +455,41 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private void announce(Announcement announcement) {
     directory.heard(announcement, clock.instant());
     components.network().announce(announcement);
+  }
+
+  private final class LocalRequester implements OtherRequesters.Local {
+    @Override
+    public boolean isRequester() {
+      return scheduler.takesOver();
+    }
+
+    @Override
+    public Optional<String> refusal(List<JobSpec> jobs) {
+      if (isStopping) {
+        return Optional.of("It is about to stop.");
+      }
+      return admission.refusalOfOthers(jobs, scheduler.load().unfinished());
+    }
+
+    @Override
+    public void suspend(List<JobId> jobs) {
+      scheduler.post(new SchedulerEvent.Suspend(Set.copyOf(jobs)));
+    }
+
+    @Override
+    public void resume(List<JobEvent> history) {
+      scheduler.post(new SchedulerEvent.Recovered(history));
+    }
+
+    @Override
+    public void drain() throws InterruptedException {
+      PeerCoordination.this.drain();
+    }
+
+    @Override
+    public List<KnownPeer> announced() {
+      return workers();
+    }
   }
 
   /**

@@ -81,6 +81,28 @@ final class RequestAdmission {
     return errors.isEmpty() ? Optional.empty() : Optional.of(new Submission.InvalidPayload(errors));
   }
 
+  /**
+   * Why this peer cannot continue unfinished jobs of another one; empty if it can.
+   *
+   * @param unfinished the jobs that it has already
+   */
+  Optional<String> refusalOfOthers(List<JobSpec> jobs, int unfinished) {
+    // Twice its own limits, so that a busy replica can still inherit from another.
+    if (unfinished + jobs.size() > 2L * (config.queue().activeMax() + config.queue().queueMax())) {
+      return Optional.of("Its queue is full.");
+    }
+    for (JobSpec job : jobs) {
+      if (job.batch() != null && !job.isBatch()) {
+        continue; // A share has items of its batch.
+      }
+      JobRequest request = new JobRequest(job.type(), job.payload(), job.options(), "", null);
+      if (job.isLive() || request.isBatch() != job.isBatch() || check(request).isPresent()) {
+        return Optional.of("Its limits or work types do not allow job %s.".formatted(job.id()));
+      }
+    }
+    return Optional.empty();
+  }
+
   /** The job for a valid request, with the defaults and with what its payload requires. */
   JobSpec spec(JobRequest request, JobId id) {
     JobOptions asked = request.options();

@@ -158,6 +158,12 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     return list == null || list.members().contains(peer) || isOwn(peer);
   }
 
+  @Override
+  public boolean isOrWasMember(PeerId peer) {
+    MemberList list = state.list();
+    return list == null || isMember(peer) || list.isRemoved(peer);
+  }
+
   private boolean isOwn(PeerId peer) {
     return exchanges.stream().anyMatch(exchange -> exchange.host().peerId().equals(peer));
   }

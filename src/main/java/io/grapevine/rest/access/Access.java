@@ -16,6 +16,7 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.core.Authentication;
@@ -90,6 +91,19 @@ public final class Access {
   /** The key that this peer made; null if clients need no key. */
   public @Nullable String ownKey() {
     return ownKey;
+  }
+
+  /** The digest of a client's key; empty if the client is known by a token or by its name only. */
+  public Optional<Digest> secretOf(String client) {
+    return keys.stream()
+        .filter(key -> key.name().equals(client))
+        .map(HashedKey::digest)
+        .findFirst();
+  }
+
+  /** The digests of the keys of administrators. */
+  public List<Digest> administratorSecrets() {
+    return keys.stream().filter(key -> key.right() == Right.ADMIN).map(HashedKey::digest).toList();
   }
 
   List<HashedKey> keys() {

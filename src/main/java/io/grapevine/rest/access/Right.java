@@ -30,6 +30,8 @@ public enum Right {
   private static final Pattern SUBMISSION =
       Pattern.compile("/api/v1/(jobs(/live)?|(jobs|batches|crawls)(/[^/]+/cancel)?)");
 
+  private static final Pattern HAND_OVER = Pattern.compile("/api/v1/jobs/[^/]+/requester/[^/]+");
+
   /** Actuator's endpoints without those that show settings or memory, which have keys. */
   private static final Pattern OBSERVATION =
       Pattern.compile("/actuator(/(health|info|metrics|prometheus|sbom)(/.*)?)?");
@@ -65,7 +67,9 @@ public enum Right {
     if (isReading(method)) {
       return path.equals("/api/v1/lending") ? ADMIN : READ;
     }
-    boolean isSubmission = method.equals("POST") && SUBMISSION.matcher(path).matches();
+    boolean isSubmission =
+        (method.equals("POST") && SUBMISSION.matcher(path).matches())
+            || (method.equals("PUT") && HAND_OVER.matcher(path).matches());
     return isSubmission || Api.ofPath(path) != Api.GRAPEVINE ? SUBMIT : ADMIN;
   }
 

@@ -72,8 +72,7 @@ final class BatchController {
             body == null ? new byte[0] : body,
             submissions.client(request),
             Parameters.idempotencyKey(idempotencyKey));
-    return submissions.submit(
-        batch, request.getContextPath() + PATH, prefer, this::view, this::bare);
+    return submissions.submit(batch, request, prefer, this::view, this::bare);
   }
 
   @PostMapping(
@@ -90,7 +89,7 @@ final class BatchController {
             body == null ? new byte[0] : body,
             submissions.client(request),
             Parameters.idempotencyKey(idempotencyKey)),
-        request.getContextPath() + CRAWLS,
+        request,
         prefer,
         this::view,
         this::bare);

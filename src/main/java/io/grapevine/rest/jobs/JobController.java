@@ -20,6 +20,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
@@ -69,7 +70,7 @@ final class JobController {
         reader.job(body, submissions.client(request), Parameters.idempotencyKey(idempotencyKey));
     return submissions.submit(
         job,
-        request.getContextPath() + PATH,
+        request,
         prefer,
         this::view,
         accepted -> JobView.of(accepted, null, null, service.names()));
@@ -143,8 +144,9 @@ final class JobController {
 
   /** The outcome that the requester of the job has broadcast. */
   static Optional<LedgerEntry> broadcastOutcome(CoordinationService service, JobId id) {
-    return service.names().peers().stream()
-        .filter(id::mayBelongTo)
+    return Stream.concat(
+            service.names().peers().stream().filter(id::mayBelongTo),
+            service.others().heirs(id).stream())
         .flatMap(requester -> service.ledger().find(requester, id).stream())
         .findFirst();
   }

@@ -49,10 +49,14 @@ final class JobGate implements HandlerInterceptor {
     // That call falls back on the public outcome.
     boolean hasFallback = request.getServletPath().equals(JobController.PATH + "/" + text);
     Optional<Job> job = service.find(id);
-    if (job.isEmpty()
-        && !Access.isForwarded(request)
-        && forwarding.forwardKnown(id, hasFallback, request, response)) {
-      return false;
+    if (job.isEmpty() && Access.isForwarded(request)) {
+      // The forwarder goes on to the heirs, which may know more than the outcome.
+      hasFallback &= service.others().heirs(id).isEmpty();
+    } else if (job.isEmpty() && !request.getMethod().equals("PUT")) { // Peers forward no hand-over.
+      if (forwarding.forwardKnown(id, hasFallback, request, response)) {
+        return false;
+      }
+      job = service.find(id); // It may have been handed over to this peer meanwhile.
     }
     if (hasFallback || job.filter(found -> caller.mayUse(found.spec())).isPresent()) {
       return true;

@@ -15,6 +15,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -22,14 +25,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
 
 /**
- * Forwards calls for a job or batch to its requester, which the id tells, so that clients can ask
- * any peer. The requester decides what the client may see.
+ * Forwards calls for a job or batch to its requester, which the id tells, or to an heir of that
+ * one, so that clients can ask any peer. The requester decides what the client may see.
  */
 final class RequesterForwarding implements UnknownKeys {
   private static final Logger LOG = LoggerFactory.getLogger(RequesterForwarding.class);
@@ -39,6 +43,9 @@ final class RequesterForwarding implements UnknownKeys {
 
   /** Calls with unknown keys that may wait for a requester at once. Strangers can send them. */
   private static final int UNKNOWN_KEYS_MAX = 8;
+
+  /** More than the JSON of a job has. */
+  private static final int VIEW_BYTES_MAX = 4 << 20;
 
   /** Headers of the requester that the client gets: no cookies, no redirects. */
   private static final Set<String> ANSWER_HEADERS =
@@ -85,23 +92,18 @@ final class RequesterForwarding implements UnknownKeys {
   boolean forwardKnown(
       JobId id, boolean hasFallback, HttpServletRequest request, HttpServletResponse response)
       throws IOException {
-    List<PeerId> requesters = requesters(id);
-    if (requesters.isEmpty()) {
-      return false;
-    }
-    if (requesters.size() > 1) {
+    if (origins(id).size() > 1) {
       throw ProblemException.temporary(
           ProblemType.REQUESTER_UNREACHABLE,
           "The id fits several machines: %s. Ask the one that accepted the job."
-              .formatted(requesters));
+              .formatted(origins(id)));
     }
-    PeerId requester = requesters.getFirst();
     if (!permits.tryAcquire()) {
       throw ProblemException.temporary(
           ProblemType.OVERLOADED, "This peer forwards too many calls. Retry later.");
     }
-    try (PeerHttp.Response answer = call(requester, id, request)) {
-      if (answer.status() == HttpServletResponse.SC_NOT_FOUND) {
+    try (PeerHttp.Response answer = search(id, peer -> call(peer, id, request))) {
+      if (answer == null || answer.status() == HttpServletResponse.SC_NOT_FOUND) {
         return false;
       }
       relay(answer, response);
@@ -110,10 +112,11 @@ final class RequesterForwarding implements UnknownKeys {
       if (isOverAfter(gone, response)) {
         return true;
       }
-      if (hasFallback && JobController.broadcastOutcome(service, id).isPresent()) {
+      if (service.find(id).isPresent()
+          || (hasFallback && JobController.broadcastOutcome(service, id).isPresent())) {
         return false;
       }
-      throw unreachable(id, requester);
+      throw unreachable(id);
     } finally {
       permits.release();
     }
@@ -123,14 +126,12 @@ final class RequesterForwarding implements UnknownKeys {
   @Override
   public boolean forward(HttpServletRequest request, HttpServletResponse response)
       throws IOException {
-    Optional<JobId> id = PeerHttp.jobOf(request.getMethod(), path(request));
-    List<PeerId> requesters = id.map(this::requesters).orElse(List.of());
-    if (requesters.size() != 1 || !permits.tryAcquire()) {
+    JobId id = PeerHttp.jobOf(request.getMethod(), path(request)).orElse(null);
+    if (id == null || origins(id).size() > 1 || !permits.tryAcquire()) {
       return false;
     }
-    try (PeerHttp.Response answer =
-        callForStranger(requesters.getFirst(), id.orElseThrow(), request)) {
-      if (!answer.headers().containsKey(PeerHttp.PROOF)) {
+    try (PeerHttp.Response answer = search(id, peer -> callForStranger(peer, id, request))) {
+      if (answer == null || !answer.headers().containsKey(PeerHttp.PROOF)) {
         return false;
       }
       relay(answer, response);
@@ -143,10 +144,74 @@ final class RequesterForwarding implements UnknownKeys {
   }
 
   /**
+   * The JSON of a job or batch of another peer, for a client that has repeated its request here.
+   *
+   * @return empty if no peer that is on shows it to this client
+   */
+  Optional<byte[]> view(JobId id, HttpServletRequest request) {
+    String target = path(request) + "/" + id;
+    try (PeerHttp.Response answer =
+        search(
+            id,
+            peer ->
+                peers.call(
+                    peer, "GET", target, callers.headers(peer, id, request), RESPONSE_LIMIT))) {
+      return answer == null || answer.status() != HttpServletResponse.SC_OK
+          ? Optional.empty()
+          : Optional.of(answer.body().readNBytes(VIEW_BYTES_MAX));
+    } catch (IOException gone) {
+      LOG.debug("The requester of a job does not answer", gone);
+      return Optional.empty();
+    }
+  }
+
+  private interface Call {
+    PeerHttp.Response at(PeerId peer) throws IOException;
+  }
+
+  /**
+   * Asks the peer that accepted a job and its heirs, until one has the job. Peers that are not
+   * connected come last, since a dial takes time.
+   *
+   * @return the last response; null if there is no peer to ask
+   * @throws IOException if none has it, and one cannot be reached
+   */
+  private PeerHttp.@Nullable Response search(JobId id, Call call) throws IOException {
+    List<PeerId> all = new ArrayList<>(origins(id));
+    Set<PeerId> present = members.members();
+    service.others().heirs(id).stream().filter(present::contains).forEach(all::add);
+    all.remove(service.names().self());
+    if (all.size() > 1) {
+      Set<PeerId> connected = new HashSet<>();
+      service.network().connections().forEach(one -> connected.add(one.peerId()));
+      all.sort(Comparator.comparing(peer -> !connected.contains(peer)));
+      // A job can move to a peer that was asked a moment ago.
+      all.addAll(all.stream().filter(connected::contains).toList());
+    }
+    IOException unreachable = null;
+    for (int next = 0; next < all.size(); next++) {
+      try {
+        PeerHttp.Response answer = call.at(all.get(next));
+        if (answer.status() != HttpServletResponse.SC_NOT_FOUND
+            || (next == all.size() - 1 && unreachable == null)) {
+          return answer;
+        }
+        answer.close();
+      } catch (IOException gone) {
+        unreachable = gone;
+      }
+    }
+    if (unreachable != null) {
+      throw unreachable;
+    }
+    return null;
+  }
+
+  /**
    * The other members that may have accepted a job. A machine can search for an identity that fits
    * the ids of another one, to answer in its place. So no call is forwarded if several fit.
    */
-  private List<PeerId> requesters(JobId id) {
+  private List<PeerId> origins(JobId id) {
     return id.mayBelongTo(service.names().self())
         ? List.of()
         : members.members().stream().filter(id::mayBelongTo).toList();
@@ -239,8 +304,12 @@ final class RequesterForwarding implements UnknownKeys {
     }
   }
 
-  private ProblemException unreachable(JobId id, PeerId requester) {
-    String name = service.names().label(requester);
+  private ProblemException unreachable(JobId id) {
+    String name =
+        origins(id).stream()
+            .findFirst()
+            .map(service.names()::label)
+            .orElse("The heir of this peer");
     return ProblemException.temporary(
         ProblemType.REQUESTER_UNREACHABLE,
         JobController.broadcastOutcome(service, id)

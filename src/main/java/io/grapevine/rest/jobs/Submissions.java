@@ -14,6 +14,7 @@ import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.Right;
+import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.work.run.Lending;
@@ -23,12 +24,17 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.stereotype.Component;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Submits and cancels jobs and batches, and turns the answers of the service into HTTP responses.
@@ -38,12 +44,27 @@ public final class Submissions {
   /** Longest wait for the outcome of a cancellation, for large batches or a store that is stuck. */
   private static final Duration CANCELLATION_LIMIT = Duration.ofSeconds(5);
 
+  /** Pause between two questions about a job of another peer. */
+  private static final Duration POLL_PAUSE = Duration.ofMillis(250);
+
+  /** The preference of RFC 7240 section 4.4. */
+  private static final Pattern STRICT =
+      Pattern.compile("(?i)(^|,)\\s*handling\\s*=\\s*\"?strict\\b");
+
+  private static final int NAMES_MAX = 5;
+
   private final CoordinationService service;
+  private final RequesterForwarding forwarding;
   private final Access access;
   private final Duration waitMax;
   private final String clientHeader;
 
-  Submissions(CoordinationService service, RestProperties properties, Access access) {
+  Submissions(
+      CoordinationService service,
+      RequesterForwarding forwarding,
+      RestProperties properties,
+      Access access) {
+    this.forwarding = forwarding;
     this.access = access;
     this.service = service;
     this.waitMax = properties.waitMax();
@@ -59,7 +80,7 @@ public final class Submissions {
    * Submits a job or batch, and waits for its outcome if the client prefers that. The response is
    * 200 with the outcome, else 202.
    *
-   * @param path address of all jobs or batches
+   * @param call to the address of all jobs, batches or crawls
    * @param prefer the header of that name
    * @param full makes the response
    * @param bare does so without reading the journal: a client must hear of a job that is accepted
@@ -67,12 +88,20 @@ public final class Submissions {
    */
   public <V> ResponseEntity<V> submit(
       JobRequest request,
-      String path,
+      HttpServletRequest call,
       @Nullable String prefer,
       Function<Job, V> full,
       Function<Job, V> bare) {
-    Job accepted = accept(request);
     Optional<Duration> wait = WaitPreference.parse(prefer, waitMax);
+    boolean isStrict = prefer != null && STRICT.matcher(prefer).find();
+    Submission answer = answer(isStrict ? request.strict() : request);
+    if (answer instanceof Submission.Elsewhere(JobId id)) {
+      @SuppressWarnings("unchecked") // The body is the JSON of such a view.
+      ResponseEntity<V> relayed =
+          (ResponseEntity<V>) elsewhere(id, request.isBatch(), call, wait, full);
+      return relayed;
+    }
+    Job accepted = accepted(answer, request);
     Job later = accepted;
     V view;
     try {
@@ -85,11 +114,89 @@ public final class Submissions {
       later = accepted;
       view = bare.apply(accepted);
     }
-    boolean finished = wait.isPresent() && later.status().isFinal();
     ResponseEntity.BodyBuilder response =
-        ResponseEntity.status(finished ? 200 : 202).location(URI.create(path + "/" + later.id()));
-    wait.ifPresent(granted -> response.header("Preference-Applied", "wait=" + granted.toSeconds()));
+        response(later.id(), later.status().isFinal(), call, wait);
+    if (answer instanceof Submission.KeyUnchecked unchecked) {
+      response.header(
+          "Idempotency-Warning",
+          unasked(unchecked)
+              + " If an earlier try of this request was accepted there, it is two jobs now. To be"
+              + " refused instead, send Prefer: handling=strict.");
+    }
     return response.body(view);
+  }
+
+  private static ResponseEntity.BodyBuilder response(
+      JobId id, boolean isOver, HttpServletRequest call, Optional<Duration> wait) {
+    ResponseEntity.BodyBuilder response =
+        ResponseEntity.status(wait.isPresent() && isOver ? 200 : 202)
+            .location(URI.create(call.getContextPath() + call.getServletPath() + "/" + id));
+    wait.ifPresent(granted -> response.header("Preference-Applied", "wait=" + granted.toSeconds()));
+    return response;
+  }
+
+  private static String unasked(Submission.KeyUnchecked unchecked) {
+    List<String> peers = unchecked.peers();
+    return "%s%s could not be asked for this key."
+        .formatted(
+            String.join(", ", peers.subList(0, Math.min(peers.size(), NAMES_MAX))),
+            peers.size() > NAMES_MAX ? " and others" : "");
+  }
+
+  /** Answers a repeated request with what the peer of its job says. */
+  private <V> ResponseEntity<?> elsewhere(
+      JobId id,
+      boolean isBatch,
+      HttpServletRequest call,
+      Optional<Duration> wait,
+      Function<Job, V> full) {
+    long end = System.nanoTime() + wait.orElse(Duration.ZERO).toNanos();
+    byte[] latest = null;
+    while (true) {
+      Optional<byte[]> view = forwarding.view(id, call).filter(json -> status(json) != null);
+      latest = view.orElse(latest);
+      boolean isOver = view.map(Submissions::status).filter(JobStatus::isFinal).isPresent();
+      if (view.isEmpty()) {
+        Optional<Job> inherited = service.find(id);
+        if (inherited.isPresent()) {
+          Job job = awaited(inherited.get(), Duration.ofNanos(end - System.nanoTime()));
+          return response(id, job.status().isFinal(), call, wait).body(full.apply(job));
+        }
+      }
+      if (latest == null) {
+        return response(id, true, call, wait).body(outcomeOnly(id, isBatch));
+      }
+      if (isOver || view.isEmpty() || System.nanoTime() - end >= 0) {
+        return response(id, isOver, call, wait)
+            .contentType(MediaType.APPLICATION_JSON)
+            .body(latest);
+      }
+      LockSupport.parkNanos(POLL_PAUSE.toNanos());
+    }
+  }
+
+  /** The status in the JSON of a job or batch; null if another peer has sent something else. */
+  private static @Nullable JobStatus status(byte[] json) {
+    try {
+      return JobStatus.valueOf(JsonMapper.shared().readTree(json).path("status").asString(""));
+    } catch (JacksonException | IllegalArgumentException malformed) {
+      return null;
+    }
+  }
+
+  private JobView outcomeOnly(JobId id, boolean isBatch) {
+    return JobController.broadcastOutcome(service, id)
+        .filter(_ -> !isBatch)
+        .map(entry -> JobView.of(entry, service.names()))
+        .orElseThrow(() -> unreachable(id));
+  }
+
+  private static ProblemException unreachable(JobId id) {
+    return ProblemException.temporary(
+        ProblemType.REQUESTER_UNREACHABLE,
+        ("This key belongs to job %s, whose peer cannot be reached. Send the same request again"
+                + " when it is back. A new key may run the work twice.")
+            .formatted(id));
   }
 
   /**
@@ -98,10 +205,28 @@ public final class Submissions {
    * @throws ProblemException if it is not accepted
    */
   public Job accept(JobRequest request) {
+    return accepted(answer(request), request);
+  }
+
+  private Submission answer(JobRequest request) {
     if (request.type().equals(Lending.TYPE)) {
       requireRightToRun();
     }
-    return switch (service.submit(request)) {
+    return service.submit(request);
+  }
+
+  private static Job accepted(Submission answer, JobRequest request) {
+    return switch (answer) {
+      case Submission.Elsewhere(JobId id) -> throw unreachable(id);
+      case Submission.KeyUnchecked unchecked ->
+          Optional.ofNullable(unchecked.accepted())
+              .orElseThrow(
+                  () ->
+                      ProblemException.temporary(
+                          ProblemType.REQUESTER_UNREACHABLE,
+                          unasked(unchecked)
+                              + " Nothing was submitted. Retry later, or without"
+                              + " handling=strict."));
       case Submission.Accepted(Job job) -> job;
       case Submission.Repeated(Job job) -> job;
       case Submission.KeyConflict conflict ->

@@ -1,6 +1,7 @@
 package io.grapevine.rest.network;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
@@ -82,12 +83,21 @@ final class MemberController {
     if (peer.equals(service.names().self())) {
       throw ProblemException.of(
           ProblemType.INVALID_REQUEST,
-          "A peer cannot remove itself. Send the request to an administrator.");
+          "A peer cannot remove itself. Run leave on it, or send the request to an administrator.");
     }
     try {
       members.remove(peer);
     } catch (MembershipException refused) {
       throw fixed(refused);
+    }
+  }
+
+  @PostMapping("/leave")
+  Departure leave() throws InterruptedException {
+    try {
+      return new Departure(service.others().leave());
+    } catch (HandOverException refused) {
+      throw ProblemException.of(ProblemType.NOT_HANDED_OVER, String.valueOf(refused.getMessage()));
     }
   }
 
@@ -127,6 +137,8 @@ final class MemberController {
   private static ProblemException fixed(MembershipException refused) {
     return ProblemException.of(ProblemType.MEMBERS_FIXED, String.valueOf(refused.getMessage()));
   }
+
+  record Departure(int handedOver) {}
 
   record Members(List<MemberView> items, boolean privateNetwork) {}
 

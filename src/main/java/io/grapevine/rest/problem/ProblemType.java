@@ -75,6 +75,10 @@ public enum ProblemType {
       409,
       "Machine cannot be lent",
       "Commands of other machines could not run safely here. The detail says what to do."),
+  NOT_HANDED_OVER(
+      409,
+      "Jobs were not handed over",
+      "The other machine is off, or refuses the jobs. The detail says what to do."),
   CONTENT_TOO_LARGE(413, "Content too large", "The body is too large for this peer."),
   UNSUPPORTED_MEDIA_TYPE(
       415, "Unsupported media type", "This call does not accept the media type of the body."),

@@ -5,6 +5,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQuery.Scope;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.KeyClaim;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
@@ -38,6 +39,10 @@ final class JobTables {
   static final int PAYLOAD = 0;
   static final int RESULT = 1;
 
+  private static final String INSERT_KEY =
+      "INSERT INTO job_keys (name, fingerprint, job, tag, seal) VALUES (?, ?, ?, ?, ?)"
+          + " ON CONFLICT (name)";
+
   private static final List<String> DELETES =
       List.of(
           "DELETE FROM jobs WHERE id = ?",
@@ -62,12 +67,9 @@ final class JobTables {
     byte[] id = Columns.id(event.job());
     if (key != null) {
       batch.addRequired(
-          "INSERT INTO job_keys (name, fingerprint, job) VALUES (?, ?, ?) ON CONFLICT (name)"
-              + " DO UPDATE SET job = excluded.job WHERE job_keys.job = excluded.job",
+          INSERT_KEY + " DO UPDATE SET job = excluded.job WHERE job_keys.job = excluded.job",
           KeyTakenException::new,
-          key.value(),
-          key.fingerprint().toBytes(),
-          id);
+          row(key, id));
     }
     Content payload = event.spec().payload();
     JobId parent = event.spec().batch();
@@ -103,6 +105,22 @@ final class JobTables {
     }
     insertEvent(batch, event.job(), 0, encoded);
     insertContent(batch, event.job(), PAYLOAD, payload);
+  }
+
+  /** Adds the key of a job that another requester accepted, unless a job has it here. */
+  static void insertKeyIfFree(WriteBatch batch, JobId job, JobJournal.Key key) throws SQLException {
+    batch.add(INSERT_KEY + " DO NOTHING", row(key, Columns.id(job)));
+  }
+
+  private static @Nullable Object[] row(JobJournal.Key key, byte[] job) {
+    KeyClaim claim = key.claim();
+    return new @Nullable Object[] {
+      key.value(),
+      key.fingerprint().toBytes(),
+      job,
+      claim == null ? null : claim.tag().toBytes(),
+      claim == null ? null : claim.seal().toBytes()
+    };
   }
 
   /** Adds an entry to a history; fails if another one has its place. */

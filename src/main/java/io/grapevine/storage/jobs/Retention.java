@@ -85,6 +85,13 @@ final class Retention implements AutoCloseable {
     do {
       deleted = delete(oldest, JOBS_PER_WRITE);
     } while (deleted.jobs() > 0 && !thread.isShutdown());
+    // The shares of a batch arrive before it, and a hand-over can end between them.
+    delete(
+        finished(
+            "finished_at < ? AND batch IS NOT NULL"
+                + " AND NOT EXISTS (SELECT 1 FROM jobs whole WHERE whole.id = jobs.batch) LIMIT ?",
+            oldest,
+            JOBS_PER_WRITE));
     Size kept =
         reads
             .sql(

@@ -1,5 +1,6 @@
 package io.grapevine.storage.jobs;
 
+import io.grapevine.coordination.HandOverStore;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
@@ -58,6 +59,7 @@ public final class SqlJobJournal implements JobJournal {
   private final Lease lease;
   private final Retention retention;
   private final boolean isDurable;
+  private final SqlHandOverStore handOvers;
 
   /** Also jobs whose submission is not written yet. The limits of admission bound it. */
   private final Map<JobId, UnfinishedJob> unfinished = new ConcurrentHashMap<>();
@@ -79,6 +81,7 @@ public final class SqlJobJournal implements JobJournal {
     this.lease = new Lease(self, database, config.lease(), tables, this::load, this::markAllBroken);
     this.retention = new Retention(database, config, clock, this::forget);
     this.isDurable = database.isDurable();
+    this.handOvers = new SqlHandOverStore(self, database, this, tables, lease, clock);
   }
 
   /**
@@ -209,7 +212,24 @@ public final class SqlJobJournal implements JobJournal {
     if (job.isBroken()) {
       throw gap(id);
     }
+    if (handOvers.isOutgoing(job.job().spec())) {
+      throw new JournalException("job " + id + " is being handed over");
+    }
     lease.fence(batch);
+  }
+
+  /** This journal as other requesters need it. */
+  public HandOverStore handOvers() {
+    return handOvers;
+  }
+
+  /** Removes a job from memory that belongs to another requester now. */
+  synchronized void unload(JobId id) {
+    UnfinishedJob job = unfinished.remove(id);
+    if (job != null) {
+      job.markBroken();
+    }
+    forget(id);
   }
 
   private static JournalException gap(JobId job) {
@@ -229,7 +249,7 @@ public final class SqlJobJournal implements JobJournal {
     return failure instanceof CompletionException && cause != null ? cause : failure;
   }
 
-  private static RuntimeException journalException(Throwable failure) {
+  static RuntimeException journalException(Throwable failure) {
     return switch (cause(failure)) {
       case KeyTakenException taken -> taken;
       case JournalException own -> own;
@@ -246,7 +266,7 @@ public final class SqlJobJournal implements JobJournal {
       return Optional.empty();
     }
     JobId job = use.get().job();
-    return use.get().key().equals(key)
+    return use.get().key().fingerprint().equals(key.fingerprint())
         ? find(job).map(Submission.Repeated::new)
         : Optional.of(new Submission.KeyConflict(job));
   }
@@ -379,7 +399,7 @@ public final class SqlJobJournal implements JobJournal {
    *
    * @return the history; empty if the job is damaged or its submission is not written yet
    */
-  private synchronized List<JobEvent> load(JobId id) {
+  synchronized List<JobEvent> load(JobId id) {
     UnfinishedJob known = unfinished.get(id);
     if (known != null && !known.isBroken()) {
       return known.history();
@@ -436,7 +456,7 @@ public final class SqlJobJournal implements JobJournal {
     lease.close();
   }
 
-  private static <T> T read(Supplier<T> query) {
+  static <T> T read(Supplier<T> query) {
     try {
       return query.get();
     } catch (DataAccessException unreachable) {

@@ -180,9 +180,12 @@ public final class Lending {
     return terms.to().contains(peer);
   }
 
-  /** A job can be handed over, so the peer that has accepted it needs the consent as well. */
+  /** A job can be handed over, so each peer that had it needs the consent as well. */
   boolean allows(JobContext job) {
     return isLentTo(job.requester())
-        && job.submitter().map(Client::peer).filter(this::isLentTo).isPresent();
+        && job.submitter()
+            .map(Client::peers)
+            .filter(all -> !all.isEmpty() && all.stream().allMatch(this::isLentTo))
+            .isPresent();
   }
 }

@@ -9,8 +9,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.coordination.HandOverStore;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.KeyClaim;
+import io.grapevine.job.Digest;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
@@ -21,6 +24,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -121,6 +125,42 @@ abstract class TakeOverContract {
     assertThat(slow.health()).isEqualTo(JobJournal.Health.FINE);
     quick.append(refused(1), null).join();
     assertThat(slow.find(job(1)).orElseThrow().status()).isEqualTo(JobStatus.REFUSED);
+  }
+
+  @Test
+  void jobThatWasSentToAnHeirStaysGivenUpAfterARestartUntilItIsTakenBack() {
+    SqlJobJournal sender = requester(1);
+    sender.admit(submitted(1), null, false).join();
+    var parcel = new HandOverStore.Parcel(new UUID(0, 1), peer(9), List.of(job(1)));
+    sender.handOvers().send(parcel);
+    assertThatThrownBy(() -> sender.append(refused(1), null).join())
+        .hasCauseInstanceOf(JournalException.class);
+
+    SqlJobJournal restarted = requester(1);
+    assertThat(restarted.unfinished()).isEmpty();
+    assertThat(restarted.handOvers().unsettled()).containsExactly(parcel);
+    assertThat(restarted.handOvers().takeBack(parcel)).containsExactly(List.of(submitted(1)));
+    restarted.append(refused(1), null).join();
+  }
+
+  @Test
+  void verdictOnAParcelNeverChanges() {
+    HandOverStore heir = requester(1).handOvers();
+    KeyClaim claim = new KeyClaim(Digest.of(new byte[1]), job(1), Digest.of(new byte[2]));
+    var key = new JobJournal.Key("key", claim.seal(), claim);
+    var jobs = List.of(new HandOverStore.WholeJob(List.of(submitted(1)), null, key));
+    UUID late = new UUID(0, 1);
+    UUID prompt = new UUID(0, 2);
+
+    assertThat(heir.settle(peer(9), late)).isFalse();
+    assertThat(heir.accept(peer(9), late, jobs)).isEmpty();
+    assertThat(heir.has(job(1))).isFalse();
+
+    assertThat(heir.accept(peer(9), prompt, jobs)).hasSize(1);
+    assertThat(heir.accept(peer(9), prompt, jobs)).isEmpty();
+    assertThat(heir.settle(peer(9), prompt)).isTrue();
+    assertThat(heir.read(job(1))).contains(jobs.getFirst());
+    assertThat(heir.claims(claim.tag())).containsExactly(claim);
   }
 
   @Test

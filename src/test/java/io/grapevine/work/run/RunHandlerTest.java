@@ -558,7 +558,9 @@ class RunHandlerTest {
 
     @Override
     public Optional<Client> submitter() {
-      return Optional.of(new Client("admin", acceptedBy));
+      // As an heir names the client of another peer.
+      return Optional.of(
+          new Client(acceptedBy.equals(requester) ? "admin" : "admin@" + acceptedBy, requester));
     }
 
     @Override

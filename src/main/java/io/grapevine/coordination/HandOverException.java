@@ -1,0 +1,12 @@
+package io.grapevine.coordination;
+
+/** Jobs were not handed over. The message says why and what to do. */
+public final class HandOverException extends Exception {
+  public HandOverException(String message) {
+    super(message);
+  }
+
+  static HandOverException alone() {
+    return new HandOverException("This peer has no private network. Join one first.");
+  }
+}

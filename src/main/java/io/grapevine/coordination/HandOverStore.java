@@ -1,0 +1,99 @@
+package io.grapevine.coordination;
+
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
+import io.grapevine.job.Digest;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.libp2p.peer.PeerId;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Port: the journal as other requesters need it. Safe for use by many threads. All methods wait for
+ * the store, and throw {@link JournalException} if it fails.
+ */
+public interface HandOverStore {
+  /**
+   * A job with all that the journal has of it.
+   *
+   * @param history with the bytes of the payload
+   */
+  record WholeJob(List<JobEvent> history, @Nullable Content result, JobJournal.@Nullable Key key) {
+    /** The job as it was accepted. */
+    public JobSpec spec() {
+      return ((JobEvent.Submitted) history.getFirst()).spec();
+    }
+
+    /** Whether the job has its outcome. */
+    public boolean isOver() {
+      return history.getLast() instanceof JobEvent.Concluded;
+    }
+  }
+
+  /** Jobs and batches that go to an heir together, or not at all. */
+  record Parcel(UUID id, PeerId heir, List<JobId> jobs) {}
+
+  /** A job with the bytes of its payload and result. */
+  record SizedJob(JobId id, long bytes, boolean isBatch, boolean isOver) {}
+
+  /** The claims of the stored jobs with this tag; at most 16. */
+  List<KeyClaim> claims(Digest tag);
+
+  /** The claims of the jobs in a parcel. */
+  List<KeyClaim> claims(Parcel parcel);
+
+  /** The claims of the latest jobs since a time, the oldest first. */
+  List<KeyClaim> latestClaims(Instant since, int most);
+
+  /** The other peers that use the same database, and so see its keys and take over its jobs. */
+  Set<PeerId> sharers();
+
+  /** The unfinished jobs and batches of this requester, the oldest first. */
+  List<SizedJob> unfinished();
+
+  /** The jobs and batches that finished last, the latest first. */
+  List<SizedJob> finished(Instant since, int most);
+
+  /** The shares of a batch. */
+  List<SizedJob> shares(JobId batch);
+
+  /** Reads a job; empty if it is gone or damaged. */
+  Optional<WholeJob> read(JobId job);
+
+  /** Gives the jobs up. Nothing more is written of them or their shares, also after a restart. */
+  void send(Parcel parcel);
+
+  /** The parcels that were sent, and neither delivered nor taken back. */
+  List<Parcel> unsettled();
+
+  /** The heir has accepted the parcel: deletes its jobs. */
+  void delivered(Parcel parcel);
+
+  /** The heir has refused the parcel: returns the histories of the jobs to continue. */
+  List<List<JobEvent>> takeBack(Parcel parcel);
+
+  /** Whether the journal has a job. */
+  boolean has(JobId job);
+
+  /**
+   * Adds the jobs of a parcel, unless it has a verdict.
+   *
+   * @return the histories of the jobs to continue
+   */
+  List<List<JobEvent>> accept(PeerId sender, UUID parcel, List<WholeJob> jobs);
+
+  /** Refuses a parcel unless it was accepted before; true if it was. */
+  boolean settle(PeerId sender, UUID parcel);
+
+  /** The stored statements about heirs. */
+  List<Bytes> heirs();
+
+  /** Stores statements about heirs, and deletes others. */
+  void changeHeirs(List<Bytes> added, List<Bytes> removed);
+}

@@ -1,0 +1,77 @@
+package io.grapevine.coordination;
+
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.libp2p.peer.PeerId;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * Port: what the requesters of a private network do together. They keep idempotency keys unique,
+ * and hand jobs over to each other. Safe for use by many threads; methods may wait for the network.
+ */
+public interface OtherRequesters {
+  /** For a peer that has no private network. */
+  OtherRequesters NONE = new OtherRequesters() {};
+
+  /**
+   * Admits a request with an idempotency key, unless another requester has the key.
+   *
+   * @param id of the new job
+   * @param admission submits the job with its key; is called once at most
+   */
+  default Submission submit(
+      JobRequest request, JobId id, Function<JobJournal.Key, Submission> admission) {
+    return admission.apply(request.key().orElseThrow());
+  }
+
+  /** The peers to which a job may have been handed over, the earlier ones first. */
+  default List<PeerId> heirs(JobId job) {
+    return List.of();
+  }
+
+  /** Hands all jobs over to a replica, if this peer has one. Waits for 15 s at most. */
+  default void handOverToReplica() {}
+
+  /**
+   * Hands one unfinished job or batch over.
+   *
+   * @throws HandOverException if the heir does not have it for certain
+   */
+  default void handOver(JobId job, PeerId heir) throws HandOverException {
+    throw HandOverException.alone();
+  }
+
+  /**
+   * Drains this peer, hands its unfinished jobs over, and has it removed from the members.
+   *
+   * @return how many jobs and batches were handed over
+   * @throws HandOverException if this peer is still a member
+   */
+  default int leave() throws HandOverException, InterruptedException {
+    throw HandOverException.alone();
+  }
+
+  /** What this port needs from its own peer. */
+  interface Local {
+    /** Whether the peer has the role of a requester. */
+    boolean isRequester();
+
+    /** Why the peer cannot continue so many jobs of others now; empty if it can. */
+    Optional<String> refusal(List<JobSpec> jobs);
+
+    /** The scheduler stops to work on jobs or batches. Their workers continue. */
+    void suspend(List<JobId> jobs);
+
+    /** The scheduler continues a job. */
+    void resume(List<JobEvent> history);
+
+    /** Accepts no new jobs, and waits for the running ones up to the drain limit. */
+    void drain() throws InterruptedException;
+
+    /** The peers that have announced themselves recently. */
+    List<KnownPeer> announced();
+  }
+}

@@ -1,0 +1,185 @@
+package io.grapevine.network.requesters;
+
+import io.grapevine.coordination.HandOverStore;
+import io.grapevine.coordination.HandOverStore.WholeJob;
+import io.grapevine.job.Client;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
+import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.multiformats.LengthPrefixed;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.transport.DeadlineInput;
+import io.grapevine.network.wire.ParcelJobs;
+import io.grapevine.network.wire.RequesterCodec;
+import io.grapevine.network.wire.WireFields;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.locks.ReentrantLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Receives the parcels of other requesters, one at a time. A replica has the same clients as this
+ * peer. Any other sender is not believed: its clients become {@code name@sender}, so its jobs get
+ * no right that it lacks itself.
+ */
+final class Inheritance {
+  private static final Logger LOG = LoggerFactory.getLogger(Inheritance.class);
+
+  /** Largest parcel: a batch and its open shares. */
+  static final int BYTES_MAX = 80 << 20;
+
+  /** Bytes that all peers but replicas can have stored here in a day. */
+  private static final long DAILY_BYTES_MAX = 256L << 20;
+
+  /** What a call or a job counts at least, since each is a row in the store. */
+  private static final int ROW_BYTES = 8 << 10;
+
+  /** Longest time for the bytes of one parcel, since other senders wait meanwhile. */
+  private static final Duration READ_LIMIT = Duration.ofSeconds(30);
+
+  private final RequestersContext context;
+  private final HandOverStore store;
+  private final ReentrantLock lock = new ReentrantLock(true);
+
+  // Guarded by the lock.
+  private long usedBytes;
+  private Instant dayEnd = Instant.MIN;
+
+  Inheritance(RequestersContext context) {
+    this.context = context;
+    this.store = context.store();
+  }
+
+  /** Reads a parcel, and accepts it if possible. Returns why not; empty if it is accepted. */
+  String receive(UUID parcel, Stream stream) throws IOException {
+    PeerId sender = stream.remotePeer();
+    boolean isReplica = context.contacts().of(sender).isReplica;
+    lock.lock();
+    try {
+      int room = isReplica ? BYTES_MAX : Math.clamp(dailyRoom(), 0, BYTES_MAX);
+      long deadline = System.nanoTime() + READ_LIMIT.toNanos();
+      byte[] bytes =
+          LengthPrefixed.read(
+              new DeadlineInput(stream.input(), deadline, stream::readTimeout), room);
+      ParcelJobs message = WireFields.parse(ParcelJobs.parser(), bytes);
+      usedBytes += isReplica ? 0 : bytes.length + (1L + message.getJobsCount()) * ROW_BYTES;
+      if (!context.local().isRequester() || (!isReplica && dailyRoom() < 0)) {
+        return "It accepts no jobs of other machines now.";
+      }
+      return accept(
+          sender, parcel, RequesterCodec.decode(message, isReplica ? null : sender), isReplica);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private long dailyRoom() {
+    Instant now = context.clock().instant();
+    if (now.isAfter(dayEnd)) {
+      dayEnd = now.plus(Duration.ofDays(1));
+      usedBytes = 0;
+    }
+    return DAILY_BYTES_MAX - usedBytes;
+  }
+
+  private String accept(PeerId sender, UUID parcel, List<WholeJob> sent, boolean isReplica) {
+    List<WholeJob> jobs = new ArrayList<>();
+    for (WholeJob job : sent) {
+      JobSpec spec = job.spec();
+      JobId whole = Objects.requireNonNullElse(spec.batch(), spec.id());
+      boolean isKnown = store.has(spec.id());
+      if (isKnown && job.isOver()) {
+        continue;
+      }
+      if (isKnown || !mayHave(sender, spec.id(), whole) || (!isReplica && isForeignShare(spec))) {
+        return "Job %s is not the sender's to hand over.".formatted(spec.id());
+      }
+      if (job.history()
+          .getLast()
+          .at()
+          .isAfter(context.clock().instant().plus(Duration.ofDays(1)))) {
+        // Retention would never delete it.
+        return "The clocks of the two machines differ by more than a day.";
+      }
+      Client client = new Client(Objects.requireNonNullElse(spec.client(), "unknown"), sender);
+      if (!isReplica
+          && !(Client.isName(client.toString()) && context.config().mayHandOver().test(client))) {
+        return "It does no work for the client of job %s.".formatted(spec.id());
+      }
+      jobs.add(isReplica ? job : renamed(job, client));
+    }
+    Optional<String> refusal =
+        context
+            .local()
+            .refusal(jobs.stream().filter(job -> !job.isOver()).map(WholeJob::spec).toList());
+    if (refusal.isPresent()) {
+      return refusal.get();
+    }
+    List<List<JobEvent>> unfinished = store.accept(sender, parcel, jobs);
+    unfinished.forEach(context.local()::resume);
+    if (!unfinished.isEmpty()) {
+      LOG.info(
+          "{} has handed {} jobs over to this peer",
+          context.names().label(sender),
+          unfinished.size());
+    }
+    return verdict(sender, parcel);
+  }
+
+  private boolean mayHave(PeerId sender, JobId job, JobId whole) {
+    return context.heirs().mayHave(sender, job, whole)
+        && context.heirs().mayHave(sender, whole, whole);
+  }
+
+  /** A share must not be slipped into a batch that this peer has already. */
+  private boolean isForeignShare(JobSpec spec) {
+    return spec.batch() != null && store.has(spec.batch());
+  }
+
+  private WholeJob renamed(WholeJob job, Client client) {
+    JobSpec spec = job.spec();
+    List<Client> readers = new ArrayList<>(List.of(client));
+    for (Client reader : Objects.requireNonNullElse(spec.options().readers(), List.<Client>of())) {
+      PeerId peer = reader.peer() == null ? client.peer() : reader.peer();
+      readers.add(new Client(reader.name(), context.self().equals(peer) ? null : peer));
+    }
+    JobOptions options = spec.options().toBuilder().readers(readers).build();
+    JobEvent.Submitted first = (JobEvent.Submitted) job.history().getFirst();
+    List<JobEvent> history = new ArrayList<>(job.history());
+    JobSpec own =
+        new JobSpec(
+            spec.id(), spec.type(), spec.payload(), options, spec.batch(), client.toString());
+    history.set(0, new JobEvent.Submitted(first.job(), first.at(), own, first.requester()));
+    return new WholeJob(history, job.result(), job.key());
+  }
+
+  /** Answers a sender that has missed a verdict. Returns the refusal; empty if it was accepted. */
+  String settle(PeerId sender, UUID parcel) throws IOException {
+    lock.lock();
+    try {
+      if (!context.contacts().of(sender).isReplica) {
+        // Further than parcels, so that a sender whose parcel was too much learns its verdict.
+        if (dailyRoom() < -DAILY_BYTES_MAX) {
+          throw new IOException("too many verdicts today");
+        }
+        usedBytes += ROW_BYTES;
+      }
+      return verdict(sender, parcel);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private String verdict(PeerId sender, UUID parcel) {
+    return store.settle(sender, parcel) ? "" : "The jobs did not arrive in time.";
+  }
+}

@@ -1,0 +1,173 @@
+package io.grapevine.network.requesters;
+
+import com.google.protobuf.MessageLite;
+import io.grapevine.coordination.HandOverException;
+import io.grapevine.coordination.HandOverStore;
+import io.grapevine.coordination.HandOverStore.Parcel;
+import io.grapevine.coordination.HandOverStore.SizedJob;
+import io.grapevine.coordination.HandOverStore.WholeJob;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.network.wire.ParcelJobs;
+import io.grapevine.network.wire.RequesterAnswer;
+import io.grapevine.network.wire.RequesterCall;
+import io.grapevine.network.wire.RequesterCodec;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends jobs to an heir. The sender gives the jobs up before it sends them, and the heir stores its
+ * verdict together with the jobs. The sender deletes the jobs or continues them only when it knows
+ * that verdict. So one peer at most runs a job, whatever crashes. For one thread at a time.
+ */
+final class Parcels {
+  private static final Logger LOG = LoggerFactory.getLogger(Parcels.class);
+
+  /** A parcel ends after so many jobs or bytes, unless it has one job or batch only. */
+  private static final int JOBS_USUAL = 200;
+
+  private static final int BYTES_USUAL = 4 << 20;
+
+  private final RequestersContext context;
+  private final HandOverStore store;
+  private final KeyClaims claims;
+
+  Parcels(RequestersContext context, KeyClaims claims) {
+    this.context = context;
+    this.store = context.store();
+    this.claims = claims;
+  }
+
+  /**
+   * Hands unfinished jobs and batches over, as far as the time lasts.
+   *
+   * @throws HandOverException if some are left, or wait for the verdict of the heir
+   */
+  void handOver(List<SizedJob> jobs, PeerId heir, Instant end) throws HandOverException {
+    HandOverException first = null;
+    for (List<SizedJob> some : split(jobs)) {
+      requireTime(end);
+      Parcel parcel = new Parcel(UUID.randomUUID(), heir, some.stream().map(SizedJob::id).toList());
+      store.send(parcel);
+      context.local().suspend(parcel.jobs());
+      try {
+        deliver(parcel, some, end);
+        settled(parcel, true);
+      } catch (HandOverException refused) {
+        // Only the stored verdict counts. If it cannot be had, no further job is given up.
+        if (!settle(parcel) && first == null) {
+          first = refused;
+        }
+      }
+    }
+    if (first != null) {
+      throw first;
+    }
+  }
+
+  /** Copies finished jobs, so that the heir can answer for them, as far as the time lasts. */
+  void copy(List<SizedJob> jobs, PeerId heir, Instant end) throws HandOverException {
+    for (List<SizedJob> some : split(jobs)) {
+      deliver(
+          new Parcel(UUID.randomUUID(), heir, some.stream().map(SizedJob::id).toList()), some, end);
+    }
+  }
+
+  /**
+   * The finished shares of a batch go first, since their results may be too large for one parcel.
+   */
+  private void deliver(Parcel parcel, List<SizedJob> jobs, Instant end) throws HandOverException {
+    List<SizedJob> all = new ArrayList<>(jobs);
+    for (SizedJob job : jobs) {
+      if (job.isBatch()) {
+        List<SizedJob> shares = store.shares(job.id());
+        copy(shares.stream().filter(SizedJob::isOver).toList(), parcel.heir(), end);
+        shares.stream().filter(share -> !share.isOver()).forEach(all::add);
+      }
+    }
+    requireTime(end);
+    List<WholeJob> whole = all.stream().flatMap(job -> store.read(job.id()).stream()).toList();
+    ParcelJobs message =
+        RequesterCodec.encode(whole, context.contacts().of(parcel.heir()).isReplica);
+    if (whole.size() < all.size() && !jobs.getFirst().isOver()) {
+      throw new HandOverException("A job is damaged in the store. Look at the log of this peer.");
+    }
+    if (message.getSerializedSize() > Inheritance.BYTES_MAX) {
+      throw new HandOverException(
+          "A job is too large for a hand-over. Wait for its outcome, or cancel it.");
+    }
+    RequesterAnswer answer =
+        call(
+            parcel,
+            RequesterCall.newBuilder().setParcel(RequesterCodec.parcelId(parcel.id())).build(),
+            message);
+    if (!answer.getRefusal().isEmpty()) {
+      throw new HandOverException(
+          "%s refused the jobs: %s Try again later, or use another machine."
+              .formatted(context.names().label(parcel.heir()), Calls.refusal(answer)));
+    }
+  }
+
+  /**
+   * Asks for the verdict on a parcel, and acts on it.
+   *
+   * @return whether the heir has the jobs
+   * @throws HandOverException if the heir does not answer
+   */
+  boolean settle(Parcel parcel) throws HandOverException {
+    RequesterCall call =
+        RequesterCall.newBuilder().setVerdictOf(RequesterCodec.parcelId(parcel.id())).build();
+    boolean isAccepted = call(parcel, call).getRefusal().isEmpty();
+    settled(parcel, isAccepted);
+    return isAccepted;
+  }
+
+  private void settled(Parcel parcel, boolean isAccepted) {
+    if (isAccepted) {
+      // A peer that asks the heir a moment before and this one a moment after must find the key.
+      store.claims(parcel).forEach(claim -> claims.remember(context.self(), claim));
+      store.delivered(parcel);
+      LOG.info(
+          "{} jobs were handed over to {}",
+          parcel.jobs().size(),
+          context.names().label(parcel.heir()));
+    } else {
+      store.takeBack(parcel).forEach(context.local()::resume);
+    }
+  }
+
+  private RequesterAnswer call(Parcel parcel, MessageLite... frames) throws HandOverException {
+    try {
+      return Calls.call(context.host(), parcel.heir(), frames);
+    } catch (IOException lost) {
+      throw new HandOverException(
+          "%s did not answer (%s). Jobs that were on their way continue when both machines are connected again."
+              .formatted(context.names().label(parcel.heir()), lost.getMessage()));
+    }
+  }
+
+  private void requireTime(Instant end) throws HandOverException {
+    if (context.clock().instant().isAfter(end)) {
+      throw new HandOverException("The time for the hand-over ran out. Try again for the rest.");
+    }
+  }
+
+  private static List<List<SizedJob>> split(List<SizedJob> jobs) {
+    List<List<SizedJob>> parcels = new ArrayList<>();
+    long bytes = Long.MAX_VALUE / 2;
+    for (SizedJob job : jobs) {
+      long size = job.isBatch() ? BYTES_USUAL + 1 : job.bytes();
+      if (bytes + size > BYTES_USUAL || parcels.getLast().size() == JOBS_USUAL) {
+        parcels.add(new ArrayList<>());
+        bytes = 0;
+      }
+      parcels.getLast().add(job);
+      bytes += size;
+    }
+    return parcels;
+  }
+}

@@ -1,0 +1,457 @@
+package io.grapevine.network.requesters;
+
+import com.google.protobuf.ByteString;
+import io.grapevine.coordination.HandOverException;
+import io.grapevine.coordination.HandOverStore;
+import io.grapevine.coordination.HandOverStore.Parcel;
+import io.grapevine.coordination.HandOverStore.SizedJob;
+import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.OtherRequesters;
+import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.Submission;
+import io.grapevine.job.JobId;
+import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.host.PeerListener;
+import io.grapevine.libp2p.host.ProtocolBinding;
+import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.MembershipException;
+import io.grapevine.membership.NetworkMembers;
+import io.grapevine.network.Topics;
+import io.grapevine.network.requesters.Contacts.Contact;
+import io.grapevine.network.wire.RequesterAnswer;
+import io.grapevine.network.wire.RequesterCall;
+import io.grapevine.network.wire.RequesterCodec;
+import io.grapevine.network.wire.RequesterHello;
+import io.grapevine.network.wire.SealedKey;
+import io.grapevine.network.wire.WireFields;
+import java.io.IOException;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The other requesters over libp2p: greets them, and decides which one gets the jobs of this peer.
+ */
+public final class Requesters implements OtherRequesters, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Requesters.class);
+
+  private static final Duration TICK = Duration.ofSeconds(1);
+  private static final int STREAMS_PER_PEER = 4;
+  private static final int PROOFS_MAX = 16;
+
+  /** A hand-over begins no further parcel after this time; a call that hangs takes 5 s more. */
+  private static final Duration STOP_LIMIT = Duration.ofSeconds(10);
+
+  private static final Duration COMMAND_LIMIT = Duration.ofSeconds(30);
+
+  /** A replica gets the jobs that finished in this time, since their clients may still ask. */
+  private static final Duration FINISHED_AGE = Duration.ofHours(1);
+
+  private final RequestersContext context;
+  private final Host host;
+  private final NetworkMembers members;
+  private final HandOverStore store;
+  private final KeyClaims claims;
+  private final Inheritance inheritance;
+  private final Parcels parcels;
+
+  /** Held while parcels are sent or settled. */
+  private final ReentrantLock sending = new ReentrantLock();
+
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private volatile boolean mayBeUnsettled = true;
+
+  private Requesters(RequestersContext context, NetworkMembers members) {
+    this.context = context;
+    this.host = context.host();
+    this.members = members;
+    this.store = context.store();
+    this.claims = new KeyClaims(context);
+    this.inheritance = new Inheritance(context);
+    this.parcels = new Parcels(context, claims);
+  }
+
+  /**
+   * Serves the other requesters, and greets each one that connects.
+   *
+   * @throws JournalException if the store cannot be read
+   */
+  public static Requesters start(
+      Host host,
+      RequestersConfig config,
+      Local local,
+      HandOverStore store,
+      NetworkMembers members,
+      PeerNames names) {
+    InstantSource clock = InstantSource.system();
+    Contacts contacts = new Contacts(host.peerId(), members, store, clock.instant());
+    Heirs heirs = new Heirs(host.peerId(), members, store);
+    Requesters started =
+        new Requesters(
+            new RequestersContext(host, config, local, store, names, contacts, heirs, clock),
+            members);
+    host.register(started.claims.binding());
+    host.register(
+        new ProtocolBinding(Topics.REQUESTERS_PROTOCOL, STREAMS_PER_PEER, started::serve));
+    host.addListener(
+        new PeerListener() {
+          @Override
+          public void peerDisconnected(PeerId peer) {
+            contacts.disconnected(peer);
+          }
+        });
+    Thread.ofVirtual().name("grapevine-requesters").start(started::run);
+    return started;
+  }
+
+  private void run() {
+    try {
+      while (!closed.await(TICK.toNanos(), TimeUnit.NANOSECONDS)) {
+        try {
+          var _ = greetAll(false);
+          settle();
+        } catch (JournalException unreachable) {
+          LOG.debug("The store is not available for other requesters", unreachable);
+        }
+      }
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  // Greetings
+
+  private List<CompletableFuture<Boolean>> greetAll(boolean again) {
+    List<CompletableFuture<Boolean>> greetings = new ArrayList<>();
+    for (Contact other : context.contacts().all()) {
+      if (!host.isConnected(other.peer)) {
+        continue;
+      }
+      other.lastConnected = context.clock().instant();
+      Set<String> protocols = host.peerStore().protocols(other.peer);
+      if (!protocols.contains(Topics.REQUESTERS_PROTOCOL)) {
+        // A worker in another language, for example. A known requester may just be starting.
+        other.isRequester &= other.isKnown || protocols.isEmpty();
+      } else if (again || !other.isGreeted) {
+        other.isGreeted = true;
+        greetings.add(Calls.async(() -> greet(other)));
+      }
+    }
+    return greetings;
+  }
+
+  private boolean greet(Contact other) {
+    try {
+      RequesterHello.Builder hello = hello(other.peer);
+      if (!other.sharesStore && (other.isRequester || !other.isKnown)) {
+        hello.addAllKeys(claims.latest());
+      }
+      heard(
+          other.peer,
+          Calls.call(host, other.peer, RequesterCall.newBuilder().setHello(hello).build())
+              .getHello());
+      return true;
+    } catch (IOException | JournalException failed) {
+      LOG.debug("Peer {} was not greeted", other.peer, failed);
+      other.isGreeted = false;
+      return false;
+    }
+  }
+
+  private RequesterHello.Builder hello(PeerId to) {
+    return RequesterHello.newBuilder()
+        .setRequester(context.local().isRequester())
+        .addAllReplicaProofs(proofs(context.self(), to))
+        .addAllHeirs(context.heirs().signed());
+  }
+
+  private List<ByteString> proofs(PeerId from, PeerId to) {
+    return context.config().replicaSecrets().stream()
+        .limit(PROOFS_MAX)
+        .map(secret -> KeySecret.hmac(secret, "grapevine-replica " + from + " " + to))
+        .map(proof -> ByteString.copyFrom(proof.toBytes()))
+        .toList();
+  }
+
+  private void heard(PeerId peer, RequesterHello hello) throws MalformedException {
+    WireFields.require(
+        hello.getKeysCount() <= KeyClaims.LATEST_MAX && hello.getReplicaProofsCount() <= PROOFS_MAX,
+        "a hello has too many keys or proofs");
+    for (SealedKey key : hello.getKeysList()) {
+      claims.remember(peer, RequesterCodec.decode(key));
+    }
+    context.heirs().learn(hello.getHeirsList());
+    Contact other = context.contacts().of(peer);
+    other.isRequester = hello.getRequester();
+    other.isReplica =
+        proofs(peer, context.self()).stream()
+            .anyMatch(
+                wanted ->
+                    hello.getReplicaProofsList().stream()
+                        .anyMatch(
+                            given ->
+                                MessageDigest.isEqual(wanted.toByteArray(), given.toByteArray())));
+    other.sharesStore = store.sharers().contains(peer);
+    other.isKnown = true;
+    other.isSilent = false;
+  }
+
+  private void serve(Stream stream) throws IOException {
+    PeerId peer = stream.remotePeer();
+    RequesterCall call = Calls.read(stream, RequesterCall.parser(), Calls.FRAME_MAX);
+    RequesterAnswer.Builder answer = RequesterAnswer.newBuilder();
+    try {
+      switch (call.getCallCase()) {
+        case HELLO -> {
+          heard(peer, call.getHello());
+          answer.setHello(hello(peer));
+        }
+        case PARCEL ->
+            answer.setRefusal(
+                inheritance.receive(RequesterCodec.parcelId(call.getParcel()), stream));
+        case VERDICT_OF ->
+            answer.setRefusal(
+                inheritance.settle(peer, RequesterCodec.parcelId(call.getVerdictOf())));
+        case LEAVE -> answer.setRefusal(remove(peer));
+        case CALL_NOT_SET -> throw new MalformedException("a call of a requester is unknown");
+      }
+    } catch (JournalException unreachable) {
+      throw new IOException("the store is not available", unreachable);
+    }
+    Calls.write(stream, answer.build());
+    stream.closeWrite();
+  }
+
+  private String remove(PeerId peer) {
+    try {
+      members.remove(peer);
+      return "";
+    } catch (MembershipException refused) {
+      return String.valueOf(refused.getMessage());
+    }
+  }
+
+  // Keys
+
+  @Override
+  public Submission submit(
+      JobRequest request, JobId id, Function<JobJournal.Key, Submission> admission) {
+    return claims.submit(request, id, admission);
+  }
+
+  // Hand-overs
+
+  @Override
+  public List<PeerId> heirs(JobId job) {
+    return context.heirs().ofJob(job, job);
+  }
+
+  /** Asks for the verdicts that a crash or a lost connection has left open. */
+  private void settle() {
+    if (mayBeUnsettled && sending.tryLock()) {
+      try {
+        List<Parcel> open = store.unsettled();
+        mayBeUnsettled = !open.isEmpty();
+        for (Parcel parcel : open) {
+          if (host.isConnected(parcel.heir())) {
+            var _ = parcels.settle(parcel);
+          }
+        }
+      } catch (HandOverException lost) {
+        LOG.debug("A verdict is still open", lost);
+      } finally {
+        sending.unlock();
+      }
+    }
+  }
+
+  @Override
+  public void handOverToReplica() {
+    if (context.config().replicaSecrets().isEmpty()) {
+      return;
+    }
+    Instant end = context.clock().instant().plus(STOP_LIMIT);
+    try {
+      Calls.await(greetAll(false), TICK);
+      if (isStoreShared()) {
+        return;
+      }
+      List<PeerId> replicas = candidates(other -> other.isReplica);
+      if (replicas.isEmpty() && store.unfinished().isEmpty()) {
+        return;
+      }
+      PeerId heir = handOverAll(replicas, end);
+      Instant since = context.clock().instant().minus(FINISHED_AGE);
+      try {
+        parcels.copy(store.finished(since, KeyClaims.LATEST_MAX), heir, end);
+      } catch (HandOverException cut) {
+        LOG.info("Not all finished jobs were copied to a replica. {}", cut.getMessage());
+      }
+    } catch (HandOverException | JournalException failed) {
+      LOG.warn("Jobs that are left here continue when this peer is back. {}", failed.getMessage());
+    }
+  }
+
+  /** Then the others take the jobs over when this peer has ended its lease. */
+  private boolean isStoreShared() {
+    return context.contacts().all().stream().anyMatch(other -> other.sharesStore);
+  }
+
+  /** By their names, since the first pods of a StatefulSet are the last that are scaled away. */
+  private List<PeerId> candidates(Predicate<Contact> wanted) {
+    return context.contacts().all().stream()
+        .filter(other -> other.isKnown && other.isRequester && wanted.test(other))
+        .map(other -> other.peer)
+        .filter(peer -> host.isConnected(peer) && context.config().mayInherit().test(peer))
+        .sorted(
+            Comparator.comparing((PeerId peer) -> context.names().label(peer).length())
+                .thenComparing(context.names()::label))
+        .toList();
+  }
+
+  /** Tries one heir after another, and returns the one that took the last jobs. */
+  private PeerId handOverAll(List<PeerId> heirs, Instant end) throws HandOverException {
+    HandOverException last =
+        new HandOverException("No machine is on that may have them. Start one.");
+    for (PeerId heir : heirs) {
+      try {
+        handOver(heir, null, end);
+        return heir;
+      } catch (HandOverException failed) {
+        last = failed;
+      }
+    }
+    throw last;
+  }
+
+  /** The others learn of the heir first, so that they find each job at any moment. */
+  private void handOver(PeerId heir, @Nullable JobId only, Instant end) throws HandOverException {
+    sending.lock();
+    try {
+      context.heirs().add(List.of(RequesterCodec.sign(host.keyPair(), heir, only)));
+      if (!greet(context.contacts().of(heir))) {
+        throw new HandOverException(
+            "%s does not answer. Start it, or use another machine."
+                .formatted(context.names().label(heir)));
+      }
+      Calls.await(greetAll(true), TICK);
+      List<SizedJob> jobs =
+          store.unfinished().stream().filter(job -> only == null || job.id().equals(only)).toList();
+      if (only != null && jobs.isEmpty()) {
+        throw new HandOverException(
+            "The job is over, or not one that this peer has stored. It stays where it is.");
+      }
+      mayBeUnsettled = true;
+      parcels.handOver(jobs, heir, end);
+    } finally {
+      sending.unlock();
+    }
+  }
+
+  @Override
+  public void handOver(JobId job, PeerId heir) throws HandOverException {
+    if (isStoreShared()) {
+      throw new HandOverException(
+          "This peer shares its database. The other peers there continue its jobs when it stops.");
+    }
+    if (heir.equals(context.self())
+        || !members.members().contains(heir)
+        || !context.config().mayInherit().test(heir)) {
+      throw new HandOverException(
+          "That machine may not have the jobs of this peer. Name another member.");
+    }
+    handOver(heir, job, context.clock().instant().plus(COMMAND_LIMIT));
+  }
+
+  @Override
+  public int leave() throws HandOverException, InterruptedException {
+    PeerId administrator = administrator();
+    Calls.await(greetAll(true), Calls.LIMIT);
+    List<PeerId> heirs =
+        candidates(other -> other.isReplica || members.administrators().contains(other.peer));
+    if (heirs.isEmpty() && !store.unfinished().isEmpty() && !isStoreShared()) {
+      throw new HandOverException(
+          "This machine has unfinished jobs, and no administrator that accepts jobs is on. Start"
+              + " one, or cancel the jobs.");
+    }
+    context.local().drain();
+    int jobs = isStoreShared() ? 0 : store.unfinished().size();
+    try {
+      if (jobs > 0) {
+        var _ = handOverAll(heirs, context.clock().instant().plus(COMMAND_LIMIT));
+      }
+      if (!store.unsettled().isEmpty()) {
+        throw new HandOverException("Some jobs are still on their way to a machine that is off.");
+      }
+      askForRemoval(administrator);
+      return jobs;
+    } catch (HandOverException failed) {
+      throw new HandOverException(
+          failed.getMessage()
+              + " This peer accepts no jobs any more: run leave again, or restart it to stay.");
+    }
+  }
+
+  /** An administrator that is on and can remove this peer. */
+  private PeerId administrator() throws HandOverException {
+    List<PeerId> all = members.administrators();
+    if (all.isEmpty()) {
+      throw new HandOverException(
+          "This network has no list of members, so there is none to leave. Stop the peer; with"
+              + " grapevine.jobs.hand-over a replica gets its jobs.");
+    }
+    List<PeerId> senior = all.stream().takeWhile(peer -> !peer.equals(context.self())).toList();
+    if (senior.isEmpty()) {
+      throw new HandOverException("The first machine cannot leave its network. Stop it instead.");
+    }
+    String names = senior.stream().map(context.names()::label).collect(Collectors.joining(" or "));
+    return senior.stream()
+        .filter(host::isConnected)
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new HandOverException(
+                    "No administrator is on that can remove this machine. Start %s, and leave again."
+                        .formatted(names)));
+  }
+
+  private void askForRemoval(PeerId administrator) throws HandOverException {
+    String name = context.names().label(administrator);
+    try {
+      RequesterAnswer answer =
+          Calls.call(host, administrator, RequesterCall.newBuilder().setLeave(true).build());
+      if (!answer.getRefusal().isEmpty()) {
+        throw new HandOverException("%s refused: %s".formatted(name, Calls.refusal(answer)));
+      }
+    } catch (IOException lost) {
+      // The removal itself ends the connection.
+      if (members.members().contains(context.self())) {
+        throw new HandOverException("%s did not answer.".formatted(name));
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    closed.countDown();
+  }
+}

@@ -1,0 +1,412 @@
+package io.grapevine.storage.jobs;
+
+import static io.grapevine.storage.jobs.SqlJobJournal.journalException;
+
+import io.grapevine.coordination.HandOverStore;
+import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.KeyClaim;
+import io.grapevine.coordination.journal.EventCodec;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
+import io.grapevine.job.Digest;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.BoundedMap;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.Dialect;
+import io.grapevine.storage.sql.Write;
+import io.grapevine.storage.sql.WriteBatch;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import org.springframework.jdbc.core.RowMapper;
+import org.springframework.jdbc.core.simple.JdbcClient;
+
+/** The tables of hand-overs. A job that is sent gets its heir as its owner, as in a take-over. */
+final class SqlHandOverStore implements HandOverStore {
+  /** Longer than a job lasts by default, so a sender that comes back later runs none again. */
+  private static final Duration VERDICTS_KEPT = Duration.ofDays(90);
+
+  private static final String WHOLE = "(batch IS NULL OR batch = id)";
+
+  private final PeerId self;
+  private final Database database;
+  private final JdbcClient reads;
+  private final SqlJobJournal journal;
+  private final JobTables tables;
+  private final Lease lease;
+  private final InstantSource clock;
+
+  /** Jobs and batches of which the scheduler may still try to write entries or shares. */
+  private final Set<JobId> outgoing = ConcurrentHashMap.newKeySet();
+
+  /** The same for batches that an heir has now. */
+  private final Set<JobId> delivered =
+      Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(10_000)));
+
+  SqlHandOverStore(
+      PeerId self,
+      Database database,
+      SqlJobJournal journal,
+      JobTables tables,
+      Lease lease,
+      InstantSource clock) {
+    this.self = self;
+    this.database = database;
+    this.reads = database.reads();
+    this.journal = journal;
+    this.tables = tables;
+    this.lease = lease;
+    this.clock = clock;
+  }
+
+  boolean isOutgoing(JobSpec job) {
+    JobId batch = job.batch();
+    return batch == null
+        ? outgoing.contains(job.id())
+        : outgoing.contains(batch) || delivered.contains(batch);
+  }
+
+  @Override
+  public List<KeyClaim> claims(Digest tag) {
+    return keys("tag = ? LIMIT 16", (Object) tag.toBytes()).stream()
+        .map(SqlHandOverStore::claim)
+        .toList();
+  }
+
+  @Override
+  public List<KeyClaim> claims(Parcel parcel) {
+    return keys(
+            "tag IS NOT NULL AND job IN (SELECT job FROM outgoing_jobs WHERE parcel = ?)",
+            parcel.id().toString())
+        .stream()
+        .map(SqlHandOverStore::claim)
+        .toList();
+  }
+
+  @Override
+  public List<KeyClaim> latestClaims(Instant since, int most) {
+    byte[] oldest = Columns.id(JobId.at(since.toEpochMilli(), 0, 0));
+    return keys("job > ? AND tag IS NOT NULL ORDER BY job DESC LIMIT ?", oldest, most)
+        .reversed()
+        .stream()
+        .map(SqlHandOverStore::claim)
+        .toList();
+  }
+
+  private static KeyClaim claim(JobJournal.Key key) {
+    return Objects.requireNonNull(key.claim());
+  }
+
+  private List<JobJournal.Key> keys(String condition, Object... values) {
+    return query(
+        "SELECT name, fingerprint, job, tag, seal FROM job_keys WHERE " + condition,
+        (row, _) ->
+            new JobJournal.Key(
+                row.getString(1),
+                Digest.ofDigest(row.getBytes(2)),
+                row.getBytes(4) == null
+                    ? null
+                    : new KeyClaim(
+                        Digest.ofDigest(row.getBytes(4)),
+                        Columns.job(row.getBytes(3)),
+                        Digest.ofDigest(row.getBytes(5)))),
+        values);
+  }
+
+  @Override
+  public Set<PeerId> sharers() {
+    return database.dialect() == Dialect.SQLITE
+        ? Set.of()
+        : Set.copyOf(
+            query(
+                "SELECT peer FROM owners WHERE peer <> ?",
+                (row, _) -> Columns.peer(row.getString(1)),
+                self.toString()));
+  }
+
+  @Override
+  public List<SizedJob> unfinished() {
+    return sized("owner = ? AND outcome IS NULL AND " + WHOLE + " ORDER BY id", self.toString());
+  }
+
+  @Override
+  public List<SizedJob> finished(Instant since, int most) {
+    return sized(
+        "outcome IS NOT NULL AND finished_at > ? AND "
+            + WHOLE
+            + " ORDER BY finished_at DESC LIMIT ?",
+        Columns.nanos(since),
+        most);
+  }
+
+  @Override
+  public List<SizedJob> shares(JobId batch) {
+    return sized("batch = ? AND batch <> id ORDER BY id", (Object) Columns.id(batch));
+  }
+
+  private List<SizedJob> sized(String condition, Object... values) {
+    return query(
+        "SELECT id, content_size, batch, outcome FROM jobs WHERE " + condition,
+        (row, _) ->
+            new SizedJob(
+                Columns.job(row.getBytes(1)),
+                row.getLong(2),
+                Arrays.equals(row.getBytes(1), row.getBytes(3)),
+                row.getString(4) != null),
+        values);
+  }
+
+  @Override
+  public boolean has(JobId job) {
+    return !sized("id = ?", (Object) Columns.id(job)).isEmpty();
+  }
+
+  @Override
+  public Optional<WholeJob> read(JobId job) {
+    try {
+      List<JobEvent> history = SqlJobJournal.read(() -> tables.fullHistory(job));
+      Content result = SqlJobJournal.read(() -> tables.content(job, JobTables.RESULT)).orElse(null);
+      JobJournal.Key key =
+          keys("job = ?", (Object) Columns.id(job)).stream().findFirst().orElse(null);
+      return history.isEmpty() ? Optional.empty() : Optional.of(new WholeJob(history, result, key));
+    } catch (DamagedJobException damaged) {
+      return Optional.empty();
+    }
+  }
+
+  @Override
+  public void send(Parcel parcel) {
+    // Entries that have passed this check are committed before the write below, or with it.
+    outgoing.addAll(parcel.jobs());
+    try {
+      giveUp(parcel);
+    } catch (JournalException unwritten) {
+      // The parcel is never sent. If it was written after all, it is taken back.
+      parcel.jobs().forEach(outgoing::remove);
+      throw unwritten;
+    }
+    withShares(parcel).forEach(job -> journal.unload(job.id()));
+  }
+
+  private void giveUp(Parcel parcel) {
+    write(
+        batch -> {
+          for (JobId job : parcel.jobs()) {
+            batch.add(
+                "INSERT INTO outgoing_jobs (job, sender, heir, parcel) VALUES (?, ?, ?, ?) ON"
+                    + " CONFLICT DO NOTHING",
+                Columns.id(job),
+                self.toString(),
+                parcel.heir().toString(),
+                parcel.id().toString());
+            move(batch, job, self, parcel.heir());
+          }
+        });
+  }
+
+  private static void move(WriteBatch batch, JobId job, PeerId from, PeerId to)
+      throws SQLException {
+    batch.add(
+        "UPDATE jobs SET owner = ? WHERE (id = ? OR batch = ?) AND owner = ?",
+        to.toString(),
+        Columns.id(job),
+        Columns.id(job),
+        from.toString());
+  }
+
+  private List<SizedJob> withShares(Parcel parcel) {
+    return parcel.jobs().stream()
+        .map(Columns::id)
+        .flatMap(id -> sized("id = ? OR batch = ? ORDER BY id", id, id).stream())
+        .toList();
+  }
+
+  @Override
+  public List<Parcel> unsettled() {
+    Map<String, Parcel> parcels = new LinkedHashMap<>();
+    for (Parcel one :
+        query(
+            "SELECT parcel, heir, job FROM outgoing_jobs WHERE sender = ? ORDER BY job",
+            (row, _) ->
+                new Parcel(
+                    UUID.fromString(row.getString(1)),
+                    Columns.peer(row.getString(2)),
+                    List.of(Columns.job(row.getBytes(3)))),
+            self.toString())) {
+      parcels
+          .computeIfAbsent(
+              one.id().toString(), _ -> new Parcel(one.id(), one.heir(), new ArrayList<>()))
+          .jobs()
+          .addAll(one.jobs());
+    }
+    return List.copyOf(parcels.values());
+  }
+
+  @Override
+  public void delivered(Parcel parcel) {
+    List<SizedJob> jobs = withShares(parcel);
+    write(
+        batch -> {
+          for (SizedJob job : jobs) {
+            JobTables.delete(batch, job.id());
+          }
+          settled(batch, parcel);
+        });
+    jobs.forEach(job -> journal.unload(job.id()));
+    jobs.stream().filter(SizedJob::isBatch).forEach(batch -> delivered.add(batch.id()));
+    parcel.jobs().forEach(outgoing::remove);
+  }
+
+  @Override
+  public List<List<JobEvent>> takeBack(Parcel parcel) {
+    write(
+        batch -> {
+          for (JobId job : parcel.jobs()) {
+            move(batch, job, parcel.heir(), self);
+          }
+          settled(batch, parcel);
+        });
+    parcel.jobs().forEach(outgoing::remove);
+    return load(
+        withShares(parcel).stream().filter(job -> !job.isOver()).map(SizedJob::id).toList());
+  }
+
+  private static void settled(WriteBatch batch, Parcel parcel) throws SQLException {
+    batch.add("DELETE FROM outgoing_jobs WHERE parcel = ?", parcel.id().toString());
+  }
+
+  private List<List<JobEvent>> load(List<JobId> jobs) {
+    return SqlJobJournal.read(
+        () -> jobs.stream().map(journal::load).filter(history -> !history.isEmpty()).toList());
+  }
+
+  @Override
+  public List<List<JobEvent>> accept(PeerId sender, UUID parcel, List<WholeJob> jobs) {
+    String id = sender + " " + parcel;
+    if (verdict(id).isPresent()) {
+      return List.of();
+    }
+    long now = Columns.nanos(clock.instant());
+    write(
+        batch -> {
+          batch.addRequired(
+              "INSERT INTO parcels (id, accepted, decided_at) VALUES (?, 1, ?)"
+                  + " ON CONFLICT (id) DO UPDATE SET accepted = 1 WHERE parcels.accepted = 1",
+              () -> new JournalException("the parcel was refused before"),
+              id,
+              now);
+          for (WholeJob job : jobs) {
+            insert(batch, job);
+          }
+        });
+    jobs.forEach(job -> delivered.remove(job.spec().id()));
+    return load(jobs.stream().filter(job -> !job.isOver()).map(job -> job.spec().id()).toList());
+  }
+
+  private void insert(WriteBatch batch, WholeJob whole) throws SQLException {
+    List<JobEvent> history = whole.history();
+    JobEvent.Submitted first = (JobEvent.Submitted) history.getFirst();
+    tables.insert(batch, first, EventCodec.encode(first), null);
+    for (int seq = 1; seq < history.size(); seq++) {
+      JobTables.insertEvent(batch, first.job(), seq, EventCodec.encode(history.get(seq)));
+    }
+    long bytes = first.spec().payload().size();
+    if (whole.result() != null) {
+      JobTables.insertContent(batch, first.job(), JobTables.RESULT, whole.result());
+      bytes += whole.result().size();
+    }
+    if (whole.key() != null) {
+      JobTables.insertKeyIfFree(batch, first.job(), whole.key());
+    }
+    Job job = Job.of(history);
+    tables.update(batch, Job.submitted(first), job, bytes);
+    PeerId worker = job.worker();
+    if (worker != null) {
+      batch.add("UPDATE jobs SET worker = ? WHERE id = ?", worker.toString(), Columns.id(job.id()));
+    }
+  }
+
+  @Override
+  public boolean settle(PeerId sender, UUID parcel) {
+    String id = sender + " " + parcel;
+    if (verdict(id).isEmpty()) {
+      Instant now = clock.instant();
+      write(
+          batch -> {
+            batch.add(
+                "INSERT INTO parcels (id, accepted, decided_at) VALUES (?, 0, ?) ON CONFLICT DO"
+                    + " NOTHING",
+                id,
+                Columns.nanos(now));
+            batch.add(
+                "DELETE FROM parcels WHERE decided_at < ?",
+                Columns.nanos(now.minus(VERDICTS_KEPT)));
+          });
+    }
+    return verdict(id).orElseThrow(() -> new JournalException("the verdict on a parcel is gone"));
+  }
+
+  private Optional<Boolean> verdict(String id) {
+    return query("SELECT accepted FROM parcels WHERE id = ?", (row, _) -> row.getInt(1) == 1, id)
+        .stream()
+        .findFirst();
+  }
+
+  @Override
+  public List<Bytes> heirs() {
+    return query("SELECT statement FROM heirs", (row, _) -> Bytes.wrap(row.getBytes(1)));
+  }
+
+  @Override
+  public void changeHeirs(List<Bytes> added, List<Bytes> removed) {
+    write(
+        batch -> {
+          for (Bytes statement : added) {
+            batch.add(
+                "INSERT INTO heirs (statement) VALUES (?) ON CONFLICT DO NOTHING",
+                (Object) statement.array());
+          }
+          for (Bytes statement : removed) {
+            batch.add("DELETE FROM heirs WHERE statement = ?", (Object) statement.array());
+          }
+        });
+  }
+
+  private <T> List<T> query(String sql, RowMapper<T> mapper, Object... values) {
+    return SqlJobJournal.read(() -> reads.sql(sql).params(values).query(mapper).list());
+  }
+
+  private void write(Write write) {
+    try {
+      database
+          .writer()
+          .submit(
+              batch -> {
+                lease.fence(batch);
+                write.addTo(batch);
+              })
+          .join();
+    } catch (CompletionException failed) {
+      throw new JournalException(String.valueOf(journalException(failed).getMessage()), failed);
+    }
+  }
+}
