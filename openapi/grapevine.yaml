@@ -2703,7 +2703,26 @@ components:
         self:
           type: boolean
           description: Whether it is the peer that answers.
-      required: [lastSeen, load, models, name, peerId, self, version, workTypes]
+        reach:
+          anyOf: [{$ref: "#/components/schemas/Reach"}, {type: "null"}]
+          description: Null for a peer that was never dialled from here, and for this peer while it cannot tell.
+      required: [lastSeen, load, models, name, peerId, reach, self, version, workTypes]
+
+    Reach:
+      type: object
+      description: How this peer reaches another; of this peer itself, how others reach it.
+      properties:
+        way: {type: string, enum: [DIRECT, RELAYED, UNREACHABLE]}
+        relay:
+          type: [string, "null"]
+          description: The peer in between; null unless the way is RELAYED.
+        relayName:
+          type: [string, "null"]
+          description: Name of the relay; null if unknown.
+        detail:
+          type: string
+          description: The evidence or the reason, for people.
+      required: [detail, relay, relayName, way]
 
     WorkerPage:
       type: object

@@ -42,6 +42,8 @@ logging:
     org.springframework.boot.tomcat: warn
     org.springframework.boot.web.context.servlet: warn
     org.springframework.boot.actuate.endpoint.web: warn
+    # It warns, with a stack trace, when its goodbye cannot leave from an address that is gone.
+    javax.jmdns: error
     # What the store has to say of itself is said by io.grapevine.storage.
     com.zaxxer.hikari: error
     org.sqlite: off

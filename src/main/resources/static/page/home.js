@@ -128,11 +128,18 @@ function card(one, running) {
   return h('li', { class: 'card', 'data-key': one.peerId },
     h('h2', null, machine(one.peerId, one.name), one.self && h('span', { class: 'tag' }, 'this one')),
     one.load ? load(one, jobs.length) : h('p', { class: 'quiet' }, 'Accepts jobs, does no work itself'),
+    !one.self && one.reach && one.reach.way !== 'DIRECT' && h('p', { class: 'quiet', title: one.reach.detail }, reached(one.reach)),
     h('ul', { class: 'doing' },
       jobs.slice(0, SHOWN_PER_MACHINE).map(job => h('li', null,
         h('a', { href: link('jobs/' + job.id) }, jobName(job)), ' ', duration(job.attempts.at(-1)?.startedAt ?? job.submittedAt))),
       jobs.length > SHOWN_PER_MACHINE && h('li', null,
         h('a', { href: link('jobs', { status: 'RUNNING', worker: one.peerId }) }, `${count(jobs.length - SHOWN_PER_MACHINE)} more`))));
+}
+
+/** How a machine is reached, in a few words. */
+export function reached({ way, relay, relayName }) {
+  return way === 'RELAYED' ? ['Reached through ', machine(relay, relayName)]
+    : way === 'DIRECT' ? 'Reached directly' : 'Not reached';
 }
 
 function offCard(one) {

@@ -3,7 +3,7 @@
 import { call, get } from './api.js';
 import { h, render } from './dom.js';
 import { count, milliseconds, peerName, span } from './format.js';
-import { load } from './home.js';
+import { load, reached } from './home.js';
 import { jobRow } from './jobs.js';
 import { live, paced } from './live.js';
 import { network } from './network.js';
@@ -27,7 +27,7 @@ export async function show({ element, id, signal, may }) {
         ['Models', one?.models.join(', ') || null],
         ['Work types', one?.workTypes.length > 0 && one.workTypes.map(type => h('a', { class: 'label', href: link('new', { type }) }, type))],
         ['Last seen', known?.lastSeen && (known.self ? 'this peer answers' : age(known.lastSeen))],
-        ['Connected', one?.self ? null : connection ? `yes, at ${connection.address}` : 'not directly'],
+        ['Connection', one?.reach && [reached(one.reach), '. ', one.reach.detail]],
         ['Version', one?.version],
         ['Peer id', h('code', null, id)],
         ...seen.totals.filter(total => total.peerId === id).map(total =>

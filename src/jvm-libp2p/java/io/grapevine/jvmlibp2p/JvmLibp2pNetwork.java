@@ -1,5 +1,6 @@
 package io.grapevine.jvmlibp2p;
 
+import io.grapevine.libp2p.host.ConnectionPath;
 import io.grapevine.libp2p.host.ConnectionSnapshot;
 import io.grapevine.libp2p.host.ListenAddresses;
 import io.grapevine.libp2p.host.ProtocolBinding;
@@ -162,6 +163,7 @@ public final class JvmLibp2pNetwork implements Swarm {
         peer,
         Translations.address(connection.remoteAddress()),
         connection.isInitiator(),
-        identifyExchange.agent(connection));
+        identifyExchange.agent(connection),
+        ConnectionPath.DIRECT);
   }
 }

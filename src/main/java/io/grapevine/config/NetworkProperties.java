@@ -17,6 +17,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param bootstrap addresses of peers to join, such as /ip4/10.0.0.5/tcp/4001; a /dns4 or /dns6
  *     name may stand for many peers, and /dnsaddr for those in its TXT records
  * @param mdns whether to find peers on the local network by multicast DNS
+ * @param portMapping whether to ask the router by UPnP to forward a port to this peer; never in a
+ *     network without a key, or with announce
  * @param keyFile file with the key of the private network, in the format of libp2p's swarm.key;
  *     created if it does not exist; it has two keys while one replaces the other; by default the
  *     key comes with an invitation
@@ -28,6 +30,7 @@ public record NetworkProperties(
     @DefaultValue List<Multiaddr> announce,
     @DefaultValue List<Multiaddr> bootstrap,
     @DefaultValue("true") boolean mdns,
+    @DefaultValue("true") boolean portMapping,
     @Nullable Path keyFile,
     @DefaultValue("false") boolean open) {
 

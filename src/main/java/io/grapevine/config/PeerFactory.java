@@ -17,6 +17,7 @@ import io.grapevine.libp2p.gossip.GossipConfig;
 import io.grapevine.libp2p.gossip.MeshSizes;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.HostConfig;
+import io.grapevine.libp2p.host.Relaying;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
@@ -192,6 +193,9 @@ final class PeerFactory {
     membership.serve(host, names);
     var requesters = requesters(coordination, host, journal, names, config(work, location));
     discovery.start(observers.network()::peerDialled);
+    if (network.portMapping() && membership.isPrivate() && location.announce().isEmpty()) {
+      discovery.mapPort();
+    }
     return new Peer(
         host,
         pubSub,
@@ -249,6 +253,8 @@ final class PeerFactory {
               .agentVersion("grapevine/" + version)
               .access(access)
               .network(membership)
+              // Without a key any stranger could use the relay.
+              .relaying(membership.isPrivate() ? Relaying.CLIENT_AND_RELAY : Relaying.CLIENT)
               .observer(observers.network())
               .build();
       host.start();

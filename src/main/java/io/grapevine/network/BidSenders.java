@@ -120,6 +120,9 @@ final class BidSenders {
     }
 
     private void write(BidMessage message) throws IOException {
+      if (stream != null && stream.goingAway()) {
+        closeStream();
+      }
       Stream open = stream;
       if (open == null) {
         open = host.open(peer, List.of(Topics.BID_PROTOCOL), DIAL_LIMIT);

@@ -90,9 +90,9 @@ final class SlotStream {
     return current;
   }
 
-  /** Awards the next attempt on this stream; false if it has ended. */
+  /** Awards the next attempt on this stream; false if it has ended, or its connection is to end. */
   synchronized boolean follow(OutgoingAttempt attempt) {
-    if (isClosed || next != null) {
+    if (isClosed || next != null || (channel != null && channel.goingAway())) {
       return false;
     }
     next = attempt;

@@ -108,6 +108,11 @@ final class StreamChannel implements WorkChannel {
   }
 
   @Override
+  public boolean goingAway() {
+    return stream.goingAway();
+  }
+
+  @Override
   public boolean isBusy() {
     return !queue.isEmpty();
   }

@@ -78,4 +78,9 @@ interface WorkChannel {
 
   /** Waits until the last message is written, and resets the channel if that takes too long. */
   void awaitEnd(Duration limit);
+
+  /** Whether the connection closes after its last stream, so that a next attempt needs another. */
+  default boolean goingAway() {
+    return false;
+  }
 }

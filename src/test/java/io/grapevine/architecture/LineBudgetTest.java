@@ -61,6 +61,8 @@ class LineBudgetTest {
       storage          100  long attempts survive a restart
       coordination      50  long attempts survive a restart
       work             100  long attempts survive a restart
+      libp2p          2000  machines behind NAT meet: relays, hole punching, port mapping, changed addresses
+      network           50  how each peer is reached; streams move to a direct connection
       """;
 
   @ParameterizedTest

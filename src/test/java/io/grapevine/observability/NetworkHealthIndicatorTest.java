@@ -7,6 +7,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.Status;
@@ -52,7 +53,8 @@ class NetworkHealthIndicatorTest {
                 Peers.SELF,
                 List.of(),
                 List.of(),
-                List.of(new NetworkSnapshot.Topic("/grapevine/1/outcomes", mesh, mesh))),
+                List.of(new NetworkSnapshot.Topic("/grapevine/1/outcomes", mesh, mesh)),
+                Map.of()),
         hasBootstrap,
         () -> now);
   }

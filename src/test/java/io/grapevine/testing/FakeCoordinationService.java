@@ -5,11 +5,14 @@ import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.Activity;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.CoordinationService.Cancellation;
+import io.grapevine.coordination.CoordinationService.Watch;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.LiveJob;
+import io.grapevine.coordination.LiveJob.Step;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.OtherRequesters;
 import io.grapevine.coordination.PayloadError;
@@ -61,7 +64,7 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
   private OutcomeLedger ledger = new FakeLedger();
   private final List<KnownPeer> workers = new ArrayList<>();
   private NetworkSnapshot network =
-      new NetworkSnapshot(Peers.SELF, List.of(), List.of(), List.of());
+      new NetworkSnapshot(Peers.SELF, List.of(), List.of(), List.of(), Map.of());
   private PeerNames names = new PeerNames(Peers.SELF, "me", new NoArchive());
   private final Queue<Function<Job, LiveJob.Step>> steps = new ArrayDeque<>();
   private final List<JobId> closed = new ArrayList<>();
@@ -89,7 +92,7 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
     ledger = new FakeLedger();
     workers.clear();
     names = new PeerNames(Peers.SELF, "me", new NoArchive());
-    network = new NetworkSnapshot(Peers.SELF, List.of(), List.of(), List.of());
+    network = new NetworkSnapshot(Peers.SELF, List.of(), List.of(), List.of(), Map.of());
     nextAnswer = null;
     fault = null;
     laterFault = null;

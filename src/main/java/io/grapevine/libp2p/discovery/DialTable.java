@@ -233,6 +233,17 @@ final class DialTable {
     entry.connectedAt = now;
   }
 
+  /** Ends all pauses. A connection that has just ended does not count as a failure. */
+  void resume() {
+    for (SequencedMap<Target, Entry> ofSource : entries.values()) {
+      for (Entry entry : ofSource.values()) {
+        entry.failures = 0;
+        entry.connectedAt = null;
+        entry.dueAt = Instant.MIN;
+      }
+    }
+  }
+
   /** Records a failed dial. */
   void failed(DialCandidate candidate, Instant now) {
     Entry entry = ended(candidate);
@@ -320,6 +331,8 @@ final class DialTable {
     // Several sources may offer the same peer: one dial of an address is enough.
     Set<Multiaddr> dialled = new HashSet<>();
     running.forEach(entry -> dialled.addAll(entry.candidate.addresses()));
+    // Many peers are behind one relay.
+    dialled.removeIf(address -> address.relay().isPresent());
     Map<Optional<SourceAddress>, List<Entry>> destinations = new LinkedHashMap<>();
     for (Entry entry : entries(source).values()) {
       List<Multiaddr> addresses = entry.candidate.addresses();

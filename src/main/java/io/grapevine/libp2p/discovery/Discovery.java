@@ -1,5 +1,6 @@
 package io.grapevine.libp2p.discovery;
 
+import io.grapevine.libp2p.host.ConnectionPath;
 import io.grapevine.libp2p.host.ConnectionSnapshot;
 import io.grapevine.libp2p.host.DialException;
 import io.grapevine.libp2p.host.Host;
@@ -78,6 +79,7 @@ public final class Discovery implements AutoCloseable {
   private final Set<String> topics = ConcurrentHashMap.newKeySet();
   private final Map<String, Instant> recentTopics = new ConcurrentHashMap<>();
   private final Optional<Mdns> mdns;
+  private final PortMapping ports;
   private final CountDownLatch closed = new CountDownLatch(1);
   private final Set<Thread> dials = ConcurrentHashMap.newKeySet();
 
@@ -93,6 +95,7 @@ public final class Discovery implements AutoCloseable {
   /** Has a permit after a change that may lead to a dial. */
   private final Semaphore changes = new Semaphore(0);
 
+  private final Semaphore linksChanged = new Semaphore(0);
   private volatile Consumer<Boolean> observer = _ -> {};
 
   // All below is guarded by this.
@@ -111,6 +114,7 @@ public final class Discovery implements AutoCloseable {
     this.host = host;
     this.subscribers = subscribers;
     this.config = config;
+    this.ports = new PortMapping(host);
     this.table = new DialTable(host.peerId(), config.peersMax(), random);
     this.mdns =
         config.mdns()
@@ -131,6 +135,11 @@ public final class Discovery implements AutoCloseable {
           @Override
           public void peerDisconnected(PeerId peer) {
             changes.release();
+          }
+
+          @Override
+          public void addressesChanged() {
+            resume();
           }
         });
     Thread.ofVirtual().name("discovery-dial").start(this::dialLoop);
@@ -157,6 +166,11 @@ public final class Discovery implements AutoCloseable {
       host.remember(admitted, ADDRESS_LIFE);
     }
     offer(DialCandidate.announced(admitted, subscribed));
+  }
+
+  /** Asks the router from now on to forward a port to the host, by UPnP. To be called once. */
+  public void mapPort() {
+    ports.start();
   }
 
   /** Keeps connections with some subscribers of a topic from now on. */
@@ -198,13 +212,16 @@ public final class Discovery implements AutoCloseable {
   public void close() {
     closed.countDown();
     changes.release();
+    linksChanged.release();
     synchronized (this) {
       dials.forEach(Thread::interrupt);
     }
     Thread goodbye =
         Thread.ofVirtual().name("discovery-goodbye").start(() -> mdns.ifPresent(Mdns::close));
+    Thread unmapping = Thread.ofVirtual().name("discovery-unmap").start(ports::close);
     try {
       goodbye.join(CLOSE_WAIT);
+      unmapping.join(CLOSE_WAIT);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -220,10 +237,24 @@ public final class Discovery implements AutoCloseable {
     }
   }
 
+  /** This machine is in another network, where each candidate deserves a dial at once. */
+  private synchronized void resume() {
+    table.resume();
+    ports.addressesChanged();
+    changes.release();
+    linksChanged.release();
+  }
+
   private void linkLoop() {
     do {
       mdns.ifPresent(Mdns::refresh);
-    } while (pause(LINKS_INTERVAL));
+      try {
+        boolean _ = linksChanged.tryAcquire(LINKS_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+      linksChanged.drainPermits();
+    } while (pause(TURN_MIN));
   }
 
   /** Resolves the configured addresses repeatedly, more often while no peer is connected. */
@@ -297,7 +328,8 @@ public final class Discovery implements AutoCloseable {
     Set<Multiaddr> places = new HashSet<>(host.addresses());
     for (ConnectionSnapshot connection : host.connections()) {
       peers.merge(connection.peer(), connection.outbound(), Boolean::logicalOr);
-      Optional<InetAddress> from = connection.address().ip();
+      Optional<InetAddress> from =
+          connection.address().ip().filter(_ -> connection.path() != ConnectionPath.RELAYED);
       host.peerStore().addresses(connection.peer()).stream()
           .filter(claimed -> from.isPresent() && claimed.ip().equals(from))
           .forEach(places::add);

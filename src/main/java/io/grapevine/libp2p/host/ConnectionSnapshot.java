@@ -11,5 +11,7 @@ import io.grapevine.libp2p.peer.PeerId;
  *     ephemeral one
  * @param outbound whether this host dialled
  * @param agent the name that the peer gives its software; empty if unknown
+ * @param path how the connection came about
  */
-public record ConnectionSnapshot(PeerId peer, Multiaddr address, boolean outbound, String agent) {}
+public record ConnectionSnapshot(
+    PeerId peer, Multiaddr address, boolean outbound, String agent, ConnectionPath path) {}

@@ -97,6 +97,13 @@ final class ConnectionTable {
         .toList();
   }
 
+  /** The best connection of a peer that needs no relay, if streams can be opened on it. */
+  Optional<PeerLink> direct(PeerId peer) {
+    return forStreams(peer).stream()
+        .filter(link -> !link.isRelayed() && link.connection().usable())
+        .findFirst();
+  }
+
   Optional<PeerLink> find(MuxConnection connection) {
     return links(connection.remotePeer()).stream()
         .filter(link -> link.connection() == connection)

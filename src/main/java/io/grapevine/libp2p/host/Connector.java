@@ -8,6 +8,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.libp2p.pnet.PrivateNetwork;
 import io.grapevine.libp2p.resources.AccessList;
+import io.grapevine.libp2p.resources.AddressScope;
 import io.grapevine.libp2p.resources.LimitReached;
 import io.grapevine.libp2p.resources.Permit;
 import io.grapevine.libp2p.transport.CloseReason;
@@ -15,6 +16,7 @@ import io.grapevine.libp2p.transport.ConnectionListener;
 import io.grapevine.libp2p.transport.ForeignNetworkException;
 import io.grapevine.libp2p.transport.MuxConnection;
 import io.grapevine.libp2p.transport.MuxStream;
+import io.grapevine.libp2p.transport.RawConnection;
 import io.grapevine.libp2p.transport.Sockets;
 import io.grapevine.libp2p.transport.StreamRefusal;
 import io.grapevine.libp2p.transport.Upgrader;
@@ -26,6 +28,7 @@ import java.net.SocketTimeoutException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,50 +65,91 @@ final class Connector implements ConnectionListener {
     this.duplicate = duplicate;
   }
 
+  /** Opens the bytes of a connection; called again for each network key that is tried. */
+  @FunctionalInterface
+  interface Opener {
+    RawConnection open() throws IOException;
+  }
+
+  /** One way to a peer. */
+  record Route(Multiaddr address, ConnectionPath path, Opener opener) {}
+
   /** Upgrades an accepted socket in the background. */
   void accepted(Socket socket) {
     Multiaddr address = Multiaddr.ofTcp(socket.getInetAddress(), socket.getPort());
-    if (!access.allows(socket.getInetAddress())) {
+    try {
+      accepted(RawConnection.of(socket), address, ConnectionPath.DIRECT);
+    } catch (IOException gone) {
+      host.refusals().failed(HostRefusal.HANDSHAKE_FAILED);
+    }
+  }
+
+  /** Upgrades a socket or a circuit in the background, or closes it. */
+  void accepted(RawConnection raw, Multiaddr address, ConnectionPath path) {
+    if (!access.allows(raw.remote().getAddress())) {
       host.refusals().refused(HostRefusal.GATED, address);
-      Sockets.closeQuietly(socket);
+      Sockets.closeQuietly(raw);
       return;
     }
     try {
       host.resources().requireConnection(false);
-      Permit handshake = host.resources().handshake(socket.getInetAddress());
+      Permit handshake = host.resources().handshake(raw.remote().getAddress());
       Thread.ofVirtual()
           .name("libp2p-upgrade")
           .start(
               () -> {
                 try (handshake) {
-                  upgradeInbound(socket, address);
+                  upgradeInbound(raw, address, path);
+                } catch (DialException e) {
+                  LOG.debug("connection from {} was refused: {}", address, e.getMessage(), e);
                 }
               });
     } catch (LimitReached e) {
       host.refusals().refused(e);
-      Sockets.closeQuietly(socket);
+      Sockets.closeQuietly(raw);
     }
   }
 
-  private void upgradeInbound(Socket socket, Multiaddr address) {
+  private PeerLink upgradeInbound(RawConnection raw, Multiaddr address, ConnectionPath path)
+      throws DialException {
     MuxConnection connection;
     try {
-      connection = upgrader.accepted(socket, network.keys(), host.times().handshake(), this);
+      connection = upgrader.accepted(raw, network.keys(), host.times().handshake(), this);
     } catch (ForeignNetworkException e) {
       String keys = PreSharedKey.describe(network.keys());
       host.refusals().refused(HostRefusal.NETWORK_KEY, address + " does not use " + keys);
-      return;
+      throw new DialException(Reason.FOREIGN_NETWORK, address + " has another key", e);
     } catch (IOException | RuntimeException e) {
       host.refusals().failed(HostRefusal.HANDSHAKE_FAILED);
-      LOG.debug("handshake with {} failed", address, e);
-      return;
+      throw new DialException(Reason.UPGRADE_FAILED, "handshake with " + address + " failed", e);
     }
-    try {
-      admit(connection, address);
-      policy.reached(connection.remotePeer(), socket.getInetAddress());
-    } catch (DialException e) {
-      LOG.debug("connection from {} was refused: {}", address, e.getMessage());
+    PeerLink link = admit(connection, address, path);
+    policy.reached(link.peer(), raw.remote().getAddress());
+    return link;
+  }
+
+  /**
+   * Dials a peer that dials this host at the same moment. Both sockets become one connection, whose
+   * ends have the roles that they have on the relayed one.
+   *
+   * @param port the local one to dial from
+   */
+  PeerLink punch(
+      PeerLink relayed, int port, Multiaddr address, Deadline deadline, AtomicBoolean decided)
+      throws IOException {
+    InetAddress ip = address.ip().orElseThrow();
+    Optional<PeerId> peer = Optional.of(relayed.peer());
+    // Dials of the peer's private addresses have just failed. The budget of the destination holds.
+    policy.reached(relayed.peer(), relayed.connection().remote().getAddress());
+    if (!policy.permits(peer, address, ip)) {
+      throw new DialException(Reason.LIMIT, address + " was dialled too often");
     }
+    InetSocketAddress to = new InetSocketAddress(ip, address.tcpPort().orElseThrow());
+    Opener opener =
+        () -> RawConnection.of(Sockets.connect(OptionalInt.of(port), to, host.times().connect()));
+    return relayed.connection().outbound()
+        ? dial(peer, new Route(address, ConnectionPath.PUNCHED, opener), deadline, decided)
+        : upgradeInbound(opener.open(), address, ConnectionPath.PUNCHED);
   }
 
   void requireAllowed(PeerId peer) throws DialException {
@@ -121,26 +165,32 @@ final class Connector implements ConnectionListener {
    */
   PeerLink dial(Optional<PeerId> peer, Multiaddr address, Deadline deadline, AtomicBoolean decided)
       throws IOException {
-    MuxConnection connection = upgradeOutbound(peer, address, deadline);
+    Opener opener = () -> RawConnection.of(connect(peer, address, deadline));
+    return dial(peer, new Route(address, ConnectionPath.DIRECT, opener), deadline, decided);
+  }
+
+  PeerLink dial(Optional<PeerId> peer, Route route, Deadline deadline, AtomicBoolean decided)
+      throws IOException {
+    MuxConnection connection = upgradeOutbound(peer, route, deadline);
     if (!decided.compareAndSet(false, true)) {
       connection.abort();
-      throw new DialException(Reason.CLOSED, "another address was faster than " + address);
+      throw new DialException(Reason.CLOSED, "another address was faster than " + route.address());
     }
-    return admit(connection, address);
+    return admit(connection, route.address(), route.path());
   }
 
   /** Tries older network keys too: the peer may have been offline when the key was replaced. */
-  private MuxConnection upgradeOutbound(Optional<PeerId> peer, Multiaddr address, Deadline deadline)
+  private MuxConnection upgradeOutbound(Optional<PeerId> peer, Route route, Deadline deadline)
       throws IOException {
     List<PreSharedKey> keys = network.keys();
     for (int next = 0; ; next++) {
       try {
-        return upgradeOutbound(peer, address, keys.stream().skip(next).findFirst(), deadline);
+        return upgradeOutbound(peer, route, keys.stream().skip(next).findFirst(), deadline);
       } catch (ForeignNetworkException e) {
         if (next + 1 >= keys.size() || deadline.over()) {
           throw new DialException(
               Reason.FOREIGN_NETWORK,
-              "%s refuses a peer with %s".formatted(address, PreSharedKey.describe(keys)),
+              "%s refuses a peer with %s".formatted(route.address(), PreSharedKey.describe(keys)),
               e);
         }
       }
@@ -148,13 +198,14 @@ final class Connector implements ConnectionListener {
   }
 
   private MuxConnection upgradeOutbound(
-      Optional<PeerId> peer, Multiaddr address, Optional<PreSharedKey> key, Deadline deadline)
+      Optional<PeerId> peer, Route route, Optional<PreSharedKey> key, Deadline deadline)
       throws IOException {
-    Socket socket = connect(peer, address, deadline);
+    Multiaddr address = route.address();
+    RawConnection raw = route.opener().open();
     try {
       MuxConnection connection =
-          upgrader.dialed(socket, peer, key, deadline.atMost(host.times().handshake()), this);
-      policy.reached(connection.remotePeer(), socket.getInetAddress());
+          upgrader.dialed(raw, peer, key, deadline.atMost(host.times().handshake()), this);
+      policy.reached(connection.remotePeer(), raw.remote().getAddress());
       return connection;
     } catch (ForeignNetworkException e) {
       throw e;
@@ -185,16 +236,15 @@ final class Connector implements ConnectionListener {
                 Reason.LIMIT, address + " was stated by others, too often or out of scope");
         continue;
       }
-      Socket socket = new Socket();
       try {
-        int millis = (int) Math.max(1, deadline.atMost(host.times().connect()).toMillis());
-        socket.connect(new InetSocketAddress(ip, address.tcpPort().orElse(0)), millis);
-        return socket;
+        // A hole may be punched from the port of a connection to the internet.
+        return Sockets.connect(
+            AddressScope.isPublic(ip) ? OptionalInt.of(0) : OptionalInt.empty(),
+            new InetSocketAddress(ip, address.tcpPort().orElse(0)),
+            deadline.atMost(host.times().connect()));
       } catch (SocketTimeoutException e) {
-        socket.close();
         last = new DialException(Reason.TIMEOUT, address + " does not answer", e);
       } catch (IOException e) {
-        socket.close();
         last = new DialException(Reason.REFUSED, address + ": " + e.getMessage(), e);
       }
     }
@@ -212,7 +262,8 @@ final class Connector implements ConnectionListener {
         .toList();
   }
 
-  private PeerLink admit(MuxConnection connection, Multiaddr address) throws DialException {
+  private PeerLink admit(MuxConnection connection, Multiaddr address, ConnectionPath path)
+      throws DialException {
     PeerId peer = connection.remotePeer();
     if (peer.equals(host.self())) {
       duplicate.metOwnKey(connection, address);
@@ -225,7 +276,8 @@ final class Connector implements ConnectionListener {
       throw new DialException(Reason.LIMIT, peer + " is denied");
     }
     PeerLink link =
-        new PeerLink(connection, address.withoutPeer(), host.self(), reserve(connection, address));
+        new PeerLink(
+            connection, address.withoutPeer(), path, host.self(), reserve(connection, address));
     if (!link.isAdmittedBy(network)) {
       // Not logged: a removed machine may try for days.
       host.refusals().failed(HostRefusal.GATED);
@@ -238,6 +290,7 @@ final class Connector implements ConnectionListener {
       connection.abort();
       throw new DialException(Reason.CLOSED, "this host is closing");
     }
+    host.store().dialFailed(peer, "");
     host.observer().connectionOpened(connection.outbound());
     connection.start();
     host.table().started(link);

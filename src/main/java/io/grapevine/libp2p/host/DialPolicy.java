@@ -122,6 +122,11 @@ final class DialPolicy {
     }
   }
 
+  /** This machine is in another network, so the former failures mean nothing. */
+  synchronized void forgetFailures() {
+    failures.clear();
+  }
+
   /** A peer proved who it is on a connection with this address, dialled by either side. */
   synchronized void reached(PeerId peer, InetAddress ip) {
     SourceAddress place = SourceAddress.of(ip);

@@ -7,15 +7,18 @@ import io.grapevine.libp2p.resources.LimitReached;
 import io.grapevine.libp2p.resources.Permit;
 import io.grapevine.libp2p.transport.Sockets;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionService;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -23,18 +26,34 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Dials peers. Callers that dial the same peer at the same time share one dial. The addresses of a
- * peer are tried in order, each with a head start over the next; the first connection wins.
+ * peer are tried in order, each with a head start over the next; the first connection wins. Relays
+ * are asked when the addresses have failed or take long.
  */
 final class Dialer {
+  /** The head start of the addresses over the relays, in head starts of one address. */
+  private static final int RELAY_DELAY = 3;
+
   private final Map<PeerId, CompletableFuture<PeerLink>> pending = new ConcurrentHashMap<>();
   private final HostContext host;
   private final Connector connector;
   private final Semaphore dials;
+  private volatile Optional<RelayClient> relays = Optional.empty();
+
+  /** Dials one address of a race. */
+  @FunctionalInterface
+  interface AddressDial {
+    /** Sets {@code decided} if it is the first dial of the race that succeeds. */
+    PeerLink run(Multiaddr address, Deadline deadline, AtomicBoolean decided) throws IOException;
+  }
 
   Dialer(HostContext host, Connector connector) {
     this.host = host;
     this.connector = connector;
     this.dials = new Semaphore(host.config().limits().connections().dials());
+  }
+
+  void use(RelayClient client) {
+    relays = Optional.of(client);
   }
 
   /** The preferred connection with the peer, dialled at its known addresses if there is none. */
@@ -56,9 +75,83 @@ final class Dialer {
   /** Dials an address, whichever peer answers there. */
   PeerLink dial(Multiaddr address, Deadline deadline) throws IOException {
     try (Permit _ = reserve()) {
-      return new Race(Optional.empty(), deadline).run(List.of(address));
+      return direct(Optional.empty(), List.of(address), deadline);
     } catch (InterruptedException e) {
       throw Sockets.interrupted(e);
+    }
+  }
+
+  /** Dials the known addresses of a peer that is connected through a relay. */
+  void dialDirectly(PeerId peer, Deadline deadline) throws IOException {
+    try (Permit _ = reserve()) {
+      direct(Optional.of(peer), host.store().addresses(peer), deadline);
+    } catch (InterruptedException e) {
+      throw Sockets.interrupted(e);
+    }
+  }
+
+  /** Dials addresses in another way, each with a head start over the next. */
+  PeerLink race(
+      PeerId peer, List<Multiaddr> addresses, Duration stagger, Deadline deadline, AddressDial dial)
+      throws IOException {
+    try (Permit _ = reserve()) {
+      return new Race(Optional.of(peer), stagger, deadline, dial).run(addresses);
+    } catch (InterruptedException e) {
+      throw Sockets.interrupted(e);
+    }
+  }
+
+  private PeerLink direct(Optional<PeerId> peer, List<Multiaddr> known, Deadline deadline)
+      throws IOException, InterruptedException {
+    AddressDial dial = (address, until, decided) -> connector.dial(peer, address, until, decided);
+    return new Race(peer, host.times().addressStagger(), deadline, dial)
+        .run(known.stream().filter(Multiaddr::isPlainTcp).toList());
+  }
+
+  /**
+   * A relayed connection completes the result at once, and the direct dials go on to replace it.
+   */
+  private PeerLink anyWay(
+      PeerId peer, List<Multiaddr> known, Deadline deadline, CompletableFuture<PeerLink> result)
+      throws IOException, InterruptedException {
+    if (relays.isEmpty()) {
+      return direct(Optional.of(peer), known, deadline);
+    }
+    Duration stagger = host.times().addressStagger();
+    CountDownLatch directEnded = new CountDownLatch(1);
+    FutureTask<PeerLink> relayed =
+        new FutureTask<>(
+            () -> {
+              boolean _ = directEnded.await(stagger.toNanos() * RELAY_DELAY, TimeUnit.NANOSECONDS);
+              Optional<PeerLink> connected = host.table().usable(peer);
+              RelayClient client = relays.orElseThrow();
+              AddressDial dial =
+                  (route, until, decided) -> client.dial(peer, route, until, decided);
+              PeerLink link =
+                  connected.isPresent()
+                      ? connected.get()
+                      : race(peer, client.routes(peer, known), stagger, deadline, dial);
+              pending.remove(peer, result);
+              result.complete(link);
+              return link;
+            });
+    Thread.ofVirtual().name("libp2p-dial-relays").start(relayed);
+    try {
+      return direct(Optional.of(peer), known, deadline);
+    } catch (DialException failed) {
+      directEnded.countDown();
+      try {
+        return relayed.get();
+      } catch (ExecutionException too) {
+        if (too.getCause() instanceof DialException none && none.reason() == Reason.NO_ADDRESS) {
+          throw failed;
+        }
+        failed.addSuppressed(too);
+        throw new DialException(
+            failed.reason(), failed.getMessage() + ", and no relay reaches it", failed);
+      }
+    } finally {
+      directEnded.countDown();
     }
   }
 
@@ -83,12 +176,11 @@ final class Dialer {
       // The peer may have dialled this host while this dial was waiting.
       Optional<PeerLink> connected = host.table().usable(peer);
       PeerLink link =
-          connected.isPresent()
-              ? connected.get()
-              : new Race(Optional.of(peer), deadline).run(addresses);
+          connected.isPresent() ? connected.get() : anyWay(peer, addresses, deadline, result);
       pending.remove(peer, result);
       result.complete(link);
     } catch (IOException | InterruptedException | RuntimeException e) {
+      host.store().dialFailed(peer, String.valueOf(e.getMessage()));
       pending.remove(peer, result);
       result.completeExceptionally(e);
     } finally {
@@ -116,20 +208,23 @@ final class Dialer {
   }
 
   /** One attempt to reach a peer at several addresses. */
-  private final class Race {
+  private static final class Race {
     private final Optional<PeerId> peer;
+    private final Duration stagger;
     private final Deadline deadline;
+    private final AddressDial dial;
     private final AtomicBoolean decided = new AtomicBoolean();
     private final CompletionService<PeerLink> results =
         new ExecutorCompletionService<>(Thread.ofVirtual().name("libp2p-dial-address")::start);
 
-    Race(Optional<PeerId> peer, Deadline deadline) {
+    Race(Optional<PeerId> peer, Duration stagger, Deadline deadline, AddressDial dial) {
+      this.stagger = stagger;
+      this.dial = dial;
       this.peer = peer;
       this.deadline = deadline;
     }
 
-    PeerLink run(List<Multiaddr> known) throws IOException, InterruptedException {
-      List<Multiaddr> addresses = known.stream().filter(Multiaddr::isPlainTcp).toList();
+    PeerLink run(List<Multiaddr> addresses) throws IOException, InterruptedException {
       IOException failure =
           addresses.isEmpty()
               ? new DialException(
@@ -142,11 +237,10 @@ final class Dialer {
         while (!deadline.over() && failed < addresses.size()) {
           if (started < addresses.size()) {
             Multiaddr address = addresses.get(started++);
-            var _ = results.submit(() -> connector.dial(peer, address, deadline, decided));
+            var _ = results.submit(() -> dial.run(address, deadline, decided));
           }
           boolean more = started < addresses.size();
-          long nanos =
-              (more ? deadline.atMost(host.times().addressStagger()) : deadline.left()).toNanos();
+          long nanos = (more ? deadline.atMost(stagger) : deadline.left()).toNanos();
           Future<PeerLink> ended = results.poll(nanos, TimeUnit.NANOSECONDS);
           if (ended != null && ended.state() == Future.State.SUCCESS) {
             return ended.resultNow();
@@ -154,10 +248,13 @@ final class Dialer {
           if (ended != null) {
             failed++;
             Throwable cause = ended.exceptionNow();
-            failure =
-                isMismatch(failure)
-                    ? failure
-                    : cause instanceof IOException own ? own : new IOException(cause);
+            if (failed == 1 || weight(cause) >= weight(failure)) {
+              failure =
+                  cause instanceof DialException own
+                      ? own
+                      : new DialException(
+                          Reason.UPGRADE_FAILED, String.valueOf(cause.getMessage()), cause);
+            }
           }
         }
         throw failure;
@@ -166,9 +263,15 @@ final class Dialer {
       }
     }
 
-    /** Another peer that answered is a better reason than an address that did not. */
-    private static boolean isMismatch(IOException failure) {
-      return failure instanceof DialException dial && dial.reason() == Reason.IDENTITY_MISMATCH;
+    /** Another peer that answered is the best reason, an address that was not dialled the worst. */
+    private static int weight(Throwable failure) {
+      return switch (failure instanceof DialException known
+          ? known.reason()
+          : Reason.UPGRADE_FAILED) {
+        case IDENTITY_MISMATCH -> 2;
+        case LIMIT -> 0;
+        default -> 1;
+      };
     }
   }
 }

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -76,12 +77,14 @@ public final class Host implements Swarm {
     SecureRandom random = new SecureRandom();
     Incarnation incarnation = new Incarnation(System.currentTimeMillis(), random.nextLong());
     duplicate = new DuplicateIdentity(host, incarnation);
+    DialPolicy policy =
+        new DialPolicy(host.store(), () -> own.published().addresses(), System::nanoTime);
     connector =
         new Connector(
             host,
             builder.access,
             network,
-            new DialPolicy(host.store(), () -> own.published().addresses(), System::nanoTime),
+            policy,
             new Upgrader(
                 NoiseIdentity.create(keyPair, random, incarnation),
                 random,
@@ -103,6 +106,36 @@ public final class Host implements Swarm {
           identify.start(link);
           duplicate.check(link, streams);
         });
+    watchAddresses(policy);
+    relay(builder.access.judgesAddresses() ? Relaying.NONE : builder.relaying);
+  }
+
+  private void watchAddresses(DialPolicy policy) {
+    Runnable changed =
+        () -> {
+          own.expire();
+          // The listeners need the new addresses.
+          identify.tick(System.nanoTime());
+          policy.forgetFailures();
+          events.publish(PeerListener::addressesChanged);
+        };
+    maintenance.add(
+        new AddressWatch(host.table(), ListenAddresses::interfaceAddresses, changed)::tick);
+  }
+
+  private void relay(Relaying part) {
+    if (part == Relaying.CLIENT_AND_RELAY) {
+      new RelayService(host, streams, own, InstantSource.system()).register();
+    }
+    if (part != Relaying.NONE) {
+      RelayClient client = new RelayClient(host, connector, streams, own);
+      HolePunch punch = new HolePunch(host, connector, dialer, streams);
+      client.register();
+      punch.register();
+      dialer.use(client);
+      maintenance.add(_ -> client.tick());
+      maintenance.add(_ -> punch.tick());
+    }
   }
 
   /** A host is made by {@code Host.builder().keyPair(...).build()}. */
@@ -160,6 +193,16 @@ public final class Host implements Swarm {
   public void announceAddresses(List<Multiaddr> addresses) {
     own.announce(addresses);
     identify.changed();
+  }
+
+  /** Announces the outer addresses that a router forwards to this host, before the bound ones. */
+  public void announceMapped(List<Multiaddr> addresses) {
+    own.mapped(addresses);
+  }
+
+  @Override
+  public Map<PeerId, Reachability> reachability() {
+    return Reachability.of(host, own.published());
   }
 
   @Override

@@ -17,6 +17,7 @@ public final class HostBuilder {
   HostObserver observer = HostObserver.NOOP;
   AccessList access = AccessList.ALL;
   PrivateNetwork network = PrivateNetwork.NONE;
+  Relaying relaying = Relaying.NONE;
 
   HostBuilder() {}
 
@@ -69,6 +70,15 @@ public final class HostBuilder {
   /** The private network that the host belongs to; none by default. */
   public HostBuilder network(PrivateNetwork members) {
     this.network = members;
+    return this;
+  }
+
+  /**
+   * The part in circuit relay; none by default. A host whose access list judges addresses takes
+   * none, since a relay hides the address of the other end.
+   */
+  public HostBuilder relaying(Relaying part) {
+    this.relaying = part;
     return this;
   }
 

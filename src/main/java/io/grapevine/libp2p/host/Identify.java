@@ -78,6 +78,7 @@ final class Identify {
         stream.closeWrite();
         IdentifyMessage message = IdentifyMessage.read(deadline.limit(stream));
         learn(link.peer(), message);
+        link.observed().set(message.observed());
         return;
       } catch (IOException e) {
         LOG.debug("Identify with {} failed, attempt {}", link.peer(), attempt, e);
@@ -121,7 +122,7 @@ final class Identify {
     List<byte[]> messages =
         IdentifyMessage.encode(
             host.keyPair().publicKey().encoded(),
-            published.addresses(),
+            published.withRelayed(),
             host.protocols().ids(),
             observed,
             agent,

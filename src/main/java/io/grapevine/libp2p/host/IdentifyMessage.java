@@ -23,13 +23,15 @@ import java.util.Set;
  * bytes; the numbers of addresses and protocols are limited too.
  *
  * @param signedRecord the envelope of a peer record, not yet checked
+ * @param observed the address at which the peer sees this host
  */
 record IdentifyMessage(
     Optional<byte[]> publicKey,
     List<Multiaddr> addresses,
     Set<String> protocols,
     Optional<String> agent,
-    Optional<byte[]> signedRecord) {
+    Optional<byte[]> signedRecord,
+    Optional<Multiaddr> observed) {
 
   /** Longest part; other implementations accept no more. */
   static final int MAX_BYTES = 8192;
@@ -109,6 +111,7 @@ record IdentifyMessage(
     Set<String> protocols = new LinkedHashSet<>();
     Optional<String> agent = Optional.empty();
     Optional<byte[]> signedRecord = Optional.empty();
+    List<byte[]> observed = List.of();
     ProtobufReader reader = new ProtobufReader(message);
     while (reader.next()) {
       switch (reader.field()) {
@@ -126,6 +129,7 @@ record IdentifyMessage(
             protocols.add(protocol);
           }
         }
+        case OBSERVED_ADDRESS -> observed = List.of(reader.bytes(MAX_BYTES));
         case AGENT_VERSION -> agent = Optional.of(reader.string(MAX_BYTES));
         case SIGNED_PEER_RECORD -> signedRecord = Optional.of(reader.bytes(MAX_BYTES));
         default -> reader.skip();
@@ -137,7 +141,8 @@ record IdentifyMessage(
             addresses.stream().filter(address -> address.length <= MAX_ADDRESS_BYTES).toList()),
         protocols,
         agent.map(IdentifyMessage::printable),
-        signedRecord);
+        signedRecord,
+        Multiaddr.decodeKnown(observed).stream().findFirst());
   }
 
   /** Replaces control characters, since the agent appears in logs and responses. */

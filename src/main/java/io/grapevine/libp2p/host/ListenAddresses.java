@@ -15,7 +15,7 @@ import java.util.Set;
 
 /**
  * The addresses that a host announces: bound ports instead of 0, interface addresses instead of
- * wildcards.
+ * wildcards. The JDK binds either wildcard to IPv4 and IPv6 together.
  */
 public final class ListenAddresses {
   private ListenAddresses() {}
@@ -26,7 +26,7 @@ public final class ListenAddresses {
     for (InetSocketAddress address : bound) {
       if (address.getAddress().isAnyLocalAddress()) {
         for (InetAddress local : interfaceAddresses()) {
-          if (address.getAddress() instanceof Inet6Address || local instanceof Inet4Address) {
+          if (local instanceof Inet4Address || !local.isLoopbackAddress()) {
             resolved.add(Multiaddr.ofTcp(local, address.getPort()));
           }
         }
@@ -38,10 +38,10 @@ public final class ListenAddresses {
   }
 
   /**
-   * Addresses of interfaces that are up; loopback last, link-local ones left out because they need
-   * a zone.
+   * Addresses of interfaces that are up; IPv4 first, loopback last, link-local ones left out
+   * because they need a zone.
    */
-  private static List<InetAddress> interfaceAddresses() throws SocketException {
+  static List<InetAddress> interfaceAddresses() throws SocketException {
     List<InetAddress> addresses = new ArrayList<>();
     for (NetworkInterface nic : NetworkInterface.networkInterfaces().toList()) {
       if (nic.isUp()) {
@@ -50,7 +50,9 @@ public final class ListenAddresses {
             .forEach(addresses::add);
       }
     }
-    addresses.sort(Comparator.comparing(InetAddress::isLoopbackAddress));
+    addresses.sort(
+        Comparator.comparing(InetAddress::isLoopbackAddress)
+            .thenComparing(Inet6Address.class::isInstance));
     return addresses;
   }
 }

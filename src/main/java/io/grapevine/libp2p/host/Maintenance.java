@@ -5,8 +5,10 @@ import io.grapevine.libp2p.pnet.PrivateNetwork;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,6 +20,9 @@ final class Maintenance implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Maintenance.class);
   private static final long INTERVAL_MILLIS = 250;
 
+  /** A relayed connection drains this many times longer: it costs less than a broken transfer. */
+  private static final int RELAYED_PATIENCE = 20;
+
   /** Streams reset in one run to free memory. */
   private static final int MAX_RESETS = 1024;
 
@@ -25,6 +30,7 @@ final class Maintenance implements AutoCloseable {
   private final PrivateNetwork network;
   private final Identify identify;
   private final Trimmer trimmer;
+  private final List<LongConsumer> tasks = new CopyOnWriteArrayList<>();
   private final CountDownLatch closed = new CountDownLatch(1);
 
   Maintenance(HostContext host, PrivateNetwork network, Identify identify, Trimmer trimmer) {
@@ -32,6 +38,11 @@ final class Maintenance implements AutoCloseable {
     this.network = network;
     this.identify = identify;
     this.trimmer = trimmer;
+  }
+
+  /** Adds a short task to each run. It gets the monotonic clock, in nanoseconds. */
+  void add(LongConsumer task) {
+    tasks.add(task);
   }
 
   void start() {
@@ -62,6 +73,7 @@ final class Maintenance implements AutoCloseable {
       closeUnusable(link);
     }
     host.table().peers().forEach(peer -> replaceSurplus(host.table().links(peer)));
+    tasks.forEach(task -> task.accept(now));
     identify.tick(now);
     freeMemory();
     host.refusals().tick(now);
@@ -74,7 +86,9 @@ final class Maintenance implements AutoCloseable {
    */
   private void closeUnusable(PeerLink link) {
     boolean empty = !link.connection().usable() && link.connection().streamCount() == 0;
-    if (empty || link.drainsLongerThan(host.times().surplusLimit())) {
+    Duration limit =
+        host.times().surplusLimit().multipliedBy(link.isRelayed() ? RELAYED_PATIENCE : 1);
+    if (empty || link.drainsLongerThan(limit)) {
       Thread.ofVirtual().name("libp2p-close").start(link.connection()::close);
     }
   }
@@ -87,7 +101,8 @@ final class Maintenance implements AutoCloseable {
     List<PeerLink> silent = PeerLink.silentSinceTheLatest(links);
     for (PeerLink link : silent) {
       link.connection().ping();
-      if (isOlder(links, host.times().identify())) {
+      if (isOlder(
+          links, mayHaveMoved(link, links) ? AddressWatch.ANSWER_MAX : host.times().identify())) {
         link.connection().abort();
       }
     }
@@ -97,6 +112,12 @@ final class Maintenance implements AutoCloseable {
         link.drain();
       }
     }
+  }
+
+  /** Not so on loopback, nor if a direct connection replaces a relayed one that may be busy. */
+  private static boolean mayHaveMoved(PeerLink silent, List<PeerLink> links) {
+    return !silent.connection().remote().getAddress().isLoopbackAddress()
+        && (!silent.isRelayed() || links.getFirst().isRelayed());
   }
 
   /** Whether all connections began longer ago than {@code time}. */

@@ -7,6 +7,7 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -14,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The addresses that this host announces, and the signed record of them: the configured ones, else
- * those at which it listens.
+ * those at which it listens, behind the one that a router forwards. The record also names relays.
  */
 final class OwnAddresses {
   private static final Logger LOG = LoggerFactory.getLogger(OwnAddresses.class);
@@ -31,6 +32,8 @@ final class OwnAddresses {
   private long readAt;
   private List<Multiaddr> listening = List.of();
   private List<Multiaddr> configured = List.of();
+  private List<Multiaddr> mapped = List.of();
+  private List<Multiaddr> relayed = List.of();
   private volatile Published published;
 
   /** Reads at which addresses this host listens now. */
@@ -39,8 +42,17 @@ final class OwnAddresses {
     List<Multiaddr> read() throws IOException;
   }
 
-  /** Announced addresses and the record that contains the same. */
-  record Published(List<Multiaddr> addresses, long sequence, SignedEnvelope envelope) {}
+  /**
+   * What is announced.
+   *
+   * @param addresses for direct dials
+   * @param withRelayed these and the circuit addresses, as the record has them
+   */
+  record Published(
+      List<Multiaddr> addresses,
+      List<Multiaddr> withRelayed,
+      long sequence,
+      SignedEnvelope envelope) {}
 
   /**
    * @param clock numbers the records, so that the numbers grow across restarts
@@ -48,7 +60,7 @@ final class OwnAddresses {
   OwnAddresses(KeyPair keyPair, InstantSource clock) {
     this.keyPair = keyPair;
     this.clock = clock;
-    this.published = sign(List.of(), 0);
+    this.published = sign(List.of(), List.of(), 0);
   }
 
   Published published() {
@@ -72,6 +84,21 @@ final class OwnAddresses {
     publish();
   }
 
+  /** Sets the outer addresses that a router forwards; the next tick announces them. */
+  synchronized void mapped(List<Multiaddr> addresses) {
+    mapped = addresses;
+  }
+
+  /** Sets the circuit addresses; the next tick announces them. */
+  synchronized void relayed(List<Multiaddr> addresses) {
+    relayed = addresses;
+  }
+
+  /** Lets the next tick read the addresses of this machine. */
+  synchronized void expire() {
+    readAt -= READ_INTERVAL.toNanos();
+  }
+
   /**
    * Reads the addresses of this machine when that is due; true if that changes what this host
    * announces.
@@ -88,18 +115,21 @@ final class OwnAddresses {
   }
 
   private boolean publish() {
-    List<Multiaddr> all = configured.isEmpty() ? listening : configured;
+    List<Multiaddr> all = new ArrayList<>(configured.isEmpty() ? mapped : List.of());
+    all.addAll(configured.isEmpty() ? listening : configured);
     List<Multiaddr> kept = List.copyOf(all.subList(0, Math.min(all.size(), MAX_ADDRESSES)));
-    if (kept.equals(published.addresses())) {
+    List<Multiaddr> withRelayed = new ArrayList<>(kept);
+    withRelayed.addAll(relayed);
+    if (withRelayed.equals(published.withRelayed())) {
       return false;
     }
-    published = sign(kept, published.sequence());
+    published = sign(kept, List.copyOf(withRelayed), published.sequence());
     return true;
   }
 
-  private Published sign(List<Multiaddr> addresses, long previous) {
+  private Published sign(List<Multiaddr> addresses, List<Multiaddr> withRelayed, long previous) {
     long sequence = Math.max(previous + 1, TimeUnit.MILLISECONDS.toNanos(clock.millis()));
-    PeerRecord content = new PeerRecord(keyPair.peerId(), sequence, addresses);
-    return new Published(addresses, sequence, content.seal(keyPair));
+    PeerRecord content = new PeerRecord(keyPair.peerId(), sequence, withRelayed);
+    return new Published(addresses, withRelayed, sequence, content.seal(keyPair));
   }
 }

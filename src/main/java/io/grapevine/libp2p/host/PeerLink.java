@@ -3,6 +3,7 @@ package io.grapevine.libp2p.host;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PrivateNetwork;
+import io.grapevine.libp2p.resources.AddressScope;
 import io.grapevine.libp2p.resources.Permit;
 import io.grapevine.libp2p.transport.MuxConnection;
 import java.time.Duration;
@@ -10,22 +11,64 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * A connection in the table, with its address and its permit.
  *
  * @param reserved the permit of the connection; {@link #release} closes it
  * @param drainingSince when draining began, by the monotonic clock; 0 before
+ * @param observed the address at which the peer sees this end, once Identify has reported it
  */
 record PeerLink(
     MuxConnection connection,
     Multiaddr address,
+    ConnectionPath path,
     PeerId self,
     Permit reserved,
-    AtomicLong drainingSince) {
-  PeerLink(MuxConnection connection, Multiaddr address, PeerId self, Permit reserved) {
-    this(connection, address, self, reserved, new AtomicLong());
+    AtomicLong drainingSince,
+    AtomicReference<Optional<Multiaddr>> observed) {
+  PeerLink(
+      MuxConnection connection,
+      Multiaddr address,
+      ConnectionPath path,
+      PeerId self,
+      Permit reserved) {
+    this(
+        connection,
+        address,
+        path,
+        self,
+        reserved,
+        new AtomicLong(),
+        new AtomicReference<>(Optional.empty()));
+  }
+
+  boolean isRelayed() {
+    return path == ConnectionPath.RELAYED;
+  }
+
+  /**
+   * Whether this host dialled an address at which the peer listens, so that others probably can.
+   */
+  boolean isDialled() {
+    return path == ConnectionPath.DIRECT && connection.outbound();
+  }
+
+  static Comparator<PeerLink> oldestFirst() {
+    return (one, other) -> one.connection.compareStart(other.connection);
+  }
+
+  /** Whether the other end of the socket has an address of the internet. */
+  boolean isPublic() {
+    return AddressScope.isPublic(connection.remote().getAddress());
+  }
+
+  /** The peer that relays this connection. */
+  Optional<PeerId> relay() {
+    return Circuit.relayOf(address);
   }
 
   /** The connection has ended. */
@@ -69,11 +112,12 @@ record PeerLink(
   }
 
   /**
-   * Both ends sort their connections in the same order: first those that the peer with the smaller
-   * id dialled, then by the transcript of the handshake.
+   * Both ends sort their connections in the same order: direct ones before relayed ones, then those
+   * that the peer with the smaller id dialled, then by the transcript of the handshake.
    */
   static Comparator<PeerLink> preferredFirst() {
-    return Comparator.comparing(PeerLink::dialedBySmallerPeer, Comparator.reverseOrder())
+    return Comparator.comparing(PeerLink::isRelayed)
+        .thenComparing(PeerLink::dialedBySmallerPeer, Comparator.reverseOrder())
         .thenComparing(link -> link.connection.noise().transcript(), Arrays::compareUnsigned);
   }
 
@@ -92,6 +136,7 @@ record PeerLink(
   }
 
   ConnectionSnapshot snapshot(PeerStore store) {
-    return new ConnectionSnapshot(peer(), address, connection.outbound(), store.agent(peer()));
+    return new ConnectionSnapshot(
+        peer(), address, connection.outbound(), store.agent(peer()), path);
   }
 }

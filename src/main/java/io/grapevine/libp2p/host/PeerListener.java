@@ -18,6 +18,9 @@ public interface PeerListener {
    */
   default void peerIdentified(PeerId peer, Set<String> protocols) {}
 
+  /** This machine got or lost an address. Peers that were out of reach may be in reach now. */
+  default void addressesChanged() {}
+
   /** The last connection with the peer has ended. */
   default void peerDisconnected(PeerId peer) {}
 }

@@ -41,6 +41,7 @@ public final class PeerStore {
 
     private Set<String> protocols = Set.of();
     private String agent = "";
+    private String dialFailure = "";
     private long recordSequence = -1;
   }
 
@@ -125,6 +126,18 @@ public final class PeerStore {
   /** The name that the peer gives its software, not proven; empty if unknown. */
   public synchronized String agent(PeerId peer) {
     return entry(peer).agent;
+  }
+
+  /** Why the latest dial of a peer failed; empty if there was none since it was connected. */
+  synchronized String dialFailure(PeerId peer) {
+    return entry(peer).dialFailure;
+  }
+
+  synchronized void dialFailed(PeerId peer, String why) {
+    Entry entry = entries.get(peer);
+    if (entry != null) {
+      entry.dialFailure = why;
+    }
   }
 
   /** Whether the peer calls itself js-libp2p, which deviates from the specifications in places. */

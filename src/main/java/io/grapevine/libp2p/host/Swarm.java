@@ -8,6 +8,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Port: connections and streams, as each libp2p stack has them. {@link Host} is the one of this
@@ -57,6 +58,11 @@ public interface Swarm extends AutoCloseable {
   List<ConnectionSnapshot> connections();
 
   boolean isConnected(PeerId peer);
+
+  /** How this host reaches other peers, and how they reach it, as far as it knows. */
+  default Map<PeerId, Reachability> reachability() {
+    return Map.of();
+  }
 
   /**
    * Keeps the connections of a peer when there are too many, until {@link #unprotect} is called

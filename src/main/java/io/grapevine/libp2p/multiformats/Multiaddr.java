@@ -220,6 +220,22 @@ public final class Multiaddr {
     return host().isPresent() && tcpPort().isPresent() && withoutTrailingPeer().size() == 2;
   }
 
+  /** The address of the peers behind a relay at this address: {@code …/p2p/RELAY/p2p-circuit}. */
+  public Multiaddr circuit(Multihash relay) {
+    List<Component> longer = new ArrayList<>(withPeer(relay).components);
+    longer.add(component(MultiaddrProtocol.P2P_CIRCUIT, new byte[0]));
+    return trusted(longer);
+  }
+
+  /** If the address leads through one relay at a plain TCP address: that, with the relay's id. */
+  public Optional<Multiaddr> relay() {
+    List<Component> parts = withoutTrailingPeer();
+    return parts.size() == 4 && parts.getLast().protocol() == MultiaddrProtocol.P2P_CIRCUIT
+        ? Optional.of(trusted(parts.subList(0, 3)))
+            .filter(relay -> relay.isPlainTcp() && relay.peerIdBytes().isPresent())
+        : Optional.empty();
+  }
+
   /** The canonical binary form; not to be modified. */
   public byte[] toBytes() {
     return bytes;

@@ -40,6 +40,11 @@ public record AccessList(
         && (allowedNetworks.isEmpty() || isIn(allowedNetworks, address));
   }
 
+  /** Whether any rule is about addresses. */
+  public boolean judgesAddresses() {
+    return !allowedNetworks.isEmpty() || !deniedNetworks.isEmpty();
+  }
+
   private static boolean isIn(List<NetworkRange> ranges, InetAddress address) {
     return ranges.stream().anyMatch(range -> range.contains(address));
   }

@@ -1,10 +1,12 @@
 package io.grapevine.libp2p.resources;
 
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -15,7 +17,7 @@ import java.util.stream.Stream;
  * loopback addresses only.
  */
 public final class AddressScope {
-  /** Most addresses of one peer that are admitted. */
+  /** Most IPv4 addresses of one peer that are admitted; half as many of IPv6 and of relays. */
   public static final int ADDRESSES_MAX = 4;
 
   private static final List<NetworkRange> LOOPBACK = ranges("127.0.0.0/8", "::1/128");
@@ -72,15 +74,25 @@ public final class AddressScope {
 
   /** The first few addresses that this peer would dial, without a peer id. */
   public List<Multiaddr> admitted(List<Multiaddr> claimed) {
-    return claimed.stream()
-        .filter(this::admits)
-        .map(Multiaddr::withoutPeer)
-        .distinct()
-        .limit(ADDRESSES_MAX)
+    Predicate<Multiaddr> isIpv4 = address -> address.ip().orElse(null) instanceof Inet4Address;
+    return Stream.of(
+            first(claimed, isIpv4.and(this::admits), ADDRESSES_MAX),
+            first(claimed, isIpv4.negate().and(this::admits), ADDRESSES_MAX / 2),
+            first(
+                claimed,
+                address -> address.relay().filter(this::admits).isPresent(),
+                ADDRESSES_MAX / 2))
+        .flatMap(some -> some)
         .toList();
   }
 
-  private static boolean isPublic(InetAddress ip) {
+  private static Stream<Multiaddr> first(
+      List<Multiaddr> all, Predicate<Multiaddr> wanted, int most) {
+    return all.stream().filter(wanted).map(Multiaddr::withoutPeer).distinct().limit(most);
+  }
+
+  /** Whether an address is one of the internet. */
+  public static boolean isPublic(InetAddress ip) {
     return !isIn(LOOPBACK, ip) && !isIn(PRIVATE, ip) && !isIn(SPECIAL, ip);
   }
 

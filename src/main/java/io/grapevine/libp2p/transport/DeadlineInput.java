@@ -4,7 +4,6 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 
@@ -39,14 +38,14 @@ public final class DeadlineInput extends FilterInputStream {
    *
    * @param input reads from the socket, perhaps through a cipher
    */
-  static DeadlineInput of(Socket socket, InputStream input, OutputStream output, long deadline) {
+  static DeadlineInput of(
+      RawConnection socket, InputStream input, OutputStream output, long deadline) {
     return new DeadlineInput(
         input,
         deadline,
         left -> {
           output.flush();
-          // Zero would mean without limit.
-          socket.setSoTimeout(Math.clamp(left.toMillis(), 1, Integer.MAX_VALUE));
+          socket.readTimeout(left);
         });
   }
 

@@ -12,6 +12,7 @@ import io.grapevine.libp2p.yamux.YamuxEvent;
 import io.grapevine.libp2p.yamux.YamuxSession;
 import io.grapevine.libp2p.yamux.YamuxStream;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
@@ -109,9 +110,29 @@ public final class MuxConnection {
     return outbound;
   }
 
+  /** This end of the TCP socket that carries the connection. */
+  public InetSocketAddress local() {
+    return channel.raw().local();
+  }
+
+  /** The other end of the TCP socket that carries the connection; of a relayed one, the relay. */
+  public InetSocketAddress remote() {
+    return channel.raw().remote();
+  }
+
+  /** Time since the remote sent anything. */
+  public Duration silence() {
+    return Duration.ofNanos(System.nanoTime() - lastReceived);
+  }
+
   /** Time since the upgrade. */
   public Duration age() {
     return Duration.ofNanos(System.nanoTime() - startedAt);
+  }
+
+  /** Negative if this connection began before another. Unlike two ages, this does not change. */
+  public int compareStart(MuxConnection other) {
+    return Long.signum(startedAt - other.startedAt);
   }
 
   /** Time since either side opened a stream. */

@@ -9,7 +9,6 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.Socket;
 import java.net.SocketException;
 import java.util.Arrays;
 import java.util.List;
@@ -24,24 +23,24 @@ import org.jspecify.annotations.Nullable;
  * @param key the key that secures the connection; null if the host has no private network
  */
 record ProtectedSocket(
-    Socket socket, InputStream in, OutputStream out, @Nullable PreSharedKey key) {
+    RawConnection socket, InputStream in, OutputStream out, @Nullable PreSharedKey key) {
   /** The first bytes of every connection, in both directions; they identify the key. */
   private static final byte[] BEGINNING = "\u0013/multistream/1.0.0\n".getBytes(US_ASCII);
 
   private static final int CHUNK_BYTES = 16 << 10;
 
   /** The streams of the socket as they are. */
-  static ProtectedSocket plain(Socket socket) throws IOException {
-    return new ProtectedSocket(socket, socket.getInputStream(), socket.getOutputStream(), null);
+  static ProtectedSocket plain(RawConnection socket) throws IOException {
+    return new ProtectedSocket(socket, socket.input(), socket.output(), null);
   }
 
   /** The streams for a connection that this side dialled. */
-  static ProtectedSocket dialed(Socket socket, PreSharedKey key, RandomGenerator random)
+  static ProtectedSocket dialed(RawConnection socket, PreSharedKey key, RandomGenerator random)
       throws IOException {
     return new ProtectedSocket(
         socket,
-        new Decrypting(socket.getInputStream(), key),
-        new Encrypting(socket.getOutputStream(), key, nonce(random), true),
+        new Decrypting(socket.input(), key),
+        new Encrypting(socket.output(), key, nonce(random), true),
         key);
   }
 
@@ -54,11 +53,11 @@ record ProtectedSocket(
    * @throws ForeignNetworkException if it is none of them
    */
   static ProtectedSocket accepted(
-      Socket socket, List<PreSharedKey> keys, DeadlineInput limited, RandomGenerator random)
+      RawConnection socket, List<PreSharedKey> keys, DeadlineInput limited, RandomGenerator random)
       throws IOException {
     byte[] theirs = read(limited, NetworkCipher.NONCE_BYTES);
     byte[] ours = nonce(random);
-    socket.getOutputStream().write(ours);
+    socket.output().write(ours);
     byte[] first = read(limited, BEGINNING.length);
     for (PreSharedKey key : keys) {
       NetworkCipher cipher = new NetworkCipher(key, theirs);
@@ -67,8 +66,8 @@ record ProtectedSocket(
       if (Arrays.equals(plain, BEGINNING)) {
         return new ProtectedSocket(
             socket,
-            new Decrypting(socket.getInputStream(), key, cipher, plain),
-            new Encrypting(socket.getOutputStream(), key, ours, false),
+            new Decrypting(socket.input(), key, cipher, plain),
+            new Encrypting(socket.output(), key, ours, false),
             key);
       }
     }

@@ -7,6 +7,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 
@@ -42,8 +43,12 @@ final class SecureChannel {
 
   /** Lifts the deadline of the upgrade. */
   void handshakeOver() throws IOException {
-    socket.socket().setSoTimeout(0);
+    socket.socket().readTimeout(Duration.ZERO);
     in = socket.in();
+  }
+
+  RawConnection raw() {
+    return socket.socket();
   }
 
   NoiseSession noise() {
@@ -144,7 +149,7 @@ final class SecureChannel {
 
   /** Ends our direction; receiving continues. */
   void endOutput() throws IOException {
-    socket.socket().shutdownOutput();
+    socket.socket().closeWrite();
   }
 
   /** Closes the socket, which ends what blocks in it. */

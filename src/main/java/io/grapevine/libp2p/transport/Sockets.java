@@ -3,6 +3,11 @@ package io.grapevine.libp2p.transport;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.StandardSocketOptions;
+import java.time.Duration;
+import java.util.OptionalInt;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -11,6 +16,31 @@ public final class Sockets {
   private static final Logger LOG = LoggerFactory.getLogger(Sockets.class);
 
   private Sockets() {}
+
+  /**
+   * Connects a new socket.
+   *
+   * @param sharedPort the local port, 0 for any, that further sockets may then use, too; empty for
+   *     a port of its own
+   */
+  public static Socket connect(OptionalInt sharedPort, InetSocketAddress to, Duration limit)
+      throws IOException {
+    Socket socket = new Socket();
+    try {
+      if (sharedPort.isPresent()) {
+        socket.setReuseAddress(true);
+        if (socket.supportedOptions().contains(StandardSocketOptions.SO_REUSEPORT)) {
+          socket.setOption(StandardSocketOptions.SO_REUSEPORT, true);
+        }
+        socket.bind(new InetSocketAddress(sharedPort.getAsInt()));
+      }
+      socket.connect(to, (int) Math.max(1, limit.toMillis()));
+      return socket;
+    } catch (IOException failed) {
+      closeQuietly(socket);
+      throw failed;
+    }
+  }
 
   /** Closes a socket in any state. Failures are only logged. */
   public static void closeQuietly(Closeable socket) {

@@ -14,7 +14,6 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -22,10 +21,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Turns a connected socket into a {@link MuxConnection}: the key of the private network if there is
- * one, multistream-select to Noise, the Noise handshake, and Yamux, which is agreed on inside the
- * handshake or, if the remote does not know how, by multistream-select over the encrypted channel.
- * The whole has one deadline. The socket is closed if anything fails.
+ * Turns a socket or a circuit into a {@link MuxConnection}: the key of the private network if there
+ * is one, multistream-select to Noise, the Noise handshake, and Yamux, which is agreed on inside
+ * the handshake or, if the remote does not know how, by multistream-select over the encrypted
+ * channel. The whole has one deadline. The socket is closed if anything fails.
  */
 public final class Upgrader {
   private static final String YAMUX = "/yamux/1.0.0";
@@ -65,7 +64,7 @@ public final class Upgrader {
    * @throws io.grapevine.libp2p.noise.NoiseException among others if another peer answers
    */
   public MuxConnection dialed(
-      Socket socket,
+      RawConnection socket,
       Optional<PeerId> expected,
       Optional<PreSharedKey> key,
       Duration timeout,
@@ -106,7 +105,7 @@ public final class Upgrader {
    * @throws ForeignNetworkException if the remote has none of them
    */
   public MuxConnection accepted(
-      Socket socket, List<PreSharedKey> keys, Duration timeout, ConnectionListener listener)
+      RawConnection socket, List<PreSharedKey> keys, Duration timeout, ConnectionListener listener)
       throws IOException {
     return upgrade(
         socket,
@@ -137,7 +136,7 @@ public final class Upgrader {
   }
 
   private MuxConnection upgrade(
-      Socket socket,
+      RawConnection socket,
       Duration timeout,
       ConnectionListener listener,
       boolean outbound,
@@ -145,12 +144,10 @@ public final class Upgrader {
       Handshake handshake)
       throws IOException {
     try {
-      socket.setTcpNoDelay(true);
       long deadline = System.nanoTime() + timeout.toNanos();
       ProtectedSocket wire =
           protection.apply(
-              DeadlineInput.of(
-                  socket, socket.getInputStream(), OutputStream.nullOutputStream(), deadline));
+              DeadlineInput.of(socket, socket.input(), OutputStream.nullOutputStream(), deadline));
       OutputStream out = new BufferedOutputStream(wire.out());
       DeadlineInput in = DeadlineInput.of(socket, wire.in(), out, deadline);
       NoiseSession session = handshake.run(in, out);

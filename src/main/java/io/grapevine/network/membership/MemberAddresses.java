@@ -1,5 +1,6 @@
 package io.grapevine.network.membership;
 
+import io.grapevine.libp2p.host.ConnectionPath;
 import io.grapevine.libp2p.host.ConnectionSnapshot;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.multiformats.Multiaddr;
@@ -32,7 +33,9 @@ final class MemberAddresses {
     Multihash id = peer.toMultihash();
     Set<Multiaddr> all = new LinkedHashSet<>();
     host.connections().stream()
-        .filter(connection -> connection.peer().equals(peer))
+        .filter(
+            connection ->
+                connection.peer().equals(peer) && connection.path() == ConnectionPath.DIRECT)
         .flatMap(connection -> places(host, connection).stream())
         .forEach(place -> all.add(place.withPeer(id)));
     all.addAll(stored);
@@ -50,7 +53,7 @@ final class MemberAddresses {
       return List.of(connection.address());
     }
     return host.peerStore().addresses(connection.peer()).stream()
-        .filter(claimed -> claimed.ip().isPresent())
+        .filter(claimed -> claimed.isPlainTcp() && claimed.ip().isPresent())
         .filter(claimed -> claimed.ip().equals(connection.address().ip()))
         .toList();
   }

@@ -1,10 +1,12 @@
 package io.grapevine.rest.model;
 
 import io.grapevine.coordination.KnownPeer;
+import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.Load;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.models.Model;
 import java.time.Instant;
 import java.util.List;
@@ -19,10 +21,23 @@ public record WorkerView(
     @Nullable Load load,
     Instant lastSeen,
     String version,
-    boolean self) {
+    boolean self,
+    @Nullable Reach reach) {
+  public record Reach(
+      NetworkSnapshot.Way way, @Nullable String relay, @Nullable String relayName, String detail) {
+    static Reach of(NetworkSnapshot.Reach reach, PeerNames names) {
+      PeerId relay = reach.relay();
+      return new Reach(
+          reach.way(),
+          relay == null ? null : relay.toString(),
+          relay == null ? null : Views.name(names, relay),
+          reach.detail());
+    }
+  }
 
-  public static WorkerView of(KnownPeer known, PeerNames names) {
+  public static WorkerView of(KnownPeer known, NetworkSnapshot network, PeerNames names) {
     Announcement said = known.announcement();
+    NetworkSnapshot.Reach reach = network.reach().get(said.peer());
     return new WorkerView(
         said.peer().toString(),
         Views.name(names, said.peer()),
@@ -31,6 +46,7 @@ public record WorkerView(
         said.load(),
         known.lastSeen(),
         said.version(),
-        known.self());
+        known.self(),
+        reach == null ? null : Reach.of(reach, names));
   }
 }

@@ -4,6 +4,7 @@ import io.grapevine.coordination.Activity;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.KnownPeer;
+import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
@@ -55,8 +56,9 @@ final class NetworkController {
             .limit(most + 1L)
             .toList();
     List<KnownPeer> shown = found.subList(0, Math.min(most, found.size()));
+    NetworkSnapshot network = service.network();
     return new PageView<>(
-        shown.stream().map(peer -> WorkerView.of(peer, service.names())).toList(),
+        shown.stream().map(peer -> WorkerView.of(peer, network, service.names())).toList(),
         found.size() > most ? shown.getLast().announcement().peer().toString() : null);
   }
 

@@ -13,6 +13,7 @@ import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -118,7 +119,7 @@ final class FakeNetwork implements JobNetwork {
 
   @Override
   public NetworkSnapshot view() {
-    return new NetworkSnapshot(self(), List.of(), List.of(), List.of());
+    return new NetworkSnapshot(self(), List.of(), List.of(), List.of(), Map.of());
   }
 
   @Override

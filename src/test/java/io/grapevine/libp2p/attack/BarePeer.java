@@ -18,6 +18,7 @@ import io.grapevine.libp2p.transport.ConnectionListener;
 import io.grapevine.libp2p.transport.ConnectionTimes;
 import io.grapevine.libp2p.transport.MuxConnection;
 import io.grapevine.libp2p.transport.MuxStream;
+import io.grapevine.libp2p.transport.RawConnection;
 import io.grapevine.libp2p.transport.StreamRefusal;
 import io.grapevine.libp2p.transport.Upgrader;
 import java.io.Closeable;
@@ -100,7 +101,7 @@ final class BarePeer implements Closeable, ConnectionListener {
             Optional.empty());
     connection =
         upgrader.dialed(
-            Wire.connect(target.socketAddress(), source),
+            RawConnection.of(Wire.connect(target.socketAddress(), source)),
             Optional.of(target.id()),
             Optional.empty(),
             Duration.ofSeconds(20),

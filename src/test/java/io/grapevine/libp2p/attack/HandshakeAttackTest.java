@@ -43,7 +43,7 @@ class HandshakeAttackTest {
           }
           arena.measure();
           // Another peer can still connect.
-          arena.enter(RawConnection.deafTo(arena.target, 2));
+          arena.enter(BareConnection.deafTo(arena.target, 2));
           eventually(() -> assertThat(silent).allMatch(Drip::isCutOff));
         });
   }

@@ -42,7 +42,7 @@ class MultiplexerAttackTest {
         "%,d streams opened and left alone".formatted(streams),
         16,
         () -> {
-          RawConnection attacker = arena.enter(RawConnection.to(arena.target));
+          BareConnection attacker = arena.enter(BareConnection.to(arena.target));
           for (int i = 0; i < streams; i++) {
             attacker.send(Wire.header(Wire.WINDOW_UPDATE, Wire.SYN, FIRST_STREAM + 2 * i, 0));
             if (i % AHEAD == 0) {
@@ -64,7 +64,7 @@ class MultiplexerAttackTest {
         "streams opened without end, answers never read",
         16,
         () -> {
-          RawConnection attacker = arena.enter(RawConnection.deafTo(arena.target, 1));
+          BareConnection attacker = arena.enter(BareConnection.deafTo(arena.target, 1));
           int sent = 0;
           for (boolean open = true; open && sent < 100_000; sent++) {
             open = attacker.flood(1, burst(sent * 500, 500, Wire.SYN)) == 1;
@@ -88,7 +88,7 @@ class MultiplexerAttackTest {
         "%,d streams opened and reset at once".formatted(bursts * burst),
         32,
         () -> {
-          RawConnection attacker = arena.enter(RawConnection.to(arena.target));
+          BareConnection attacker = arena.enter(BareConnection.to(arena.target));
           byte[][] frames = new byte[2 * burst][];
           for (int i = 0; i < bursts && !attacker.isCutOff(); i++) {
             for (int j = 0; j < burst; j++) {
@@ -154,7 +154,7 @@ class MultiplexerAttackTest {
         16,
         () -> {
           for (int i = 0; i < connections; i++) {
-            RawConnection attacker = arena.enter(RawConnection.to(arena.target));
+            BareConnection attacker = arena.enter(BareConnection.to(arena.target));
             attacker.send(frames);
             attacker.awaitCutOff();
           }
@@ -170,7 +170,7 @@ class MultiplexerAttackTest {
         "a message that does not decrypt",
         16,
         () -> {
-          RawConnection attacker = arena.enter(RawConnection.to(arena.target));
+          BareConnection attacker = arena.enter(BareConnection.to(arena.target));
           attacker.sendPlain(new byte[] {0, 20, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10});
           attacker.sendPlain(new byte[64]);
           attacker.awaitCutOff();
@@ -187,7 +187,7 @@ class MultiplexerAttackTest {
         "%,d pings".formatted(messages * 5_000),
         16,
         () -> {
-          RawConnection attacker = arena.enter(RawConnection.to(arena.target));
+          BareConnection attacker = arena.enter(BareConnection.to(arena.target));
           attacker.flood(messages, pings);
           theOthersAreServed();
           assertThat(attacker.pongs.get()).isLessThan(messages * 5_000L);
@@ -202,7 +202,7 @@ class MultiplexerAttackTest {
         "%,d pings, answers never read".formatted(messages * 5_000),
         16,
         () -> {
-          RawConnection attacker = arena.enter(RawConnection.deafTo(arena.target, 1));
+          BareConnection attacker = arena.enter(BareConnection.deafTo(arena.target, 1));
           int taken = attacker.flood(messages, pings);
           if (Scale.full()) {
             // By then the buffers of the sockets are full, too.
@@ -221,7 +221,7 @@ class MultiplexerAttackTest {
         "%,d goodbyes on one connection".formatted(messages * 5_000),
         16,
         () -> {
-          RawConnection attacker = arena.enter(RawConnection.to(arena.target));
+          BareConnection attacker = arena.enter(BareConnection.to(arena.target));
           attacker.flood(messages, goodbyes);
           theOthersAreServed();
         });
@@ -234,7 +234,7 @@ class MultiplexerAttackTest {
         "%,d data frames for streams that never were".formatted(bursts * 2_000),
         16,
         () -> {
-          RawConnection attacker = arena.enter(RawConnection.to(arena.target));
+          BareConnection attacker = arena.enter(BareConnection.to(arena.target));
           for (int i = 0; i < bursts; i++) {
             attacker.flood(1, burst(1 << 20, 2_000, 0));
           }

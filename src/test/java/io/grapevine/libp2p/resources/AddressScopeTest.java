@@ -104,4 +104,21 @@ class AddressScopeTest {
       throw new AssertionError(wrong);
     }
   }
+
+  @Test
+  void manyIpv4AddressesDisplaceNeitherIpv6NorRelaysWhichNeedToBeInScope()
+      throws MalformedException {
+    String behind = "/tcp/4001/p2p/QmYyQSo1c1Ym7orWxLYvCrM2EmxFTANf8wXmmE7DWjhx5N/p2p-circuit";
+    Multiaddr ipv6 = Multiaddr.parse("/ip6/2001:db8::1/tcp/4001");
+    Multiaddr relayed = Multiaddr.parse("/ip4/203.0.113.7" + behind);
+    List<Multiaddr> claimed = new ArrayList<>();
+    for (int i = 1; i <= AddressScope.ADDRESSES_MAX; i++) {
+      claimed.add(Multiaddr.parse("/ip4/10.0.0." + i + "/tcp/4001"));
+    }
+    claimed.addAll(List.of(ipv6, Multiaddr.parse("/ip4/127.0.0.1" + behind), relayed));
+
+    assertThat(AddressScope.of(List.of()).admitted(claimed))
+        .hasSize(AddressScope.ADDRESSES_MAX + 2)
+        .endsWith(ipv6, relayed);
+  }
 }

@@ -67,7 +67,11 @@ class UpgraderTest {
     CompletableFuture<MuxConnection> accepted = accept();
     MuxConnection dialed =
         dialer.dialed(
-            near, Optional.of(listenerKey.peerId()), Optional.empty(), SOON, new Recorder());
+            RawConnection.of(near),
+            Optional.of(listenerKey.peerId()),
+            Optional.empty(),
+            SOON,
+            new Recorder());
 
     assertThat(dialed.remotePeer()).isEqualTo(listenerKey.peerId());
     assertThat(accepted.join().remotePeer()).isEqualTo(dialerKey.peerId());
@@ -79,14 +83,15 @@ class UpgraderTest {
     CompletableFuture<MuxConnection> accepted = accept();
     DeadlineInput in =
         DeadlineInput.of(
-            near,
+            RawConnection.of(near),
             near.getInputStream(),
             near.getOutputStream(),
             System.nanoTime() + SOON.toNanos());
     MultistreamSelect.propose(in, near.getOutputStream(), List.of("/noise"));
     NoiseHandshake handshake = NoiseHandshake.initiator(dialerIdentity, List.of(), random);
     NoiseSession session = Upgrader.initiate(handshake, in, near.getOutputStream());
-    SecureChannel channel = new SecureChannel(ProtectedSocket.plain(near), session, in);
+    SecureChannel channel =
+        new SecureChannel(ProtectedSocket.plain(RawConnection.of(near)), session, in);
     ChannelStreams streams = new ChannelStreams(channel);
     // A yamux frame right behind the proposal must reach the session.
     MultistreamSelect.begin(streams.output(), "/yamux/1.0.0");
@@ -114,7 +119,7 @@ class UpgraderTest {
     CompletableFuture<MuxConnection> accepted = accept();
     Recorder dialerSide = new Recorder();
     MuxConnection dialed =
-        dialer.dialed(near, Optional.empty(), Optional.empty(), SOON, dialerSide);
+        dialer.dialed(RawConnection.of(near), Optional.empty(), Optional.empty(), SOON, dialerSide);
     MuxConnection inbound = accepted.join();
     dialed.start();
     inbound.start();
@@ -147,7 +152,8 @@ class UpgraderTest {
   void abortedConnectionDropsUnreadBytes() throws Exception {
     CompletableFuture<MuxConnection> accepted = accept();
     MuxConnection dialed =
-        dialer.dialed(near, Optional.empty(), Optional.empty(), SOON, new Recorder());
+        dialer.dialed(
+            RawConnection.of(near), Optional.empty(), Optional.empty(), SOON, new Recorder());
     dialed.start();
     accepted.join().start();
     MuxStream sent = dialed.open(SOON);
@@ -163,7 +169,8 @@ class UpgraderTest {
   private MuxStream leftBehind(byte[] sent, boolean finished) throws Exception {
     CompletableFuture<MuxConnection> accepted = accept();
     MuxConnection dialed =
-        dialer.dialed(near, Optional.empty(), Optional.empty(), SOON, new Recorder());
+        dialer.dialed(
+            RawConnection.of(near), Optional.empty(), Optional.empty(), SOON, new Recorder());
     dialed.start();
     accepted.join().start();
     MuxStream stream = dialed.open(SOON);
@@ -180,7 +187,7 @@ class UpgraderTest {
   @Test
   void silentRemoteIsDisconnected() throws IOException {
     CompletableFuture<MuxConnection> accepted = accept();
-    dialer.dialed(near, Optional.empty(), Optional.empty(), SOON, new Recorder());
+    dialer.dialed(RawConnection.of(near), Optional.empty(), Optional.empty(), SOON, new Recorder());
     MuxConnection inbound = accepted.join();
     inbound.start();
     inbound.tick(System.nanoTime() + Duration.ofSeconds(6).toNanos());
@@ -195,7 +202,7 @@ class UpgraderTest {
     CompletableFuture<MuxConnection> accepted = accept();
     DeadlineInput in =
         DeadlineInput.of(
-            near,
+            RawConnection.of(near),
             near.getInputStream(),
             near.getOutputStream(),
             System.nanoTime() + SOON.toNanos());
@@ -204,7 +211,8 @@ class UpgraderTest {
         NoiseHandshake.initiator(dialerIdentity, List.of("/yamux/1.0.0"), random);
     NoiseSession session = Upgrader.initiate(handshake, in, near.getOutputStream());
     accepted.join().start();
-    SecureChannel channel = new SecureChannel(ProtectedSocket.plain(near), session, in);
+    SecureChannel channel =
+        new SecureChannel(ProtectedSocket.plain(RawConnection.of(near)), session, in);
     channel.sendBuffer(12)[channel.plaintextStart()] = 9;
     channel.send(channel.plaintextStart() + 12);
 
@@ -226,7 +234,8 @@ class UpgraderTest {
     PreSharedKey newer = PreSharedKey.generate(random);
     CompletableFuture<MuxConnection> accepted = accept(List.of(newer, older));
     MuxConnection dialed =
-        dialer.dialed(near, Optional.empty(), Optional.of(older), SOON, new Recorder());
+        dialer.dialed(
+            RawConnection.of(near), Optional.empty(), Optional.of(older), SOON, new Recorder());
     dialed.start();
     accepted.join().start();
 
@@ -254,7 +263,10 @@ class UpgraderTest {
     CompletableFuture<MuxConnection> accepted = accept(List.of(PreSharedKey.generate(random)));
     Optional<PreSharedKey> other = Optional.of(PreSharedKey.generate(random));
 
-    assertThatThrownBy(() -> dialer.dialed(near, Optional.empty(), other, SOON, new Recorder()))
+    assertThatThrownBy(
+            () ->
+                dialer.dialed(
+                    RawConnection.of(near), Optional.empty(), other, SOON, new Recorder()))
         .isInstanceOf(ForeignNetworkException.class);
     assertThatThrownBy(accepted::join).hasCauseInstanceOf(ForeignNetworkException.class);
   }
@@ -264,7 +276,13 @@ class UpgraderTest {
     CompletableFuture<MuxConnection> accepted = accept(List.of(PreSharedKey.generate(random)));
 
     assertThatThrownBy(
-            () -> dialer.dialed(near, Optional.empty(), Optional.empty(), SOON, new Recorder()))
+            () ->
+                dialer.dialed(
+                    RawConnection.of(near),
+                    Optional.empty(),
+                    Optional.empty(),
+                    SOON,
+                    new Recorder()))
         .isInstanceOf(ForeignNetworkException.class);
     assertThatThrownBy(accepted::join).isInstanceOf(CompletionException.class);
   }
@@ -288,7 +306,7 @@ class UpgraderTest {
         .start(
             () -> {
               try {
-                result.complete(listener.accepted(far, keys, SOON, recorder));
+                result.complete(listener.accepted(RawConnection.of(far), keys, SOON, recorder));
               } catch (IOException e) {
                 result.completeExceptionally(e);
               }

@@ -14,6 +14,7 @@ import io.grapevine.job.Load;
 import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobStories;
@@ -54,7 +55,7 @@ class NetworkResourcesTest extends RestTest {
         .isEqualTo(
             ("{\"peerId\":\"%s\",\"name\":\"gpu-box\",\"workTypes\":[\"echo\",\"http\"],\"models\":[\"llama3:8b\"],\"load\":{\"running\":1,"
                  + "\"reserved\":0,\"slots\":4,\"cpu\":0.5,\"memory\":0.25},"
-                 + "\"lastSeen\":\"2026-03-01T12:00:00Z\",\"version\":\"1.0\",\"self\":true}")
+                 + "\"lastSeen\":\"2026-03-01T12:00:00Z\",\"version\":\"1.0\",\"self\":true,\"reach\":null}")
                 .formatted(Peers.numbered(1)));
     assertThat(items.path(1).path("load").isNull()).isTrue();
   }
@@ -97,7 +98,8 @@ class NetworkResourcesTest extends RestTest {
                 new NetworkSnapshot.Topic(
                     "/grapevine/1/outcomes",
                     List.of(Peers.numbered(1), Peers.numbered(2)),
-                    List.of(Peers.numbered(1))))));
+                    List.of(Peers.numbered(1)))),
+            Map.of()));
 
     JsonNode network = json(get("/api/v1/network"));
 
@@ -110,6 +112,21 @@ class NetworkResourcesTest extends RestTest {
                 .formatted(Peers.numbered(1)));
     assertThat(network.at("/topics/0/subscribers")).hasSize(2);
     assertThat(network.at("/topics/0/mesh")).hasSize(1);
+  }
+
+  @Test
+  void workerSaysThroughWhomItIsReached() throws Exception {
+    service.know(peer(1, false, "echo"));
+    PeerId worker = Peers.numbered(1);
+    PeerId relay = Peers.numbered(9);
+    var reach = new NetworkSnapshot.Reach(NetworkSnapshot.Way.RELAYED, relay, "Why.");
+    service.connect(
+        new NetworkSnapshot(Peers.SELF, List.of(), List.of(), List.of(), Map.of(worker, reach)));
+
+    assertThat(json(get("/api/v1/workers")).at("/items/0/reach").toString())
+        .isEqualTo(
+            "{\"way\":\"RELAYED\",\"relay\":\"%s\",\"relayName\":null,\"detail\":\"Why.\"}"
+                .formatted(relay));
   }
 
   @Test

@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * A connection with a valid Noise handshake on which a test writes Yamux frames by hand. It counts
  * received frames by kind and answers none.
  */
-final class RawConnection implements Closeable {
+final class BareConnection implements Closeable {
   final AtomicLong resets = new AtomicLong();
   final AtomicLong pongs = new AtomicLong();
 
@@ -38,7 +38,7 @@ final class RawConnection implements Closeable {
   private final byte[] message = new byte[2 + CipherState.MAX_MESSAGE_BYTES];
   private final CountDownLatch ended = new CountDownLatch(1);
 
-  private RawConnection(Socket socket, NoiseSession noise) throws IOException {
+  private BareConnection(Socket socket, NoiseSession noise) throws IOException {
     this.socket = socket;
     this.out = socket.getOutputStream();
     this.in = new DataInputStream(socket.getInputStream());
@@ -46,14 +46,14 @@ final class RawConnection implements Closeable {
   }
 
   /** Connects and reads on, from source 1. */
-  static RawConnection to(HonestPeer target) throws IOException {
-    RawConnection connection = deafTo(target, 1);
+  static BareConnection to(HonestPeer target) throws IOException {
+    BareConnection connection = deafTo(target, 1);
     Thread.ofVirtual().name("attacker-read").start(connection::readLoop);
     return connection;
   }
 
   /** Connects and never reads once the handshake is over. */
-  static RawConnection deafTo(HonestPeer target, int source) throws IOException {
+  static BareConnection deafTo(HonestPeer target, int source) throws IOException {
     Socket socket = Wire.connect(target.socketAddress(), source);
     SecureRandom random = new SecureRandom();
     KeyPair keys = KeyPair.generate(random);
@@ -71,7 +71,7 @@ final class RawConnection implements Closeable {
     if (handshake.receive(answer)
         instanceof NoiseHandshake.Step.Established(byte[] last, NoiseSession session)) {
       write(out, last);
-      return new RawConnection(socket, session);
+      return new BareConnection(socket, session);
     }
     throw new IOException("the handshake did not end");
   }

@@ -1,0 +1,87 @@
+package io.grapevine.libp2p.host;
+
+import io.grapevine.libp2p.transport.MuxConnection;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Notices when the machine gets or loses an address. TCP does not: its connections just fall
+ * silent. Those whose address is gone are closed. The others may have lost their route, and have to
+ * answer a ping. For one thread.
+ */
+final class AddressWatch {
+  /** The time for an answer on a connection that a changed address has put in doubt. */
+  static final Duration ANSWER_MAX = Duration.ofSeconds(2);
+
+  private static final Logger LOG = LoggerFactory.getLogger(AddressWatch.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+  private final ConnectionTable table;
+  private final Source source;
+  private final Runnable changed;
+  private @Nullable Set<InetAddress> known;
+  private long readAt;
+  private long pingedAt;
+  private List<MuxConnection> pinged = List.of();
+
+  /** Reads the addresses of the machine. */
+  @FunctionalInterface
+  interface Source {
+    List<InetAddress> read() throws IOException;
+  }
+
+  AddressWatch(ConnectionTable table, Source source, Runnable changed) {
+    this.table = table;
+    this.source = source;
+    this.changed = changed;
+  }
+
+  /**
+   * @param now the monotonic clock, in nanoseconds
+   */
+  void tick(long now) {
+    if (now - pingedAt > ANSWER_MAX.toNanos()) {
+      pinged.stream()
+          .filter(one -> one.silence().toNanos() > now - pingedAt)
+          .forEach(MuxConnection::abort);
+      pinged = List.of();
+    }
+    if (known != null && now - readAt < INTERVAL.toNanos()) {
+      return;
+    }
+    readAt = now;
+    try {
+      Set<InetAddress> before = known;
+      Set<InetAddress> after = Set.copyOf(source.read());
+      known = after;
+      if (before != null && !before.equals(after)) {
+        LOG.debug("The addresses of this machine are now {}", after);
+        check(before, after);
+        pingedAt = now;
+        changed.run();
+      }
+    } catch (IOException unknown) {
+      LOG.debug("The addresses of this machine cannot be read", unknown);
+    }
+  }
+
+  private void check(Set<InetAddress> before, Set<InetAddress> after) {
+    pinged = new ArrayList<>();
+    for (PeerLink link : table.all()) {
+      InetAddress local = link.connection().local().getAddress();
+      if (before.contains(local) && !after.contains(local)) {
+        link.connection().abort();
+      } else if (!link.isRelayed() && !local.isLoopbackAddress()) {
+        link.connection().ping();
+        pinged.add(link.connection());
+      }
+    }
+  }
+}

@@ -1,0 +1,105 @@
+package io.grapevine.libp2p.host;
+
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.transport.MuxConnection;
+import io.grapevine.libp2p.transport.RawConnection;
+import io.grapevine.libp2p.transport.Sockets;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+
+/** A stream to a relay that carries a connection with a peer behind it. */
+final class Circuit implements RawConnection {
+  /** The connection on top has time-outs of its own. */
+  private static final Duration UNLIMITED = Duration.ofDays(365);
+
+  private final Stream stream;
+  private final MuxConnection carrier;
+  private final CountDownLatch closed = new CountDownLatch(1);
+
+  /**
+   * @param carrier the connection with the relay
+   */
+  Circuit(Stream stream, MuxConnection carrier) {
+    this.stream = stream;
+    this.carrier = carrier;
+    stream.writeTimeout(UNLIMITED);
+  }
+
+  /** The relay that an address leads through; empty for any other address. */
+  static Optional<PeerId> relayOf(Multiaddr address) {
+    Optional<byte[]> id = address.relay().flatMap(Multiaddr::peerIdBytes);
+    try {
+      return id.isEmpty() ? Optional.empty() : Optional.of(PeerId.decode(id.get()));
+    } catch (MalformedException noPeer) {
+      return Optional.empty();
+    }
+  }
+
+  /** The address of the peers behind the other end of a connection. */
+  static Multiaddr through(PeerLink relay) {
+    return relay.address().circuit(relay.peer().toMultihash());
+  }
+
+  @Override
+  public InputStream input() {
+    return stream.input();
+  }
+
+  @Override
+  public OutputStream output() {
+    return new FilterOutputStream(stream.output()) {
+      @Override
+      public void write(int value) throws IOException {
+        write(new byte[] {(byte) value}, 0, 1);
+      }
+
+      @Override
+      public void write(byte[] source, int offset, int length) throws IOException {
+        out.write(source, offset, length);
+        out.flush();
+      }
+    };
+  }
+
+  @Override
+  public void readTimeout(Duration timeout) {
+    stream.readTimeout(timeout.isZero() ? UNLIMITED : timeout);
+  }
+
+  @Override
+  public void closeWrite() throws IOException {
+    stream.closeWrite();
+  }
+
+  @Override
+  public InetSocketAddress local() {
+    return carrier.local();
+  }
+
+  @Override
+  public InetSocketAddress remote() {
+    return carrier.remote();
+  }
+
+  @Override
+  public void close() {
+    stream.close();
+    closed.countDown();
+  }
+
+  void awaitClose() throws IOException {
+    try {
+      closed.await();
+    } catch (InterruptedException e) {
+      throw Sockets.interrupted(e);
+    }
+  }
+}

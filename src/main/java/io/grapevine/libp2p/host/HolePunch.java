@@ -1,0 +1,225 @@
+package io.grapevine.libp2p.host;
+
+import io.grapevine.libp2p.multiformats.LengthPrefixed;
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.multiformats.MultiaddrProtocol;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.protobuf.ProtobufReader;
+import io.grapevine.libp2p.protobuf.ProtobufWriter;
+import io.grapevine.libp2p.resources.AddressScope;
+import io.grapevine.libp2p.transport.Sockets;
+import java.io.IOException;
+import java.net.ProtocolException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replaces relayed connections by direct ones (libp2p specification "relay/DCUtR"). Each end first
+ * dials the addresses of the other. Then the end that accepted the relayed connection arranges that
+ * both dial at the same moment, so that each NAT takes the other's packet for an answer. The
+ * relayed connection drains like any surplus one.
+ *
+ * <p>A hole is punched from the local port of a connection to the internet, whose other end has
+ * reported the outer address of that port. Most NATs keep it for all destinations. The port at
+ * which the host listens is not shared, since a second process could then bind it unnoticed.
+ */
+final class HolePunch {
+  static final String ID = "/libp2p/dcutr";
+
+  private static final Logger LOG = LoggerFactory.getLogger(HolePunch.class);
+  private static final int ATTEMPTS = 3;
+  private static final Duration PLAIN_DIAL = Duration.ofSeconds(2);
+
+  /** Between these, the pause is the age of the relayed connection, so it doubles. */
+  private static final long RETRY_SECONDS_MIN = 30;
+
+  private static final long RETRY_SECONDS_MAX = 600;
+  private static final int ADDRESSES_MAX = 3;
+  private static final int MAX_BYTES = 4096;
+  private static final int TYPE = 1;
+  private static final int ADDRESS = 2;
+  private static final int CONNECT = 100;
+  private static final int SYNC = 300;
+
+  private final HostContext host;
+  private final Connector connector;
+  private final Dialer dialer;
+  private final OutboundStreams streams;
+
+  /** The next attempt for each relayed connection. For the thread of {@link #tick}. */
+  private final Map<PeerLink, Deadline> due = new HashMap<>();
+
+  /** A local port, and the address that it has outside of the NAT. */
+  private record Hole(int port, Multiaddr outer) {}
+
+  HolePunch(HostContext host, Connector connector, Dialer dialer, OutboundStreams streams) {
+    this.host = host;
+    this.connector = connector;
+    this.dialer = dialer;
+    this.streams = streams;
+  }
+
+  void register() {
+    host.protocols().register(new ProtocolBinding(ID, ATTEMPTS, this::answer));
+  }
+
+  /** Starts the attempts that are due: on the preferred connection only, so that one end leads. */
+  void tick() {
+    due.keySet().removeIf(link -> !link.connection().usable());
+    for (PeerId peer : host.table().peers()) {
+      host.table().links(peer).stream()
+          .limit(1)
+          .filter(
+              link ->
+                  link.isRelayed()
+                      && link.connection().usable()
+                      && !host.store().protocols(peer).isEmpty())
+          .filter(link -> !due.containsKey(link) || due.get(link).over())
+          .forEach(
+              link -> {
+                long pause =
+                    Math.clamp(
+                        link.connection().age().toSeconds(), RETRY_SECONDS_MIN, RETRY_SECONDS_MAX);
+                due.put(link, Deadline.after(Duration.ofSeconds(pause)));
+                Thread.ofVirtual().name("libp2p-hole-punch").start(() -> upgrade(link));
+              });
+    }
+  }
+
+  private void upgrade(PeerLink link) {
+    try {
+      dialer.dialDirectly(link.peer(), Deadline.after(PLAIN_DIAL));
+    } catch (IOException hidden) {
+      LOG.debug("{} takes no direct dial: {}", link.peer(), hidden.getMessage());
+    }
+    for (int attempt = 0; attempt < ATTEMPTS && leads(link); attempt++) {
+      try {
+        lead(link);
+      } catch (IOException failed) {
+        LOG.debug("The hole punch with {} failed: {}", link.peer(), failed.getMessage());
+      }
+    }
+  }
+
+  private boolean leads(PeerLink link) {
+    return !link.connection().outbound()
+        && host.table().direct(link.peer()).isEmpty()
+        && !holes().isEmpty();
+  }
+
+  private void lead(PeerLink link) throws IOException {
+    Deadline deadline = Deadline.after(host.times().negotiation());
+    List<Hole> ours = holes();
+    List<Multiaddr> theirs;
+    try (Stream stream = streams.openOn(link, List.of(ID), deadline)) {
+      long began = System.nanoTime();
+      write(stream, CONNECT, ours);
+      theirs = read(stream, CONNECT, deadline);
+      Duration oneWay = Duration.ofNanos(System.nanoTime() - began).dividedBy(2);
+      write(stream, SYNC, List.of());
+      Thread.sleep(oneWay);
+    } catch (InterruptedException e) {
+      throw Sockets.interrupted(e);
+    }
+    punch(link, ours, theirs);
+  }
+
+  private void answer(Stream stream) throws IOException {
+    PeerLink link =
+        ((HostStream) stream)
+            .linkIn(host.table())
+            .filter(one -> one.isRelayed() && one.connection().outbound())
+            .orElseThrow(
+                () ->
+                    new ProtocolException(
+                        "only the end that accepted a relayed connection may lead"));
+    Deadline deadline = Deadline.after(host.times().negotiation());
+    List<Multiaddr> theirs = read(stream, CONNECT, deadline);
+    List<Hole> ours = holes();
+    write(stream, CONNECT, ours);
+    List<Multiaddr> _ = read(stream, SYNC, deadline);
+    try {
+      punch(link, ours, theirs);
+    } catch (DialException failed) {
+      LOG.debug("The hole punch with {} failed: {}", link.peer(), failed.getMessage());
+    }
+  }
+
+  private void punch(PeerLink link, List<Hole> ours, List<Multiaddr> theirs) throws IOException {
+    Map<MultiaddrProtocol, Integer> ports =
+        ours.stream().collect(Collectors.toMap(hole -> family(hole.outer()), Hole::port));
+    dialer.race(
+        link.peer(),
+        theirs.stream().filter(address -> ports.containsKey(family(address))).toList(),
+        Duration.ZERO,
+        Deadline.after(host.times().dial()),
+        (address, deadline, decided) ->
+            connector.punch(
+                link, ports.getOrDefault(family(address), 0), address, deadline, decided));
+  }
+
+  /** One for IPv4 and one for IPv6 at most, of the latest connections. */
+  private List<Hole> holes() {
+    Set<MultiaddrProtocol> families = EnumSet.noneOf(MultiaddrProtocol.class);
+    return host.table().all().stream()
+        .filter(link -> link.isDialled() && link.isPublic())
+        .sorted(PeerLink.oldestFirst().reversed())
+        .flatMap(
+            link ->
+                link
+                    .observed()
+                    .get()
+                    .filter(HolePunch::isPublic)
+                    .map(outer -> new Hole(link.connection().local().getPort(), outer))
+                    .stream())
+        .filter(hole -> families.add(family(hole.outer())))
+        .toList();
+  }
+
+  private static MultiaddrProtocol family(Multiaddr address) {
+    return address.components().getFirst().protocol();
+  }
+
+  private static boolean isPublic(Multiaddr address) {
+    return address.isPlainTcp() && address.ip().filter(AddressScope::isPublic).isPresent();
+  }
+
+  private static void write(Stream stream, int type, List<Hole> holes) throws IOException {
+    ProtobufWriter message = new ProtobufWriter().varint(TYPE, type);
+    holes.forEach(hole -> message.bytes(ADDRESS, hole.outer().toBytes()));
+    RelayMessage.write(stream, message);
+  }
+
+  private static List<Multiaddr> read(Stream stream, int expected, Deadline deadline)
+      throws IOException {
+    ProtobufReader reader =
+        new ProtobufReader(LengthPrefixed.read(deadline.limit(stream), MAX_BYTES));
+    long type = 0;
+    List<byte[]> addresses = new ArrayList<>();
+    while (reader.next()) {
+      switch (reader.field()) {
+        case TYPE -> type = reader.varint();
+        case ADDRESS -> addresses.add(reader.bytes(MAX_BYTES));
+        default -> reader.skip();
+      }
+    }
+    if (type != expected) {
+      throw new MalformedException("a hole punch has message " + type + " instead of " + expected);
+    }
+    return Multiaddr.decodeKnown(addresses).stream()
+        .filter(HolePunch::isPublic)
+        .map(Multiaddr::withoutPeer)
+        .distinct()
+        .limit(ADDRESSES_MAX)
+        .toList();
+  }
+}

@@ -1,0 +1,190 @@
+package io.grapevine.libp2p.host;
+
+import io.grapevine.libp2p.host.RelayMessage.Status;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.transport.MuxConnection;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Dials and accepts connections through relays. It keeps a reservation at each connected peer that
+ * relays. So two peers meet through any peer that both are connected with, and the next relay is
+ * ready when one fails.
+ */
+final class RelayClient {
+  private static final Logger LOG = LoggerFactory.getLogger(RelayClient.class);
+
+  /** Relays that one dial asks. */
+  private static final int ASKED_MAX = 8;
+
+  /** Public relays in the signed record, for peers that are connected with none of ours. */
+  private static final int ANNOUNCED_MAX = 2;
+
+  /** Relays grant an hour or two. The date that they state would depend on both clocks. */
+  private static final Duration RENEWAL = Duration.ofMinutes(10);
+
+  private static final Duration RETRY = Duration.ofSeconds(30);
+
+  /** A relay in use is given up sooner than other peers, since another one can replace it. */
+  private static final Duration PING_AFTER = Duration.ofSeconds(3);
+
+  private static final Duration SILENCE_MAX = Duration.ofSeconds(15);
+
+  private final HostContext host;
+  private final Connector connector;
+  private final OutboundStreams streams;
+  private final OwnAddresses own;
+  private final Map<PeerLink, Reservation> reservations = new ConcurrentHashMap<>();
+
+  private record Reservation(boolean isGranted, Deadline renewal) {}
+
+  RelayClient(HostContext host, Connector connector, OutboundStreams streams, OwnAddresses own) {
+    this.host = host;
+    this.connector = connector;
+    this.streams = streams;
+    this.own = own;
+  }
+
+  void register() {
+    host.protocols()
+        .register(
+            new ProtocolBinding(RelayMessage.STOP_ID, RelayService.CIRCUITS_MAX / 2, this::accept));
+  }
+
+  /** Renews and announces reservations, and watches the relays in use. */
+  void tick() {
+    List<PeerLink> links = host.table().all();
+    reservations.keySet().removeIf(link -> !link.connection().usable());
+    for (PeerLink link : links) {
+      Reservation known = reservations.get(link);
+      if (known == null ? isRelay(link) : known.renewal().over()) {
+        reservations.put(link, new Reservation(isGranted(link), Deadline.after(RETRY)));
+        Thread.ofVirtual().name("libp2p-reserve").start(() -> reserve(link));
+      }
+      link.relay()
+          .flatMap(host.table()::direct)
+          .map(PeerLink::connection)
+          .ifPresent(RelayClient::watch);
+    }
+    own.relayed(
+        links.stream()
+            .filter(link -> isGranted(link) && link.isDialled() && link.isPublic())
+            .sorted(PeerLink.oldestFirst())
+            .map(Circuit::through)
+            .distinct()
+            .limit(ANNOUNCED_MAX)
+            .toList());
+  }
+
+  private boolean isRelay(PeerLink link) {
+    return !link.isRelayed()
+        && link.connection().usable()
+        && host.store().protocols(link.peer()).contains(RelayMessage.HOP_ID);
+  }
+
+  /** Whether a relay holds a reservation of this host, made on this connection. */
+  private boolean isGranted(PeerLink link) {
+    Reservation known = reservations.get(link);
+    return known != null && known.isGranted();
+  }
+
+  private static void watch(MuxConnection relay) {
+    if (relay.silence().compareTo(SILENCE_MAX) > 0) {
+      relay.abort();
+    } else if (relay.silence().compareTo(PING_AFTER) > 0) {
+      relay.ping();
+    }
+  }
+
+  private void reserve(PeerLink link) {
+    Deadline deadline = Deadline.after(host.times().negotiation());
+    try (Stream stream = streams.openOn(link, List.of(RelayMessage.HOP_ID), deadline)) {
+      RelayMessage.ask(stream, RelayMessage.request(RelayMessage.HOP_RESERVE), deadline);
+      reservations.put(link, new Reservation(true, Deadline.after(RENEWAL)));
+    } catch (IOException refused) {
+      reservations.put(link, new Reservation(false, Deadline.after(RETRY)));
+      LOG.debug("{} grants no reservation", link.peer(), refused);
+    }
+  }
+
+  /**
+   * The circuit addresses at which to look for a peer: first the relays that it names, then
+   * connected ones, of these first those that listen on the internet.
+   */
+  List<Multiaddr> routes(PeerId peer, List<Multiaddr> known) {
+    List<PeerLink> connected = new ArrayList<>(reservations.keySet());
+    Collections.shuffle(connected);
+    connected.sort(
+        Comparator.comparing(PeerLink::isPublic).thenComparing(PeerLink::isDialled).reversed());
+    List<Multiaddr> all =
+        new ArrayList<>(
+            known.stream()
+                .filter(address -> address.relay().isPresent())
+                .limit(ASKED_MAX / 2)
+                .toList());
+    connected.forEach(link -> all.add(Circuit.through(link)));
+    Set<PeerId> asked = new HashSet<>(List.of(peer, host.self()));
+    return all.stream()
+        .filter(address -> Circuit.relayOf(address).filter(asked::add).isPresent())
+        .limit(ASKED_MAX)
+        .toList();
+  }
+
+  /**
+   * Dials a peer at one of its {@link #routes}, and the relay before that if it is not connected.
+   */
+  PeerLink dial(PeerId peer, Multiaddr route, Deadline deadline, AtomicBoolean decided)
+      throws IOException {
+    PeerId id = Circuit.relayOf(route).orElseThrow();
+    Multiaddr place = route.relay().orElseThrow().withoutPeer();
+    if (host.store().isTrusted(peer, route)) {
+      host.store().addTrusted(id, List.of(place), host.times().addressLife());
+    }
+    Optional<PeerLink> connected = host.table().direct(id);
+    PeerLink relay =
+        connected.isPresent()
+            ? connected.get()
+            : connector.dial(Optional.of(id), place, deadline, new AtomicBoolean());
+    Connector.Opener opener =
+        () -> {
+          Stream stream = streams.openOn(relay, List.of(RelayMessage.HOP_ID), deadline);
+          RelayMessage.ask(stream, RelayMessage.request(RelayMessage.HOP_CONNECT, peer), deadline);
+          return new Circuit(stream, relay.connection());
+        };
+    return connector.dial(
+        Optional.of(peer),
+        new Connector.Route(Circuit.through(relay), ConnectionPath.RELAYED, opener),
+        deadline,
+        decided);
+  }
+
+  /** The handshake proves which peer dials, whatever the relay says. */
+  private void accept(Stream stream) throws IOException {
+    RelayMessage request = RelayMessage.read(stream, Deadline.after(host.times().negotiation()));
+    Optional<PeerLink> relay =
+        ((HostStream) stream).linkIn(host.table()).filter(link -> !link.isRelayed());
+    Status verdict =
+        request.type() != RelayMessage.STOP_CONNECT
+            ? Status.UNEXPECTED_MESSAGE
+            : relay.isEmpty() ? Status.PERMISSION_DENIED : Status.OK;
+    RelayMessage.write(stream, RelayMessage.answer(stream, verdict));
+    if (verdict == Status.OK) {
+      Circuit circuit = new Circuit(stream, relay.orElseThrow().connection());
+      connector.accepted(circuit, Circuit.through(relay.orElseThrow()), ConnectionPath.RELAYED);
+      circuit.awaitClose();
+    }
+  }
+}

@@ -1,0 +1,203 @@
+package io.grapevine.libp2p.host;
+
+import io.grapevine.libp2p.host.RelayMessage.Status;
+import io.grapevine.libp2p.identity.SignedEnvelope;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.protobuf.ProtobufWriter;
+import io.grapevine.libp2p.transport.Sockets;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The relay of circuit relay v2: it joins a stream of one peer with a stream to another that has a
+ * reservation. It sees encrypted bytes only, and never dials.
+ *
+ * <p>A circuit may carry any number of bytes for any time, so the limits are counts. Bytes wait in
+ * the windows of the two streams, which count against the memory of their peers, and Yamux lets the
+ * circuits of a connection take turns.
+ */
+final class RelayService {
+  static final int RESERVATIONS_MAX = 256;
+  static final int CIRCUITS_MAX = 512;
+
+  /** Circuits that one peer has begun; never more than are free. */
+  static final int CIRCUITS_PER_PEER = 64;
+
+  /** From one peer to another. More than one is normal while a lost one has not timed out. */
+  static final int CIRCUITS_PER_PAIR = 4;
+
+  private static final Logger LOG = LoggerFactory.getLogger(RelayService.class);
+  private static final Duration RESERVATION_LIFE = Duration.ofHours(1);
+
+  /** Each implementation pings a quiet connection more often. */
+  private static final Duration IDLE_MAX = Duration.ofMinutes(2);
+
+  private static final int BUFFER_BYTES = 16 << 10;
+  private static final String VOUCHER_DOMAIN = "libp2p-relay-rsvp";
+  private static final byte[] VOUCHER_TYPE = {0x03, 0x02};
+  private static final int RESERVATION = 3;
+
+  private final HostContext host;
+  private final OutboundStreams streams;
+  private final OwnAddresses own;
+  private final InstantSource clock;
+
+  // Both are guarded by this.
+  private final Map<PeerId, Deadline> reservations = new HashMap<>();
+  private final List<Ends> circuits = new ArrayList<>();
+
+  private record Ends(PeerId from, PeerId to) {}
+
+  /**
+   * @param clock dates the vouchers
+   */
+  RelayService(HostContext host, OutboundStreams streams, OwnAddresses own, InstantSource clock) {
+    this.host = host;
+    this.streams = streams;
+    this.own = own;
+    this.clock = clock;
+  }
+
+  void register() {
+    // The further streams are for reservations and refusals.
+    host.protocols()
+        .register(new ProtocolBinding(RelayMessage.HOP_ID, 2 * CIRCUITS_PER_PEER, this::serve));
+  }
+
+  private void serve(Stream stream) throws IOException {
+    Deadline deadline = Deadline.after(host.times().negotiation());
+    RelayMessage request = RelayMessage.read(stream, deadline);
+    if (((HostStream) stream).linkIn(host.table()).map(PeerLink::isRelayed).orElse(true)) {
+      answer(stream, Status.PERMISSION_DENIED);
+    } else if (request.type() == RelayMessage.HOP_RESERVE) {
+      grant(stream);
+    } else if (request.type() != RelayMessage.HOP_CONNECT) {
+      answer(stream, Status.UNEXPECTED_MESSAGE);
+    } else if (request.peer().isEmpty()) {
+      answer(stream, Status.MALFORMED_MESSAGE);
+    } else {
+      connect(stream, new Ends(stream.remotePeer(), request.peer().get()), deadline);
+    }
+  }
+
+  private static void answer(Stream stream, Status status) throws IOException {
+    RelayMessage.write(stream, RelayMessage.answer(stream, status));
+  }
+
+  private void grant(Stream stream) throws IOException {
+    PeerId peer = stream.remotePeer();
+    if (!reserve(peer)) {
+      answer(stream, Status.RESERVATION_REFUSED);
+      return;
+    }
+    long expiry = clock.instant().plus(RESERVATION_LIFE).getEpochSecond();
+    byte[] voucher =
+        new ProtobufWriter()
+            .bytes(1, host.self().toBytes())
+            .bytes(2, peer.toBytes())
+            .varint(3, expiry)
+            .toByteArray();
+    ProtobufWriter reservation = new ProtobufWriter().varint(1, expiry);
+    for (Multiaddr address : own.published().addresses()) {
+      reservation.bytes(2, address.withPeer(host.self().toMultihash()).toBytes());
+    }
+    reservation.bytes(
+        3, SignedEnvelope.seal(host.keyPair(), VOUCHER_DOMAIN, VOUCHER_TYPE, voucher).encoded());
+    RelayMessage.write(
+        stream, RelayMessage.answer(stream, Status.OK).message(RESERVATION, reservation));
+  }
+
+  private synchronized boolean reserve(PeerId peer) {
+    reservations
+        .entrySet()
+        .removeIf(one -> one.getValue().over() || !host.table().isConnected(one.getKey()));
+    boolean fits = reservations.size() < RESERVATIONS_MAX || reservations.containsKey(peer);
+    if (fits) {
+      reservations.put(peer, Deadline.after(RESERVATION_LIFE));
+    }
+    return fits;
+  }
+
+  private void connect(Stream source, Ends ends, Deadline deadline) throws IOException {
+    Optional<PeerLink> link = host.table().direct(ends.to());
+    Status verdict = link.isEmpty() ? Status.NO_RESERVATION : begin(ends);
+    if (verdict != Status.OK) {
+      answer(source, verdict);
+      return;
+    }
+    try {
+      Stream target;
+      try {
+        target = streams.openOn(link.orElseThrow(), List.of(RelayMessage.STOP_ID), deadline);
+        RelayMessage.ask(
+            target, RelayMessage.request(RelayMessage.STOP_CONNECT, ends.from()), deadline);
+      } catch (IOException refused) {
+        LOG.debug("{} takes no circuit from {}", ends.to(), ends.from(), refused);
+        answer(source, Status.CONNECTION_FAILED);
+        return;
+      }
+      join(source, target);
+    } finally {
+      end(ends);
+    }
+  }
+
+  private synchronized Status begin(Ends ends) {
+    Deadline reserved = reservations.get(ends.to());
+    if (reserved == null || reserved.over()) {
+      return Status.NO_RESERVATION;
+    }
+    long held = circuits.stream().filter(other -> other.from().equals(ends.from())).count();
+    if (held >= Math.min(CIRCUITS_PER_PEER, CIRCUITS_MAX - circuits.size())
+        || Collections.frequency(circuits, ends) >= CIRCUITS_PER_PAIR) {
+      host.refusals()
+          .refused(
+              HostRefusal.STREAMS_PER_PROTOCOL_LIMIT,
+              "too many relayed connections begin at " + ends.from());
+      return Status.RESOURCE_LIMIT_EXCEEDED;
+    }
+    circuits.add(ends);
+    return Status.OK;
+  }
+
+  private synchronized void end(Ends ends) {
+    circuits.remove(ends);
+  }
+
+  private static void join(Stream source, Stream target) throws IOException {
+    try (target) {
+      answer(source, Status.OK);
+      Thread back = Thread.ofVirtual().name("libp2p-relay").start(() -> copy(target, source));
+      copy(source, target);
+      back.join();
+    } catch (InterruptedException e) {
+      throw Sockets.interrupted(e);
+    }
+  }
+
+  private static void copy(Stream from, Stream to) {
+    from.readTimeout(IDLE_MAX);
+    to.writeTimeout(IDLE_MAX);
+    byte[] buffer = new byte[BUFFER_BYTES];
+    try {
+      for (int count = from.input().read(buffer); count >= 0; count = from.input().read(buffer)) {
+        to.output().write(buffer, 0, count);
+        to.output().flush();
+      }
+      to.closeWrite();
+    } catch (IOException ended) {
+      from.reset();
+      to.reset();
+    }
+  }
+}
