@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/crypto"
@@ -43,6 +44,9 @@ func (p *program) carryOut(ctx context.Context, c command) (line, error) {
 	if c.Command == "dial" {
 		return p.dial(ctx, c.Address)
 	}
+	if c.Command == "reserve" {
+		return nil, p.reserve(ctx, c.Address)
+	}
 	if p.gossip != nil && p.gossip.knows(c.Command) {
 		return p.gossip.carryOut(ctx, c)
 	}
@@ -75,7 +79,10 @@ func (p *program) dial(ctx context.Context, address string) (line, error) {
 		return nil, err
 	}
 	// A test may dial one that it has cut off just now; the swarm would hold back for a while.
-	if err := p.host.Connect(network.WithForceDirectDial(ctx, "test"), *target); err != nil {
+	if !strings.Contains(address, "/p2p-circuit") {
+		ctx = network.WithForceDirectDial(ctx, "test")
+	}
+	if err := p.host.Connect(ctx, *target); err != nil {
 		return nil, err
 	}
 	return line{"peerId": target.ID.String()}, nil

@@ -46,6 +46,9 @@ type options struct {
 	Gossip string
 	// DefaultLimits leaves the library's limits alone instead of lifting them.
 	DefaultLimits bool
+	// Relay is "client" to dial and accept through relays, "service" to relay without limits,
+	// "limited" to relay with the library's; empty for none.
+	Relay string
 }
 
 // A line of JSON, out or in.
@@ -85,6 +88,9 @@ func run() error {
 		return err
 	}
 	defer p.host.Close()
+	if err := p.relay(); err != nil {
+		return err
+	}
 	if err := p.watch(); err != nil {
 		return err
 	}
@@ -134,7 +140,9 @@ func newHost(key crypto.PrivKey, o options) (host.Host, error) {
 		libp2p.Security(noise.ID, noise.New),
 		libp2p.Muxer(yamux.ID, yamux.DefaultTransport),
 		libp2p.UserAgent("go-libp2p/interop"),
-		libp2p.DisableRelay(),
+	}
+	if o.Relay == "" {
+		all = append(all, libp2p.DisableRelay())
 	}
 	if !o.DefaultLimits {
 		manager, err := connmgr.NewConnManager(1000, 2000)

@@ -13,10 +13,12 @@
  *   keyType        Ed25519 (default), RSA, ECDSA or Secp256k1; the last three are always random.
  *   networkKey     the text of a swarm.key file, for a peer of a private network. None for an open one.
  *   gossip         the only pubsub protocol to speak; none for the library's.
+ *   relay          "client" to dial and accept through relays, "service" to relay without limits, "limited" with the library's.
  *   defaultLimits  leaves the library's limits alone instead of lifting them.
  */
 import { createHash } from 'node:crypto'
 import { createInterface } from 'node:readline'
+import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { generateKeyPair, generateKeyPairFromSeed } from '@libp2p/crypto/keys'
 import { gossipsub } from '@libp2p/gossipsub'
 import { identify, identifyPush } from '@libp2p/identify'
@@ -58,7 +60,7 @@ function gossip (onlyProtocol) {
 const host = await createLibp2p({
   privateKey: await identity(),
   addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
-  transports: [tcp()],
+  transports: [tcp(), ...(options.relay === 'client' ? [circuitRelayTransport()] : [])],
   connectionEncrypters: [noise()],
   streamMuxers: [yamux()],
   connectionProtector: options.networkKey && preSharedKey({ psk: new TextEncoder().encode(options.networkKey) }),
@@ -68,6 +70,9 @@ const host = await createLibp2p({
     identify: identify(),
     identifyPush: identifyPush(),
     ping: ping(),
+    ...(['service', 'limited'].includes(options.relay) && {
+      relay: circuitRelayServer({ reservations: { applyDefaultLimit: options.relay === 'limited' } })
+    }),
     pubsub: gossip(options.gossip)
   }
 })
@@ -98,6 +103,10 @@ const commands = {
   async dial ({ address }) {
     const connection = await host.dial(multiaddr(address), { signal: deadline() })
     return { peerId: connection.remotePeer.toString() }
+  },
+  async reserve ({ address }) {
+    await host.components.transportManager.listen([multiaddr(`${address}/p2p-circuit`)])
+    return {}
   },
   async ping ({ peerId }) {
     return { roundTripMillis: await host.services.ping.ping(known(peerId).remotePeer, { signal: deadline() }) }

@@ -9,6 +9,7 @@ import io.grapevine.libp2p.host.HostConfig;
 import io.grapevine.libp2p.host.HostObserver;
 import io.grapevine.libp2p.host.HostRefusal;
 import io.grapevine.libp2p.host.ProtocolBinding;
+import io.grapevine.libp2p.host.Relaying;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.StreamHandler;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -51,11 +52,16 @@ final class OwnPeer implements AutoCloseable {
   private final CountDownLatch closing = new CountDownLatch(1);
   private @Nullable PubSub gossip;
 
-  private OwnPeer(KeyPair keys, HostConfig config, PrivateNetwork network) throws IOException {
+  private OwnPeer(KeyPair keys, HostConfig config, PrivateNetwork network, Relaying part)
+      throws IOException {
     host =
         Host.builder()
             .keyPair(keys)
-            .listenAddresses(List.of(Multiaddr.parse("/ip4/127.0.0.1/tcp/0")))
+            .relaying(part)
+            .listenAddresses(
+                part == Relaying.CLIENT
+                    ? List.of()
+                    : List.of(Multiaddr.parse("/ip4/127.0.0.1/tcp/0")))
             .agentVersion(AGENT)
             .config(config)
             .network(network)
@@ -78,12 +84,21 @@ final class OwnPeer implements AutoCloseable {
   }
 
   static OwnPeer start(KeyPair keys, HostConfig config) throws IOException {
-    return new OwnPeer(keys, config, PrivateNetwork.NONE);
+    return new OwnPeer(keys, config, PrivateNetwork.NONE, Relaying.NONE);
+  }
+
+  /**
+   * A relay, or a client of relays. A client does not listen, so that it stays behind its relay.
+   */
+  static OwnPeer start(Relaying part) throws IOException {
+    return new OwnPeer(
+        KeyPair.generate(new SecureRandom()), HostConfig.DEFAULT, PrivateNetwork.NONE, part);
   }
 
   /** A peer of a private network. */
   static OwnPeer start(PrivateNetwork network) throws IOException {
-    return new OwnPeer(KeyPair.generate(new SecureRandom()), HostConfig.DEFAULT, network);
+    return new OwnPeer(
+        KeyPair.generate(new SecureRandom()), HostConfig.DEFAULT, network, Relaying.NONE);
   }
 
   Host host() {

@@ -1,0 +1,8 @@
+package io.grapevine.interop;
+
+/** {@link RelaySuite} with go-libp2p. */
+class GoRelayIT extends RelaySuite {
+  GoRelayIT() {
+    super(PeerKind.GO);
+  }
+}
