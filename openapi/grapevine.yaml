@@ -22,6 +22,8 @@ tags:
     description: Submit thousands of items at once and stream their results.
   - name: crawls
     description: Fetch pages and those to which they link.
+  - name: files
+    description: The files and the standard streams of commands.
   - name: access
     description: Keys and rights.
   - name: network
@@ -736,6 +738,342 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/jobs/{id}/stdout:
+    get:
+      operationId: getJobStdout
+      tags: [files]
+      summary: Read the standard output of a command
+      description: >-
+        The bytes of one attempt as they are. The answer ends in order only if nothing is missing. If its connection
+        breaks, ask again with attempt and offset.
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - $ref: "#/components/parameters/OutputOffset"
+        - $ref: "#/components/parameters/OutputAttempt"
+        - $ref: "#/components/parameters/OutputFollow"
+      responses:
+        "200":
+          description: The bytes.
+          headers:
+            Grapevine-Attempt:
+              description: Number of the attempt; 0 if there is none.
+              schema: {type: integer}
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/jobs/{id}/stderr:
+    get:
+      operationId: getJobStderr
+      tags: [files]
+      summary: Read the standard error of a command
+      description: >-
+        As for the standard output.
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - $ref: "#/components/parameters/OutputOffset"
+        - $ref: "#/components/parameters/OutputAttempt"
+        - $ref: "#/components/parameters/OutputFollow"
+      responses:
+        "200":
+          description: The bytes.
+          headers:
+            Grapevine-Attempt:
+              description: Number of the attempt; 0 if there is none.
+              schema: {type: integer}
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/jobs/{id}/stdin:
+    post:
+      operationId: sendJobStdin
+      tags: [files]
+      summary: Send input to a command
+      description: >-
+        Only for the submitter of a job with "stdin":true, at the peer that has the job. It waits until the command has
+        started and has room.
+      security: [{key: [run]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+        - name: offset
+          in: query
+          description: Number of the first byte, from 0. With it the call can be repeated. Without it the bytes are appended.
+          schema: {type: integer, format: int64, minimum: 0}
+        - name: attempt
+          in: query
+          description: Refuse the bytes if another attempt runs.
+          schema: {type: integer}
+        - name: end
+          in: query
+          description: Whether the input ends after these bytes.
+          schema: {type: boolean, default: false}
+      requestBody:
+        content:
+          application/octet-stream:
+            schema: {type: string, format: binary}
+      responses:
+        "204":
+          description: The worker has the bytes.
+          headers:
+            Grapevine-Attempt:
+              description: Number of the attempt; 0 if there is none.
+              schema: {type: integer}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "409": {$ref: "#/components/responses/InputClosed"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/trees:
+    post:
+      operationId: addFile
+      tags: [files]
+      summary: Upload a file as a tree, or add it to one
+      description: >-
+        The body is the file, of any size. The peer keeps the new tree for an hour, and then while a job names it.
+      security: [{key: [run]}]
+      parameters:
+        - name: path
+          in: query
+          required: true
+          description: Relative path of the file in the tree.
+          schema: {type: string}
+        - name: base
+          in: query
+          description: The tree with the other files. It does not change.
+          schema: {type: string}
+        - name: executable
+          in: query
+          description: Whether the file is a program.
+          schema: {type: boolean, default: false}
+      requestBody:
+        content:
+          application/octet-stream:
+            schema: {type: string, format: binary}
+      responses:
+        "201":
+          description: The new tree.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/StoredTree"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "507": {$ref: "#/components/responses/DiskFull"}
+
+  /api/v1/trees/{id}:
+    get:
+      operationId: listTree
+      tags: [files]
+      summary: List a tree
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/TreeId"
+        - $ref: "#/components/parameters/PageLimit"
+        - $ref: "#/components/parameters/PageCursor"
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/TreeEntryPage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/trees/{id}/file:
+    get:
+      operationId: getFile
+      tags: [files]
+      summary: Download a file of a tree
+      description: >-
+        The header Range can name one range.
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/TreeId"
+        - name: path
+          in: query
+          required: true
+          description: Path of the file. Links are not followed.
+          schema: {type: string}
+      responses:
+        "200":
+          description: The file.
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+        "206":
+          description: The range.
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/trees/{id}/archive:
+    get:
+      operationId: getArchive
+      tags: [files]
+      summary: Download a tree as a tar archive
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/TreeId"
+        - name: path
+          in: query
+          description: Only the content of this folder.
+          schema: {type: string}
+      responses:
+        "200":
+          description: The archive.
+          content:
+            application/x-tar:
+              schema: {type: string, format: binary}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/trees/{id}/fetch:
+    post:
+      operationId: fetchTree
+      tags: [files]
+      summary: Bring a tree and its files from other peers to this one
+      description: >-
+        It answers within two seconds, and the transfer goes on. Repeat the call until it is complete.
+      security: [{key: [run]}]
+      parameters:
+        - $ref: "#/components/parameters/TreeId"
+        - name: from
+          in: query
+          description: Ids or names of up to eight peers that may have it.
+          schema: {type: array, items: {type: string}}
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/TreeFetch"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "507": {$ref: "#/components/responses/DiskFull"}
+
+  /api/v1/blocks:
+    post:
+      operationId: putBlocks
+      tags: [files]
+      summary: Upload blocks
+      description: >-
+        For clients that make trees themselves. For each block the body has its id, a line feed, and its bytes. An id is
+        the SHA-256 in hexadecimal, a dash, and the size of at most 4 MiB.
+      security: [{key: [run]}]
+      requestBody:
+        content:
+          application/octet-stream:
+            schema: {type: string, format: binary}
+      responses:
+        "204":
+          description: The blocks are stored.
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "507": {$ref: "#/components/responses/DiskFull"}
+
+  /api/v1/blocks/missing:
+    post:
+      operationId: findMissingBlocks
+      tags: [files]
+      summary: Ask which blocks the peer lacks
+      description: >-
+        The body has up to 10 000 ids, one per line.
+      security: [{key: [run]}]
+      requestBody:
+        content:
+          text/plain:
+            schema: {type: string}
+      responses:
+        "200":
+          description: The ids of the missing blocks, one per line.
+          content:
+            text/plain:
+              schema: {type: string}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/blocks/read:
+    post:
+      operationId: readBlocks
+      tags: [files]
+      summary: Download blocks
+      description: >-
+        The body has up to 10 000 ids, one per line.
+      security: [{key: [run]}]
+      requestBody:
+        content:
+          text/plain:
+            schema: {type: string}
+      responses:
+        "200":
+          description: The bytes of the blocks, one after the other.
+          content:
+            application/octet-stream:
+              schema: {type: string, format: binary}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "413": {$ref: "#/components/responses/ContentTooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/session:
     get:
       operationId: getSession
@@ -1304,6 +1642,27 @@ components:
       in: query
       description: "true: continue until the end, with an empty line now and then."
       schema: {type: boolean, default: false}
+    OutputAttempt:
+      name: attempt
+      in: query
+      description: The attempt in which the offset counts. The output of another one is sent from its beginning.
+      schema: {type: integer}
+    OutputFollow:
+      name: follow
+      in: query
+      description: "true: wait for the start, and continue until the job is over."
+      schema: {type: boolean, default: false}
+    OutputOffset:
+      name: offset
+      in: query
+      description: Number of the first byte, from 0.
+      schema: {type: integer, format: int64, minimum: 0}
+    TreeId:
+      name: id
+      in: path
+      required: true
+      description: The id of a tree, which is the permission to read it.
+      schema: {type: string}
     StatusFilter:
       name: status
       in: query
@@ -1409,6 +1768,18 @@ components:
             title: Job is finished
             status: 409
             detail: The job already has its outcome, which is final.
+    InputClosed:
+      description: "Input is closed: `input-closed`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example: {type: /problems/input-closed, title: Input is closed, status: 409, detail: The job is over.}
+    DiskFull:
+      description: "Disk is full: `disk-full`."
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          example: {type: /problems/disk-full, title: Disk is full, status: 507, detail: Make room there.}
     NoResult:
       description: "No result: `no-result`."
       content:
@@ -1508,7 +1879,7 @@ components:
     Unavailable:
       description: >-
         The peer cannot answer now: `issuer-unreachable`, `overloaded`, `queue-full`, `storage-unavailable`,
-        `not-accepting`, `requester-unreachable`, `too-many-streams`, `job-refused`.
+        `not-accepting`, `requester-unreachable`, `peer-unreachable`, `too-many-streams`, `job-refused`.
       headers:
         Retry-After:
           description: Seconds until the client should retry.
@@ -2578,6 +2949,57 @@ components:
           example: [metrics, read, submit]
           items: {type: string}
       required: [name, rights]
+
+    StoredTree:
+      type: object
+      description: A tree that this peer has stored.
+      properties:
+        id: {type: string}
+        size:
+          type: integer
+          format: int64
+          description: Bytes of all its files.
+      required: [id, size]
+
+    TreeEntry:
+      type: object
+      description: A file, a folder or a symbolic link.
+      properties:
+        path:
+          type: string
+          description: With slashes. A byte that is no UTF-8 is shown as U+FFFD; the archive has it as it is.
+        type: {type: string, enum: [FILE, EXECUTABLE, FOLDER, LINK]}
+        size: {type: integer, format: int64}
+        modifiedAt:
+          type: [string, "null"]
+          format: date-time
+          description: Of a file.
+        target:
+          type: [string, "null"]
+          description: Of a link.
+      required: [modifiedAt, path, size, target, type]
+
+    TreeEntryPage:
+      type: object
+      description: Entries in the order of their paths.
+      properties:
+        items: {type: array, items: {$ref: "#/components/schemas/TreeEntry"}}
+        nextCursor:
+          type: [string, "null"]
+          description: The cursor for the next page; null on the last one.
+      required: [items, nextCursor]
+
+    TreeFetch:
+      type: object
+      description: The state of a transfer.
+      properties:
+        complete: {type: boolean}
+        presentBytes: {type: integer, format: int64}
+        totalBytes:
+          type: integer
+          format: int64
+          description: Grows once the list of files has arrived.
+      required: [complete, presentBytes, totalBytes]
 
     Topic:
       type: object

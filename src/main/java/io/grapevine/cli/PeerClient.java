@@ -201,7 +201,7 @@ final class PeerClient {
         throw refusal(service, call);
       }
       hasCalled = true;
-      return new Answer(call.getInputStream(), service);
+      return new Answer(call, service);
     } catch (CommandException | FileSystemException explained) {
       call.disconnect();
       throw explained;
@@ -209,6 +209,11 @@ final class PeerClient {
       call.disconnect();
       throw silent(service, broken);
     }
+  }
+
+  /** A header of an answer that {@link #open} gave. */
+  static @Nullable String header(InputStream answer, String name) {
+    return ((Answer) answer).call.getHeaderField(name);
   }
 
   private PeerException refusal(String service, HttpURLConnection call) throws IOException {
@@ -238,8 +243,11 @@ final class PeerClient {
   private static final class Answer extends FilterInputStream {
     private final String service;
 
-    Answer(InputStream body, String service) {
-      super(body);
+    private final HttpURLConnection call;
+
+    Answer(HttpURLConnection call, String service) throws IOException {
+      super(call.getInputStream());
+      this.call = call;
       this.service = service;
     }
 

@@ -1,5 +1,6 @@
 package io.grapevine.config;
 
+import io.grapevine.coordination.Consoles;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.peer.PeerCoordination;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param http connects to the HTTP API of other peers
  * @param pace that all workers keep together
  * @param files moves trees of files between peers
+ * @param consoles the standard streams of its jobs at their workers
  * @param journal the peer's jobs
  * @param ledger the outcomes of all peers
  * @param ledgerSync reads missed outcomes from other peers
@@ -39,6 +41,7 @@ public record Peer(
     PeerHttp http,
     SharedPace pace,
     FileExchange files,
+    Consoles consoles,
     JobJournal journal,
     OutcomeLedger ledger,
     LedgerSync ledgerSync,

@@ -1,6 +1,7 @@
 package io.grapevine.config;
 
 import io.grapevine.coordination.BatchService;
+import io.grapevine.coordination.Consoles;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.MonotonicClock;
@@ -79,6 +80,11 @@ class PeerConfiguration {
   @Bean
   FileExchange fileExchange(Peer peer) {
     return peer.files();
+  }
+
+  @Bean
+  Consoles consoles(Peer peer) {
+    return peer.consoles();
   }
 
   @Bean

@@ -23,6 +23,7 @@ import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.resources.AccessList;
+import io.grapevine.network.ConsoleStreams;
 import io.grapevine.network.Libp2pJobNetwork;
 import io.grapevine.network.NetworkConfig;
 import io.grapevine.network.PeerNetwork;
@@ -171,6 +172,7 @@ final class PeerFactory {
     FileExchange files = new BlockExchange(host, blocks, observers.network());
     Libp2pJobNetwork exchange =
         new Libp2pJobNetwork(peers, exchange(), observers.network(), observers.tracing());
+    HandlerRunner runner = runner(work, observers);
     PeerCoordination coordination =
         PeerCoordination.start(
             new PeerComponents(
@@ -179,7 +181,7 @@ final class PeerFactory {
                 ledger,
                 catalog,
                 work,
-                runner(work, observers),
+                runner,
                 jobs.toConfig(roles.contains(Role.REQUESTER)),
                 observers.coordination(),
                 probe,
@@ -204,6 +206,7 @@ final class PeerFactory {
         exchange.http(!network.open()),
         exchange.pace(coordination::workers),
         files,
+        new ConsoleStreams(host, runner),
         journal,
         ledger,
         ledgerSync,

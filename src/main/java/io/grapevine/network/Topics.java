@@ -34,6 +34,9 @@ public final class Topics {
   /** Stream on which requesters greet each other and hand jobs over. */
   public static final String REQUESTERS_PROTOCOL = "/grapevine/1/requesters";
 
+  /** Stream with output or input of an attempt, see {@link ConsoleStreams}. */
+  public static final String CONSOLE_PROTOCOL = "/grapevine/1/console";
+
   /** Stream of one HTTP call, named by the libp2p specification "HTTP". */
   public static final String HTTP_PROTOCOL = "/http/1.1";
 

@@ -56,6 +56,11 @@ class LineBudgetTest {
       rest             300  any peer answers a repeated request, and for a job that has moved
       job              100  files are named by their content
       files           2000  folders as trees: scanned, synced and merged without leaving them
+      rest            1000  files go up and down, and the streams of a command pass live
+      cli              550  files move block by block, and streams go on after a break
+      network          150  the streams of a command travel between worker and requester
+      work             300  followers read the output of a run, and its input arrives once
+      coordination      70  the port for the streams of a run
       worker           300  processors, memory and GPUs are counted, and long attempts survive a restart
       scheduler        100  patience with the workers of long jobs, and after sleep
       storage          100  long attempts survive a restart

@@ -193,6 +193,7 @@ class PackageArrowsArchTest {
       only(
           "work.runner",
           WORK,
+          "libp2p.peer",
           "coordination",
           "worker",
           "job",

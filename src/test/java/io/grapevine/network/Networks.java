@@ -44,7 +44,7 @@ public interface Networks {
   }
 
   /** A host of the own stack, started. */
-  static Host host() throws IOException {
+  public static Host host() throws IOException {
     return host(KeyPair.generate(new SecureRandom()), "/ip4/127.0.0.1/tcp/0");
   }
 

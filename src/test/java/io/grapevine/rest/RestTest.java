@@ -8,6 +8,7 @@ import io.grapevine.coordination.PeerHttp;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.testing.FakeCoordinationService;
+import io.grapevine.testing.FakeFiles;
 import io.grapevine.work.run.Lending;
 import java.io.IOException;
 import java.net.Socket;
@@ -17,6 +18,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -179,6 +181,11 @@ public abstract class RestTest {
     @Bean
     Lending lending(AccessProperties access) throws IOException {
       return new Lending(Path.of(KEY_FILE).resolveSibling("lending.json"), access.open());
+    }
+
+    @Bean
+    FakeFiles files() throws IOException {
+      return new FakeFiles(Files.createTempDirectory(Path.of("target"), "blocks"));
     }
 
     @Bean

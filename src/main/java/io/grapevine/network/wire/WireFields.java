@@ -65,7 +65,7 @@ public final class WireFields {
     }
   }
 
-  static ByteString jobId(JobId id) {
+  public static ByteString jobId(JobId id) {
     ByteBuffer bytes = ByteBuffer.allocate(JOB_ID_BYTES);
     bytes.putLong(id.value().getMostSignificantBits());
     bytes.putLong(id.value().getLeastSignificantBits());
@@ -78,7 +78,7 @@ public final class WireFields {
     return new JobId(new UUID(id.getLong(), id.getLong()));
   }
 
-  static AttemptId attemptId(ByteString job, int number) throws MalformedException {
+  public static AttemptId attemptId(ByteString job, int number) throws MalformedException {
     return new AttemptId(jobId(job), between(number, 1, ATTEMPT_MAX, "attempt"));
   }
 

@@ -32,6 +32,10 @@ public enum Right {
 
   private static final Pattern HAND_OVER = Pattern.compile("/api/v1/jobs/[^/]+/requester/[^/]+");
 
+  /** A client that can make a tree can name any block of this peer in it. */
+  private static final Pattern FOR_COMMANDS =
+      Pattern.compile("/api/v1/((blocks|trees)(/.*)?|jobs/[^/]+/stdin)");
+
   /** Actuator's endpoints without those that show settings or memory, which have keys. */
   private static final Pattern OBSERVATION =
       Pattern.compile("/actuator(/(health|info|metrics|prometheus|sbom)(/.*)?)?");
@@ -66,6 +70,9 @@ public enum Right {
     }
     if (isReading(method)) {
       return path.equals("/api/v1/lending") ? ADMIN : READ;
+    }
+    if (method.equals("POST") && FOR_COMMANDS.matcher(path).matches()) {
+      return RUN;
     }
     boolean isSubmission =
         (method.equals("POST") && SUBMISSION.matcher(path).matches())

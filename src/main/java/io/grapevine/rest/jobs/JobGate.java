@@ -21,9 +21,9 @@ import org.springframework.web.servlet.HandlerMapping;
  * journal has the job, this peer answers, even if another peer accepted the job, since peers may
  * share a database. Otherwise the requester does.
  */
-final class JobGate implements HandlerInterceptor {
+public final class JobGate implements HandlerInterceptor {
   /** The attribute of the request that has the {@link Caller}. */
-  static final String CALLER = "grapevine.caller";
+  public static final String CALLER = "grapevine.caller";
 
   private final CoordinationService service;
   private final Callers callers;
@@ -52,7 +52,7 @@ final class JobGate implements HandlerInterceptor {
     if (job.isEmpty() && Access.isForwarded(request)) {
       // The forwarder goes on to the heirs, which may know more than the outcome.
       hasFallback &= service.others().heirs(id).isEmpty();
-    } else if (job.isEmpty() && !request.getMethod().equals("PUT")) { // Peers forward no hand-over.
+    } else if (job.isEmpty() && canForward(request)) {
       if (forwarding.forwardKnown(id, hasFallback, request, response)) {
         return false;
       }
@@ -62,6 +62,11 @@ final class JobGate implements HandlerInterceptor {
       return true;
     }
     throw notFound(text, request);
+  }
+
+  /** Peers forward no hand-over, and no call with a body. */
+  private static boolean canForward(HttpServletRequest request) {
+    return !request.getMethod().equals("PUT") && !request.getServletPath().endsWith("/stdin");
   }
 
   private static ProblemException notFound(String id, HttpServletRequest request) {

@@ -57,6 +57,7 @@ final class RequesterForwarding implements UnknownKeys {
           "content-range",
           "content-type",
           "etag",
+          "grapevine-attempt",
           "repr-digest",
           "retry-after",
           "x-accel-buffering");

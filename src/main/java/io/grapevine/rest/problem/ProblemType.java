@@ -62,6 +62,10 @@ public enum ProblemType {
       406, "Not acceptable", "The resource is not available in any media type named in Accept."),
   JOB_FINISHED(409, "Job is finished", "The job already has its outcome, which is final."),
   NO_RESULT(409, "No result", "The job is not over, or it did not succeed."),
+  INPUT_CLOSED(
+      409,
+      "Input is closed",
+      "The job is over, takes no input, or takes none at this offset of this attempt."),
   IDEMPOTENCY_CONFLICT(
       409,
       "Idempotency key was used before",
@@ -118,6 +122,11 @@ public enum ProblemType {
       "Requester cannot be reached",
       "The peer that accepted the job cannot be reached. It keeps its jobs and continues them when"
           + " it is back. Retry after the time in Retry-After."),
+  PEER_UNREACHABLE(
+      503,
+      "Peer cannot be reached",
+      "The peer that has the output or the files does not answer. Retry after the time in"
+          + " Retry-After."),
   STORAGE_UNAVAILABLE(
       503,
       "Storage is unavailable",
@@ -136,7 +145,8 @@ public enum ProblemType {
       "No worker accepted the job",
       "No worker could or would do a live job. The detail says why. Retry after the time in"
           + " Retry-After."),
-  JOB_EXPIRED(504, "Job took too long", "A live job was not done within its timeout.");
+  JOB_EXPIRED(504, "Job took too long", "A live job was not done within its timeout."),
+  DISK_FULL(507, "Disk is full", "The files do not fit on the disk of this peer. Make room there.");
 
   private final int status;
   private final String title;

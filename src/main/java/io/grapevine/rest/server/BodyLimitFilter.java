@@ -40,6 +40,13 @@ final class BodyLimitFilter extends OncePerRequestFilter {
     this.together = together.toBytes();
   }
 
+  /** These bodies go to the disk as they come. */
+  @Override
+  protected boolean shouldNotFilter(HttpServletRequest request) {
+    String path = request.getServletPath();
+    return (path.equals("/api/v1/blocks") || path.equals("/api/v1/trees")) && !isEncoded(request);
+  }
+
   @Override
   protected void doFilterInternal(
       HttpServletRequest request, HttpServletResponse response, FilterChain chain)

@@ -233,7 +233,7 @@ final class Execution {
       long now = System.nanoTime();
       if (now - checked > SECOND) {
         checked = now;
-        supervisor.trimOutput();
+        supervisor.trimOutput(job);
         requireWelcome(job, checkpoint);
         isOutOfMemory = usesTooMuchMemory(payload);
         if (isOutOfMemory) {

@@ -5,6 +5,8 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.work.Console;
+import io.grapevine.work.JobContext;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -36,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Supervisor {
   /** Bytes of each output that are kept from its beginning. */
-  static final long HEAD = 1L << 30;
+  static final long HEAD = Console.KEPT_BYTES;
 
   /** Bytes of each output that are kept before its end. */
   static final long TAIL = 64L << 20;
@@ -268,9 +270,9 @@ final class Supervisor {
   }
 
   /** Frees the disk under the middle of endless output. The offsets stay as they are. */
-  void trimOutput() {
+  void trimOutput(JobContext job) {
     for (Path output : List.of(stdout(), stderr())) {
-      long middle = output.toFile().length() - HEAD - TAIL;
+      long middle = job.discard(output, output.toFile().length() - TAIL) - HEAD;
       if (middle > 0) {
         int file = Linux.open(output, O_RDWR);
         Linux.call("fallocate", file, /* a hole, at the same size */ 3, HEAD, middle);

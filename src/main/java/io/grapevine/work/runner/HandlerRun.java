@@ -43,6 +43,7 @@ final class HandlerRun {
   private final long limitNanos;
   private final long startedNanos = System.nanoTime();
   private final CountDownLatch reported = new CountDownLatch(1);
+  private @Nullable RunConsole console;
   private final AtomicLong sent = new AtomicLong();
   private volatile Optional<TraceParent> trace = Optional.empty();
 
@@ -85,6 +86,13 @@ final class HandlerRun {
 
   synchronized boolean isSuspended() {
     return stopReason instanceof RunResult.Suspended;
+  }
+
+  synchronized RunConsole console() {
+    if (console == null) {
+      console = new RunConsole(reported);
+    }
+    return console;
   }
 
   Content payload() {

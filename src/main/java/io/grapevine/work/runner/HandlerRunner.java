@@ -1,8 +1,10 @@
 package io.grapevine.work.runner;
 
+import io.grapevine.coordination.Consoles;
 import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.job.AttemptId;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -18,6 +20,7 @@ import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect.StartRun;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * thread is abandoned. While too many abandoned threads are alive, new runs fail immediately, so
  * that other workers get them.
  */
-public final class HandlerRunner implements JobRunner {
+public final class HandlerRunner implements JobRunner, Consoles {
   private static final Logger LOG = LoggerFactory.getLogger(HandlerRunner.class);
 
   private static final Failure CANCELLED =
@@ -115,6 +118,30 @@ public final class HandlerRunner implements JobRunner {
             .flatMap(handler -> handler.variants().stream())
             .limit(Variant.COUNT_MAX)
             .toList();
+  }
+
+  @Override
+  public Output read(
+      PeerId requester, AttemptId attempt, boolean isError, long offset, boolean follow)
+      throws IOException {
+    return console(requester, attempt)
+        .orElseThrow(() -> new IOException(attempt + " does not run here"))
+        .read(isError, offset, follow);
+  }
+
+  @Override
+  public Intake write(PeerId requester, AttemptId attempt, Input input) throws IOException {
+    Optional<RunConsole> console = console(requester, attempt);
+    return console.isPresent() ? console.get().write(input) : Intake.LATER;
+  }
+
+  /** Requesters choose the ids of their jobs, so the id alone does not say whose run it is. */
+  private Optional<RunConsole> console(PeerId requester, AttemptId attempt) {
+    return runs.values().stream()
+        .filter(run -> run.assignment().requester().equals(requester))
+        .filter(run -> run.assignment().attempt().equals(attempt))
+        .findAny()
+        .map(HandlerRun::console);
   }
 
   /** Runs in progress. */

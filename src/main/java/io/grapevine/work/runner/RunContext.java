@@ -7,11 +7,13 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.work.Console;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
@@ -111,6 +113,18 @@ final class RunContext implements JobContext {
       throw WorkException.retryable("This item has to wait.").after(time);
     }
     Thread.sleep(time);
+  }
+
+  @Override
+  public void attach(Console console) {
+    if (item == null) {
+      run.console().attach(console);
+    }
+  }
+
+  @Override
+  public long discard(Path file, long end) {
+    return item == null ? run.console().discard(file, end) : end;
   }
 
   /** The pause for which an item has asked; absent if it began its work. */

@@ -1,0 +1,236 @@
+package io.grapevine.rest.files;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.springframework.http.MediaType.APPLICATION_JSON_VALUE;
+import static org.springframework.http.MediaType.APPLICATION_OCTET_STREAM_VALUE;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.files.Blobs;
+import io.grapevine.files.BlockStore;
+import io.grapevine.files.DiskFullException;
+import io.grapevine.files.FileExchange;
+import io.grapevine.files.FileNames;
+import io.grapevine.files.Tree;
+import io.grapevine.job.BlobId;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.rest.Parameters;
+import io.grapevine.rest.jobs.ResponseHeaders;
+import io.grapevine.rest.model.PageView;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.ContentDisposition;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpRange;
+import org.springframework.http.HttpStatus;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.ResponseStatus;
+import org.springframework.web.bind.annotation.RestController;
+
+/**
+ * Trees as plain files. The id of a tree is the permission to read it. A command wrote its files,
+ * so a browser saves them and never shows them.
+ */
+@RestController
+@RequestMapping("/api/v1/trees")
+final class TreeController {
+  private static final Duration FETCH_WAIT = Duration.ofSeconds(2);
+  private static final int SOURCES_MAX = 8;
+
+  /** A tree that was stored, with the bytes of all its files. */
+  record Stored(String id, long size) {}
+
+  /** An entry of a tree. */
+  record TreeEntry(
+      String path,
+      Tree.Type type,
+      long size,
+      @Nullable Instant modifiedAt,
+      @Nullable String target) {}
+
+  private final Trees trees;
+  private final BlockStore store;
+  private final CoordinationService service;
+
+  /** For the calls that keep a block or a tree on the heap while their client is slow. */
+  private final Semaphore transfers = new Semaphore(4, true);
+
+  TreeController(Trees trees, FileExchange files, CoordinationService service) {
+    this.trees = trees;
+    this.store = files.store();
+    this.service = service;
+  }
+
+  @PostMapping(consumes = APPLICATION_OCTET_STREAM_VALUE, produces = APPLICATION_JSON_VALUE)
+  @ResponseStatus(HttpStatus.CREATED)
+  Stored add(
+      @RequestParam @Nullable String path,
+      @RequestParam @Nullable String base,
+      @RequestParam(defaultValue = "false") boolean executable,
+      HttpServletRequest request)
+      throws IOException, InterruptedException {
+    enter();
+    try {
+      Tree before = base == null ? Tree.of(List.of()) : tree(base);
+      String name = Tree.Entry.folder(Objects.requireNonNullElse(path, "")).path();
+      BlobId content = Blobs.write(store, request.getInputStream());
+      Tree.Type type = executable ? Tree.Type.EXECUTABLE : Tree.Type.FILE;
+      Tree.Entry file = new Tree.Entry(name, type, System.currentTimeMillis(), content, null);
+      Tree tree = before.plus(Tree.of(List.of(file)));
+      return new Stored(tree.write(store).toString(), tree.size());
+    } catch (IllegalArgumentException wrong) {
+      throw Parameters.wrong(
+          "path", "must be a relative path that fits the tree, such as src/a.py");
+    } catch (DiskFullException full) {
+      throw Trees.diskFull(full);
+    } finally {
+      transfers.release();
+    }
+  }
+
+  @PostMapping(path = "/{id}/fetch", produces = APPLICATION_JSON_VALUE)
+  Trees.Fetched fetch(@PathVariable String id, @RequestParam String @Nullable [] from)
+      throws InterruptedException {
+    List<PeerId> sources =
+        Parameters.list(from).stream()
+            .limit(SOURCES_MAX)
+            .map(name -> Objects.requireNonNull(Parameters.peer("from", name, service.names())))
+            .toList();
+    return trees.fetch(Trees.parse(id).orElseThrow(Trees::notFound), sources, FETCH_WAIT);
+  }
+
+  @GetMapping(path = "/{id}", produces = APPLICATION_JSON_VALUE)
+  PageView<TreeEntry> list(
+      @PathVariable String id,
+      @RequestParam @Nullable String limit,
+      @RequestParam @Nullable String cursor) {
+    long first = Parameters.number("cursor", cursor, 1, Tree.ENTRIES_MAX) - 1;
+    int count = Parameters.limit(limit);
+    List<Tree.Entry> entries = tree(id).entries();
+    return new PageView<>(
+        entries.stream().skip(first).limit(count).map(TreeController::view).toList(),
+        first + count < entries.size() ? Long.toString(first + count + 1) : null);
+  }
+
+  private static TreeEntry view(Tree.Entry entry) {
+    return new TreeEntry(
+        new String(FileNames.toBytes(entry.path()), UTF_8),
+        entry.type(),
+        entry.size(),
+        entry.content() == null ? null : Instant.ofEpochSecond(TarWriter.seconds(entry)),
+        entry.target() == null ? null : new String(FileNames.toBytes(entry.target()), UTF_8));
+  }
+
+  @GetMapping("/{id}/file")
+  void file(
+      @PathVariable String id,
+      @RequestParam @Nullable String path,
+      HttpServletRequest request,
+      HttpServletResponse response)
+      throws IOException {
+    String name = Objects.requireNonNullElse(path, "");
+    BlobId file = tree(id).find(name).map(Tree.Entry::content).orElseThrow(() -> noEntry("file"));
+    if (!trees.has(file)) {
+      throw Trees.notFound();
+    }
+    long start = 0;
+    long end = file.size();
+    HttpRange range = range(request);
+    if (range != null) {
+      start = range.getRangeStart(file.size());
+      end = range.getRangeEnd(file.size()) + 1;
+      if (start >= end) {
+        response.setStatus(HttpServletResponse.SC_REQUESTED_RANGE_NOT_SATISFIABLE);
+        response.setHeader(HttpHeaders.CONTENT_RANGE, "bytes */" + file.size());
+        return;
+      }
+      response.setStatus(HttpServletResponse.SC_PARTIAL_CONTENT);
+      response.setHeader(
+          HttpHeaders.CONTENT_RANGE, "bytes %d-%d/%d".formatted(start, end - 1, file.size()));
+    }
+    attach(response, APPLICATION_OCTET_STREAM_VALUE, name.substring(name.lastIndexOf('/') + 1));
+    response.setHeader(HttpHeaders.ACCEPT_RANGES, "bytes");
+    response.setContentLengthLong(end - start);
+    if (request.getMethod().equals("GET")) {
+      trees.copy(file, start, end, response.getOutputStream());
+    }
+  }
+
+  /** A server may ignore several ranges, and a malformed one (RFC 9110 section 14.2). */
+  private static @Nullable HttpRange range(HttpServletRequest request) {
+    try {
+      List<HttpRange> ranges = HttpRange.parseRanges(request.getHeader(HttpHeaders.RANGE));
+      return ranges.size() == 1 ? ranges.getFirst() : null;
+    } catch (IllegalArgumentException malformed) {
+      return null;
+    }
+  }
+
+  @GetMapping("/{id}/archive")
+  void archive(
+      @PathVariable String id,
+      @RequestParam @Nullable String path,
+      HttpServletRequest request,
+      HttpServletResponse response)
+      throws IOException, InterruptedException {
+    enter();
+    try {
+      Tree tree = tree(id);
+      if (path != null) {
+        if (tree.find(path).filter(entry -> entry.type() == Tree.Type.FOLDER).isEmpty()) {
+          throw noEntry("folder");
+        }
+        tree = tree.subtree(path);
+      }
+      if (!tree.blobs().stream().allMatch(trees::has)) {
+        throw Trees.notFound();
+      }
+      attach(response, "application/x-tar", "files.tar");
+      if (request.getMethod().equals("GET")) {
+        new TarWriter(trees, response.getOutputStream()).write(tree);
+      }
+    } finally {
+      transfers.release();
+    }
+  }
+
+  private static void attach(HttpServletResponse response, String type, String name) {
+    ResponseHeaders.sandbox(response);
+    response.setContentType(type);
+    response.setHeader(
+        HttpHeaders.CONTENT_DISPOSITION,
+        ContentDisposition.attachment()
+            .filename(FileNames.printable(name), UTF_8)
+            .build()
+            .toString());
+  }
+
+  private Tree tree(String id) {
+    return Trees.parse(id).flatMap(trees::find).orElseThrow(Trees::notFound);
+  }
+
+  private void enter() throws InterruptedException {
+    if (!transfers.tryAcquire(10, TimeUnit.SECONDS)) {
+      throw ProblemException.temporary(
+          ProblemType.OVERLOADED, "Too many clients upload files or read archives. Retry later.");
+    }
+  }
+
+  private static ProblemException noEntry(String what) {
+    return ProblemException.of(
+        ProblemType.NOT_FOUND, "The tree has no %s with this path. List the tree.".formatted(what));
+  }
+}

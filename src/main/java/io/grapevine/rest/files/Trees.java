@@ -1,0 +1,190 @@
+package io.grapevine.rest.files;
+
+import io.grapevine.files.Blobs;
+import io.grapevine.files.BlockStore;
+import io.grapevine.files.DiskFullException;
+import io.grapevine.files.FileExchange;
+import io.grapevine.files.Root;
+import io.grapevine.files.Tree;
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Digest;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.lang.ref.SoftReference;
+import java.nio.file.NoSuchFileException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.springframework.stereotype.Component;
+
+/** Reads trees and their files for clients, and fetches those that are at other peers. */
+@Component
+final class Trees {
+  private static final int FETCHES_MAX = 64;
+
+  /**
+   * The state of a fetch.
+   *
+   * @param totalBytes grows once the list of files is here
+   */
+  record Fetched(boolean complete, long presentBytes, long totalBytes) {}
+
+  private final FileExchange exchange;
+  private final BlockStore store;
+  private final Map<BlobId, Fetch> fetches = new ConcurrentHashMap<>();
+  private SoftReference<Map.Entry<BlobId, Tree>> last = new SoftReference<>(null);
+
+  Trees(FileExchange exchange) {
+    this.exchange = exchange;
+    this.store = exchange.store();
+  }
+
+  static Optional<BlobId> parse(String id) {
+    try {
+      return Optional.of(BlobId.parse(id));
+    } catch (IllegalArgumentException malformed) {
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * One at a time, since a tree can be large. Empty also for a blob that is no tree, so that a
+   * client cannot test whether a file is here.
+   */
+  synchronized Optional<Tree> find(BlobId id) {
+    Map.Entry<BlobId, Tree> known = last.get();
+    try {
+      if (known == null || !known.getKey().equals(id)) {
+        known = Map.entry(id, Tree.read(store, id));
+        last = new SoftReference<>(known);
+      }
+      return Optional.of(known.getValue());
+    } catch (IOException absent) {
+      return Optional.empty();
+    }
+  }
+
+  /** Whether all blocks of a file are here. */
+  boolean has(BlobId file) {
+    try {
+      return blocks(file).stream().allMatch(store::has);
+    } catch (IOException absent) {
+      return false;
+    }
+  }
+
+  /** Sends the bytes of a file from {@code start} up to {@code end}, with no block on the heap. */
+  void copy(BlobId file, long start, long end, OutputStream out) throws IOException {
+    List<BlobId> blocks = blocks(file);
+    byte[] buffer = new byte[Math.clamp(end - start, 0, 32 << 10)];
+    for (long at = start; at < end; ) {
+      BlobId block = blocks.get((int) (at / BlobId.BLOCK_SIZE));
+      long blockEnd = Math.min(end, at - at % BlobId.BLOCK_SIZE + block.size());
+      try (InputStream in = store.open(block.digest())) {
+        in.skipNBytes(at % BlobId.BLOCK_SIZE);
+        while (at < blockEnd) {
+          int count = in.read(buffer, 0, (int) Math.min(buffer.length, blockEnd - at));
+          if (count < 0) {
+            throw new IOException("the blocks of " + file + " do not fit its size");
+          }
+          out.write(buffer, 0, count);
+          at += count;
+        }
+      }
+    }
+  }
+
+  private List<BlobId> blocks(BlobId file) throws IOException {
+    List<BlobId> blocks = new ArrayList<>();
+    for (Digest digest : Blobs.digests(store, file)) {
+      blocks.add(new BlobId(digest, Blobs.blockSize(file, blocks.size())));
+    }
+    return blocks;
+  }
+
+  /**
+   * Begins or joins a fetch, which goes on when the client leaves.
+   *
+   * @param limit longest wait for its end
+   * @throws ProblemException if it fails
+   */
+  Fetched fetch(BlobId id, List<PeerId> sources, Duration limit) throws InterruptedException {
+    Fetch fetch = start(id, sources);
+    try {
+      fetch.task.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+      return new Fetched(true, fetch.state.totalBytes(), fetch.state.totalBytes());
+    } catch (TimeoutException goesOn) {
+      return fetch.state;
+    } catch (ExecutionException failed) {
+      throw switch (failed.getCause()) {
+        case DiskFullException full -> diskFull(full);
+        case NoSuchFileException _ -> notFound();
+        case IOException broken ->
+            ProblemException.temporary(
+                ProblemType.PEER_UNREACHABLE,
+                "The files did not arrive: %s. Retry when their machine is on."
+                    .formatted(broken.getMessage()));
+        case null, default -> new IllegalStateException(failed);
+      };
+    }
+  }
+
+  private Fetch start(BlobId id, List<PeerId> sources) {
+    if (fetches.size() >= FETCHES_MAX && !fetches.containsKey(id)) {
+      throw ProblemException.temporary(
+          ProblemType.OVERLOADED, "This peer fetches too many trees. Retry later.");
+    }
+    Fetch fresh = new Fetch(id, sources);
+    Fetch running = fetches.putIfAbsent(id, fresh);
+    if (running != null) {
+      return running;
+    }
+    Thread.ofVirtual().name("grapevine-fetch").start(fresh.task);
+    return fresh;
+  }
+
+  static ProblemException notFound() {
+    return ProblemException.of(
+        ProblemType.NOT_FOUND,
+        "This peer does not have these files. Fetch their tree from the peer that has it, or upload"
+            + " them.");
+  }
+
+  static ProblemException diskFull(DiskFullException full) {
+    return ProblemException.of(ProblemType.DISK_FULL, String.valueOf(full.getMessage()));
+  }
+
+  private final class Fetch {
+    private final FutureTask<Long> task;
+    private volatile Fetched state = new Fetched(false, 0, 0);
+
+    Fetch(BlobId id, List<PeerId> sources) {
+      task =
+          new FutureTask<>(
+              () -> {
+                try {
+                  return exchange.fetch(
+                      this,
+                      Root.tree(id),
+                      sources,
+                      (present, total) -> state = new Fetched(false, present, total));
+                } finally {
+                  // The blocks stay for an hour without a pin.
+                  exchange.release(this);
+                  fetches.remove(id);
+                }
+              });
+    }
+  }
+}
