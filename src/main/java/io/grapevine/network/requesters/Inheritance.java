@@ -82,6 +82,19 @@ final class Inheritance {
     }
   }
 
+  /** Waits for a parcel that is being accepted. A peer that stops must pass its jobs on, too. */
+  void awaitParcel() {
+    Calls.await(
+        List.of(
+            Calls.async(
+                () -> {
+                  lock.lock();
+                  lock.unlock();
+                  return true;
+                })),
+        Calls.LIMIT);
+  }
+
   private long dailyRoom() {
     Instant now = context.clock().instant();
     if (now.isAfter(dayEnd)) {

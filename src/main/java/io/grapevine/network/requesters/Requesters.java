@@ -291,6 +291,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
     }
     Instant end = context.clock().instant().plus(STOP_LIMIT);
     try {
+      inheritance.awaitParcel();
       Calls.await(greetAll(false), TICK);
       if (isStoreShared()) {
         return;
@@ -394,6 +395,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
               + " one, or cancel the jobs.");
     }
     context.local().drain();
+    inheritance.awaitParcel();
     int jobs = isStoreShared() ? 0 : store.unfinished().size();
     try {
       if (jobs > 0) {
