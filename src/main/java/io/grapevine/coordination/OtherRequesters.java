@@ -32,7 +32,9 @@ public interface OtherRequesters {
     return List.of();
   }
 
-  /** Hands all jobs over to a replica, if this peer has one. Waits for 15 s at most. */
+  /**
+   * Hands all jobs over to a replica, if this peer has one. Waits for about two minutes at most.
+   */
   default void handOverToReplica() {}
 
   /**

@@ -27,7 +27,7 @@ final class GracefulShutdown {
   private static final Duration SENDING_LIMIT = Duration.ofSeconds(2);
 
   /** Longer than that and the hand-over to a replica. */
-  private static final Duration LAST_STEPS_LIMIT = Duration.ofSeconds(20);
+  private static final Duration LAST_STEPS_LIMIT = Duration.ofMinutes(3);
 
   private final PeerComponents components;
   private final EventLoop loop;

@@ -58,8 +58,11 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
   private static final int STREAMS_PER_PEER = 4;
   private static final int PROOFS_MAX = 16;
 
-  /** A hand-over begins no further parcel after this time; a call that hangs takes 5 s more. */
-  private static final Duration STOP_LIMIT = Duration.ofSeconds(10);
+  /** Time for the unfinished jobs at a stop. It is long, since the peer may never come back. */
+  private static final Duration STOP_LIMIT = Duration.ofMinutes(2);
+
+  /** Finished jobs are copied until this time after the begin of the hand-over. */
+  private static final Duration COPY_LIMIT = Duration.ofSeconds(10);
 
   private static final Duration COMMAND_LIMIT = Duration.ofSeconds(30);
 
@@ -289,7 +292,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
     if (context.config().replicaSecrets().isEmpty()) {
       return;
     }
-    Instant end = context.clock().instant().plus(STOP_LIMIT);
+    Instant begin = context.clock().instant();
     try {
       inheritance.awaitParcel();
       Calls.await(greetAll(false), TICK);
@@ -300,10 +303,10 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
       if (replicas.isEmpty() && store.unfinished().isEmpty()) {
         return;
       }
-      PeerId heir = handOverAll(replicas, end);
+      PeerId heir = handOverAll(replicas, begin.plus(STOP_LIMIT));
       Instant since = context.clock().instant().minus(FINISHED_AGE);
       try {
-        parcels.copy(store.finished(since, KeyClaims.LATEST_MAX), heir, end);
+        parcels.copy(store.finished(since, KeyClaims.LATEST_MAX), heir, begin.plus(COPY_LIMIT));
       } catch (HandOverException cut) {
         LOG.info("Not all finished jobs were copied to a replica. {}", cut.getMessage());
       }

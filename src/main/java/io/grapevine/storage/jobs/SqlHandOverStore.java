@@ -234,10 +234,11 @@ final class SqlHandOverStore implements HandOverStore {
   }
 
   private List<SizedJob> withShares(Parcel parcel) {
-    return parcel.jobs().stream()
-        .map(Columns::id)
-        .flatMap(id -> sized("id = ? OR batch = ? ORDER BY id", id, id).stream())
-        .toList();
+    String ofParcel = " IN (SELECT job FROM outgoing_jobs WHERE parcel = ?) ORDER BY id";
+    List<SizedJob> jobs = new ArrayList<>(sized("id" + ofParcel, parcel.id().toString()));
+    jobs.addAll(
+        sized("batch IS NOT NULL AND batch <> id AND batch" + ofParcel, parcel.id().toString()));
+    return jobs;
   }
 
   @Override
@@ -278,6 +279,7 @@ final class SqlHandOverStore implements HandOverStore {
 
   @Override
   public List<List<JobEvent>> takeBack(Parcel parcel) {
+    List<SizedJob> jobs = withShares(parcel);
     write(
         batch -> {
           for (JobId job : parcel.jobs()) {
@@ -286,8 +288,7 @@ final class SqlHandOverStore implements HandOverStore {
           settled(batch, parcel);
         });
     parcel.jobs().forEach(outgoing::remove);
-    return load(
-        withShares(parcel).stream().filter(job -> !job.isOver()).map(SizedJob::id).toList());
+    return load(jobs.stream().filter(job -> !job.isOver()).map(SizedJob::id).toList());
   }
 
   private static void settled(WriteBatch batch, Parcel parcel) throws SQLException {
