@@ -5,7 +5,8 @@ package io.grapevine.libp2p.yamux;
  * the size that the specification fixes and doubles while it limits the stream, since a long and
  * fast path needs a window of bandwidth times delay. It limits the stream if the reader has read
  * everything, and at least a window in the last two turns. So slow streams and slow readers keep
- * the small window.
+ * the small window. It halves when the stream slows down, since all that a sender has queued is in
+ * front of the other streams of the connection.
  */
 final class ReceiveWindow {
   private int size = YamuxConfig.WINDOW_BYTES;
@@ -35,6 +36,17 @@ final class ReceiveWindow {
   /** Whether a window or more was taken in this turn and the last one. */
   boolean busy() {
     return takenThisTurn + takenLastTurn >= size;
+  }
+
+  /** Whether it has grown, and less than half of it was taken in this turn and the last one. */
+  boolean oversized() {
+    return growth() > 0 && takenThisTurn + takenLastTurn < size / 2;
+  }
+
+  /** Halves, and returns the bytes that went. */
+  int shrink() {
+    size /= 2;
+    return size;
   }
 
   /** Doubles, and returns the bytes that came on top. */

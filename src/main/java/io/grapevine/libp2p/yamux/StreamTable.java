@@ -99,12 +99,18 @@ final class StreamTable {
 
   /**
    * Doubles the window of a stream that it limits, if there is room. Half of what a session may
-   * leave unread stays for windows that have not grown.
+   * leave unread stays for windows that have not grown. Halves a window that is too large. Call it
+   * when credit for half a window is due, which then is withheld.
    *
-   * @return by how many bytes it grew
+   * @return by how many bytes it grew; negative if it shrank
    */
-  int grow(YamuxStream stream) {
+  int resize(YamuxStream stream) {
     ReceiveWindow window = stream.window;
+    if (window.oversized() && holds(stream)) {
+      int less = window.shrink();
+      windowGrowth -= less;
+      return -less;
+    }
     boolean room =
         window.size() <= config.maxReceiveWindow() / 2
             && windowGrowth + window.size() <= config.maxUnreadPerSession() / 2;

@@ -398,7 +398,7 @@ public final class YamuxSession {
       if (budget.pressed()) {
         creditHeldBack = true;
       } else {
-        stream.unreportedCredit += streams.grow(stream);
+        stream.unreportedCredit += streams.resize(stream);
         lanes.control(stream);
       }
     }

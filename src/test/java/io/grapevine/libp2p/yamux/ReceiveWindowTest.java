@@ -45,6 +45,18 @@ class ReceiveWindowTest {
   }
 
   @Test
+  void windowShrinksWhenItsStreamSlowsDown() {
+    YamuxStream stream = pair.open();
+    carry(stream, 16 << 20, 0);
+    for (int i = 0; i < 128; i++) {
+      pair.listener.tick(new ArrayList<>());
+      carry(stream, FIRST / 4, 0);
+    }
+
+    assertThat(ahead(stream)).isBetween(FIRST / 2, FIRST);
+  }
+
+  @Test
   void windowRefusesALargerFrameOnlyWhileTheWindowIsSmall() {
     assertThat(takesFrame(FIRST / 4, FIRST + 1)).isFalse();
     assertThat(takesFrame(64 << 20, FIRST + 1)).isTrue();
