@@ -155,7 +155,7 @@ public final class BlockStore implements Blocks, Blocks.Sink {
    * @throws DiskFullException if there is no room
    */
   public boolean write(Digest digest, int length, InputStream in) throws IOException {
-    MessageDigest hash = Digest.sha256();
+    MessageDigest hash = Digest.sha256(length);
     return store(
         digest,
         length,

@@ -1,5 +1,6 @@
 package io.grapevine.job;
 
+import io.grapevine.libp2p.openssl.Libcrypto;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
@@ -35,10 +36,15 @@ public record Digest(String hex) {
 
   /** Digests the content. */
   public static Digest of(byte[] content) {
-    return ofDigest(sha256().digest(content));
+    return ofDigest(sha256(content.length).digest(content));
   }
 
-  /** For content that comes in pieces. */
+  /** For content that comes in pieces, of about so many bytes in all. */
+  public static MessageDigest sha256(long bytes) {
+    return Libcrypto.forBytes(bytes).map(Libcrypto::sha256).orElseGet(Digest::sha256);
+  }
+
+  /** For content that comes in pieces, and is small. */
   public static MessageDigest sha256() {
     try {
       return MessageDigest.getInstance("SHA-256");

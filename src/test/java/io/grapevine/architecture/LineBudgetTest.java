@@ -28,6 +28,7 @@ class LineBudgetTest {
       job             2800  the values that all share
       ledger           400  signed outcomes and totals
       libp2p         17200  a network stack of its own, from Noise to gossip
+      libp2p           250  large transfers fill a gigabit link without the second compiler
       limits           200  memory, waits, rates
       membership       750  who belongs to the private network
       network         5900  messages and streams between peers

@@ -1,8 +1,8 @@
 package io.grapevine.libp2p.pnet;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.IntBuffer;
 import org.bouncycastle.crypto.engines.XSalsa20Engine;
 import org.bouncycastle.crypto.params.KeyParameter;
 import org.bouncycastle.crypto.params.ParametersWithIV;
@@ -14,9 +14,6 @@ import org.bouncycastle.crypto.params.ParametersWithIV;
 public final class NetworkCipher {
   /** Length of the nonce that comes before the first byte. */
   public static final int NONCE_BYTES = 24;
-
-  private static final VarHandle WORD =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
 
   private final KeyStream stream = new KeyStream();
   private final byte[] block = new byte[KeyStream.BLOCK_BYTES];
@@ -36,33 +33,52 @@ public final class NetworkCipher {
   /** Turns the next bytes; source and target may be the same. */
   public void apply(byte[] source, int offset, int length, byte[] target, int targetOffset) {
     for (int done = 0; done < length; ) {
-      if (used == block.length) {
+      int blocks = Math.min((length - done) / block.length, KeyStream.BLOCKS_MAX);
+      if (used < block.length) {
+        target[targetOffset + done] = (byte) (source[offset + done] ^ block[used++]);
+        done++;
+      } else if (blocks > 0) {
+        stream.apply(source, offset + done, blocks, target, targetOffset + done);
+        done += blocks * block.length;
+      } else {
         stream.next(block);
         used = 0;
-      }
-      int from = offset + done;
-      int to = targetOffset + done;
-      if (used == 0 && length - done >= block.length) {
-        for (int i = 0; i < block.length; i += Long.BYTES) {
-          long word = (long) WORD.get(source, from + i) ^ (long) WORD.get(block, i);
-          WORD.set(target, to + i, word);
-        }
-        used = block.length;
-        done += block.length;
-      } else {
-        target[to] = (byte) (source[from] ^ block[used++]);
-        done++;
       }
     }
   }
 
-  /** Gives whole blocks: the engine's own way, byte by byte, takes half as long again. */
+  /** Works on whole blocks: the engine's own way, byte by byte, takes twice as long. */
   private static final class KeyStream extends XSalsa20Engine {
     static final int BLOCK_BYTES = 64;
+    static final int BLOCKS_MAX = 32;
+    private static final int BLOCK_WORDS = BLOCK_BYTES / Integer.BYTES;
+
+    private final int[] keyWords = new int[BLOCK_WORDS];
+    private final int[] words = new int[BLOCKS_MAX * BLOCK_WORDS];
 
     void next(byte[] target) {
       generateKeyStream(target);
       advanceCounter();
+    }
+
+    /** Copies to words and back, because Java's first compiler is slow to read a word of bytes. */
+    void apply(byte[] source, int offset, int blocks, byte[] target, int targetOffset) {
+      int count = blocks * BLOCK_WORDS;
+      view(source, offset, blocks).get(words, 0, count);
+      for (int start = 0; start < count; start += BLOCK_WORDS) {
+        salsaCore(rounds, engineState, keyWords);
+        advanceCounter();
+        for (int i = 0; i < BLOCK_WORDS; i++) {
+          words[start + i] ^= keyWords[i];
+        }
+      }
+      view(target, targetOffset, blocks).put(words, 0, count);
+    }
+
+    private static IntBuffer view(byte[] bytes, int offset, int blocks) {
+      return ByteBuffer.wrap(bytes, offset, blocks * BLOCK_BYTES)
+          .order(ByteOrder.LITTLE_ENDIAN)
+          .asIntBuffer();
     }
   }
 }

@@ -75,7 +75,7 @@ class PreSharedKeyTest {
     PreSharedKey key = PreSharedKey.generate(random);
     byte[] nonce = new byte[NetworkCipher.NONCE_BYTES];
     random.nextBytes(nonce);
-    byte[] content = new byte[10_000];
+    byte[] content = new byte[100_000];
     random.nextBytes(content);
     XSalsa20Engine engine = new XSalsa20Engine();
     engine.init(true, new ParametersWithIV(new KeyParameter(key.toBytes()), nonce));
@@ -84,7 +84,7 @@ class PreSharedKeyTest {
 
     NetworkCipher cipher = new NetworkCipher(key, nonce);
     for (int done = 0; done < content.length; ) {
-      int piece = Math.min(content.length - done, 1 + random.nextInt(300));
+      int piece = Math.min(content.length - done, 1 + random.nextInt(1 << random.nextInt(14)));
       cipher.apply(content, done, piece, content, done);
       done += piece;
     }
