@@ -49,6 +49,8 @@ type options struct {
 	// Relay is "client" to dial and accept through relays, "service" to relay without limits,
 	// "limited" to relay with the library's; empty for none.
 	Relay string
+	// Outer is the IPv4 address of a NAT that keeps ports; with it the peer punches holes.
+	Outer string
 }
 
 // A line of JSON, out or in.
@@ -135,7 +137,7 @@ func identity(o options) (crypto.PrivKey, error) {
 func newHost(key crypto.PrivKey, o options) (host.Host, error) {
 	all := []libp2p.Option{
 		libp2p.Identity(key),
-		libp2p.ListenAddrStrings("/ip4/127.0.0.1/tcp/0"),
+		listen(o),
 		libp2p.Transport(tcp.NewTCPTransport),
 		libp2p.Security(noise.ID, noise.New),
 		libp2p.Muxer(yamux.ID, yamux.DefaultTransport),
