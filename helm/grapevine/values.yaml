@@ -133,7 +133,7 @@ minReadySeconds: 5
 # A stopping pod still accepts jobs for this time, while the service and its clients move to the others.
 # Raise it for a load balancer that needs longer.
 stopDelaySeconds: 5
-# Longer than stopDelaySeconds and grapevine.jobs.drain-limit together.
+# At least stopDelaySeconds, grapevine.jobs.drain-limit and 25 s for the hand-over of jobs together.
 terminationGracePeriodSeconds: 60
 # Hooks of the peer's container. Stopping needs none.
 lifecycle: {}

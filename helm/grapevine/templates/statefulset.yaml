@@ -119,6 +119,11 @@ spec:
               value: "false"
             - name: GRAPEVINE_REST_STOPDELAY
               value: {{ .Values.stopDelaySeconds }}s
+            {{- if has "requester" .Values.peer.roles }}
+            # A pod cannot know whether it will come back.
+            - name: GRAPEVINE_JOBS_HANDOVER
+              value: "true"
+            {{- end }}
             {{- with .Values.peer.processors }}
             - name: GRAPEVINE_WORKER_PROCESSORS
               value: {{ . | quote }}
