@@ -133,8 +133,8 @@ minReadySeconds: 5
 # A stopping pod still accepts jobs for this time, while the service and its clients move to the others.
 # Raise it for a load balancer that needs longer.
 stopDelaySeconds: 5
-# At least stopDelaySeconds, grapevine.jobs.drain-limit and 25 s for the hand-over of jobs together.
-terminationGracePeriodSeconds: 60
+# Room for stopDelaySeconds, grapevine.jobs.drain-limit and two minutes to hand a full queue over. Most stops take 10 to 20 s.
+terminationGracePeriodSeconds: 180
 # Hooks of the peer's container. Stopping needs none.
 lifecycle: {}
 
