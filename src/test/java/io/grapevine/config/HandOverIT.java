@@ -35,6 +35,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -146,7 +147,8 @@ class HandOverIT {
     breakOff("unsent", false);
     breakOff("unheard", true);
 
-    peers.remove("second").close();
+    context("second").close();
+    peers.remove("second");
 
     assertThat(id(post("first", "jobs", ANN, "job", JOB, ""))).isEqualTo(ids.get("job"));
     assertThat(id(post("first", "batches", ANN, "batch", BATCH, ""))).isEqualTo(ids.get("batch"));
@@ -253,7 +255,7 @@ class HandOverIT {
 
     assertThat(run("laptop", "leave")).contains("handed over: 1");
 
-    assertThat(peers.get("first").getBean(NetworkMembers.class).members()).doesNotContain(laptop);
+    assertThat(context("first").getBean(NetworkMembers.class).members()).doesNotContain(laptop);
     assertThat(
             peer("first")
                 .journal()
@@ -312,7 +314,7 @@ class HandOverIT {
   private void join(String name) throws Exception {
     PrivateFiles.createDirectoryOf(keyFile(name));
     Newcomer.join(
-        peers.get("first").getBean(NetworkMembers.class).invite(),
+        context("first").getBean(NetworkMembers.class).invite(),
         KeyFile.loadOrCreate(keyFile(name)),
         MembershipFile.beside(keyFile(name)));
     start(name);
@@ -351,8 +353,12 @@ class HandOverIT {
                     .allMatch(one -> peer(one).coordination().workers().size() == peers.size()));
   }
 
+  private ConfigurableApplicationContext context(String name) {
+    return Objects.requireNonNull(peers.get(name));
+  }
+
   private Peer peer(String name) {
-    return peers.get(name).getBean(Peer.class);
+    return context(name).getBean(Peer.class);
   }
 
   private HandOverStore store(String name) {
@@ -393,7 +399,7 @@ class HandOverIT {
   }
 
   private HttpRequest.Builder to(String peer, String path, String secret) {
-    String port = peers.get(peer).getEnvironment().getProperty("local.server.port");
+    String port = context(peer).getEnvironment().getProperty("local.server.port");
     return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/api/v1/" + path))
         .header("Authorization", "Bearer " + secret)
         .timeout(PATIENCE);

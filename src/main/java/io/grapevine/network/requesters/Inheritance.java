@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,15 +85,13 @@ final class Inheritance {
 
   /** Waits for a parcel that is being accepted. A peer that stops must pass its jobs on, too. */
   void awaitParcel() {
-    Calls.await(
-        List.of(
-            Calls.async(
-                () -> {
-                  lock.lock();
-                  lock.unlock();
-                  return true;
-                })),
-        Calls.LIMIT);
+    try {
+      if (lock.tryLock(Calls.LIMIT.toNanos(), TimeUnit.NANOSECONDS)) {
+        lock.unlock();
+      }
+    } catch (InterruptedException hurried) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   private long dailyRoom() {
@@ -163,7 +162,7 @@ final class Inheritance {
     List<Client> readers = new ArrayList<>(List.of(client));
     for (Client reader : Objects.requireNonNullElse(spec.options().readers(), List.<Client>of())) {
       PeerId peer = reader.peer() == null ? client.peer() : reader.peer();
-      readers.add(new Client(reader.name(), context.self().equals(peer) ? null : peer));
+      readers.add(new Client(reader.name(), Objects.equals(context.self(), peer) ? null : peer));
     }
     JobOptions options = spec.options().toBuilder().readers(readers).build();
     JobEvent.Submitted first = (JobEvent.Submitted) job.history().getFirst();

@@ -327,7 +327,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
         .map(other -> other.peer)
         .filter(peer -> host.isConnected(peer) && context.config().mayInherit().test(peer))
         .sorted(
-            Comparator.comparing((PeerId peer) -> context.names().label(peer).length())
+            Comparator.comparingInt((PeerId peer) -> context.names().label(peer).length())
                 .thenComparing(context.names()::label))
         .toList();
   }
