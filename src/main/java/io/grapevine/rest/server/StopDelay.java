@@ -37,12 +37,15 @@ final class StopDelay implements ApplicationListener<ContextClosedEvent> {
       LOG.info(
           "The peer serves for {} ms more, while its clients move to others", delay.toMillis());
       http.stopKeepingConnections();
+      // A request that comes just before its connection would be closed needs time to be accepted.
+      Duration last = delay.dividedBy(5);
       try {
-        Thread.sleep(delay);
+        Thread.sleep(delay.minus(last));
+        http.closeUnusedConnections();
+        Thread.sleep(last);
       } catch (InterruptedException hurried) {
         Thread.currentThread().interrupt();
       }
-      http.closeUnusedConnections();
     }
   }
 }
