@@ -39,6 +39,9 @@ class HandlerConfiguration {
   private static final Pattern SECRET =
       Pattern.compile("grapevine[._](http[._]endpoints.+headers|inference[._]key)");
 
+  /** An answer of a model that is not streamed is parsed on the heap. */
+  private static final int MODEL_ANSWER_SIZE_MAX = 8 << 20;
+
   @Bean
   EchoHandler echoHandler() {
     return new EchoHandler(ECHOES_MAX);
@@ -63,16 +66,13 @@ class HandlerConfiguration {
 
   @Bean
   InferenceHandler inferenceHandler(
-      InferenceProperties properties,
-      WorkerProperties worker,
-      BoundedHttpClient client,
-      Environment environment) {
+      InferenceProperties properties, BoundedHttpClient client, Environment environment) {
     return new InferenceHandler(
         client,
         properties.urls(),
         properties.keyForServers(),
         properties.slotsOr(environment.getProperty("OLLAMA_NUM_PARALLEL", "")),
-        Math.toIntExact(worker.resultSizeMax().toBytes()),
+        MODEL_ANSWER_SIZE_MAX,
         look -> Thread.ofVirtual().name("grapevine-models").start(look));
   }
 
@@ -93,24 +93,22 @@ class HandlerConfiguration {
       List<WorkHandler> handlers,
       PeerProperties peer,
       HttpProperties http,
-      WorkerProperties worker,
       BoundedHttpClient client) {
     List<WorkHandler> all = new ArrayList<>(handlers);
     all.addAll(WorkTypeJars.load(peer.workTypeJars()));
-    int answerSizeMax = Math.toIntExact(worker.resultSizeMax().toBytes());
+
     try {
       http.endpoints()
           .forEach(
               (name, endpoint) ->
-                  all.add(new HttpForwardHandler(endpoint(name, endpoint, answerSizeMax), client)));
+                  all.add(new HttpForwardHandler(endpoint(name, endpoint), client)));
       return new HandlerCatalog(all);
     } catch (IllegalArgumentException wrong) {
       throw new StartupException("The work types do not fit: " + wrong.getMessage(), wrong);
     }
   }
 
-  private static HttpEndpoint endpoint(
-      String name, HttpProperties.Endpoint configured, int answerSizeMax) {
+  private static HttpEndpoint endpoint(String name, HttpProperties.Endpoint configured) {
     String setting = "grapevine.http.endpoints." + name;
     String schema = configured.payloadSchema();
     String example = configured.example();
@@ -128,8 +126,7 @@ class HandlerConfiguration {
             "Posts the payload to an HTTP endpoint and returns its answer."),
         Objects.requireNonNullElse(schema, "true"),
         Objects.requireNonNullElse(example, "{\"message\": \"hello\"}"),
-        configured.concurrency(),
-        answerSizeMax);
+        configured.concurrency());
   }
 
   /** The URL may hold a key, so it is not repeated when it is wrong. */

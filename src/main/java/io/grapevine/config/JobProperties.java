@@ -8,7 +8,6 @@ import io.grapevine.scheduler.JobQueueLimits;
 import jakarta.validation.constraints.AssertTrue;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
-import jakarta.validation.constraints.Positive;
 import jakarta.validation.constraints.PositiveOrZero;
 import java.time.Duration;
 import java.util.Set;
@@ -23,15 +22,13 @@ import org.springframework.util.unit.DataSize;
  * @param defaultTimeout timeout of a job without one
  * @param maxTimeout longest timeout of a job
  * @param maxAttempts largest maxAttempts of a job
- * @param payloadSizeMax largest payload of a job
- * @param resultSizeMax largest result that this peer accepts from a worker
  * @param allowedWorkers the only peer ids that may work for this peer; empty means all
  * @param policy how to choose a worker for a job without a policy
  * @param lease silence of a worker after which another one gets the job
  * @param activeMax jobs that run at once; further ones are queued
  * @param queueMax queued jobs of each priority; further ones get a 503
  * @param queueSizeMax total size of the payloads of queued jobs of each priority; further jobs get
- *     a 503
+ *     a 503. Payloads above 128 KB are on the disk and do not count
  * @param clientOpenMax unfinished jobs of one client; further ones get a 429
  * @param clientRate jobs per second of one client, twice as many after a pause; further ones get a
  *     429
@@ -46,14 +43,12 @@ public record JobProperties(
     @DurationMin(millis = 1) @DefaultValue("1m") Duration defaultTimeout,
     @DefaultValue("365d") Duration maxTimeout,
     @Min(1) @DefaultValue("10") int maxAttempts,
-    @Positive @Max(Integer.MAX_VALUE) @DefaultValue("8MB") DataSize payloadSizeMax,
-    @Positive @Max(Integer.MAX_VALUE) @DefaultValue("16MB") DataSize resultSizeMax,
     @DefaultValue Set<PeerId> allowedWorkers,
     @DefaultValue("soonest") SelectionPolicy policy,
     @DurationMin(millis = 100) @DefaultValue("5s") Duration lease,
     @Min(1) @DefaultValue("1000") int activeMax,
     @Min(0) @DefaultValue("10000") int queueMax,
-    @PositiveOrZero @DefaultValue("32MB") DataSize queueSizeMax,
+    @PositiveOrZero @DefaultValue("16MB") DataSize queueSizeMax,
     @Min(1) @DefaultValue("10000") int clientOpenMax,
     @Min(1) @Max(1_000_000) @DefaultValue("10000") int clientRate,
     @Min(1) @DefaultValue("200000") int outcomesKept,
@@ -65,7 +60,7 @@ public record JobProperties(
   /** Events of one kind that may wait for the loop thread. */
   private static final int MAILBOX_CAPACITY = 10_000;
 
-  private static final long ACTIVE_BYTES_MAX = 256L << 20;
+  private static final long ACTIVE_BYTES_MAX = 48L << 20;
   private static final int CLIENTS_MAX = 10_000;
 
   @AssertTrue(message = "{default-timeout} is longer than {max-timeout}")
@@ -81,15 +76,11 @@ public record JobProperties(
         defaultTimeout,
         maxTimeout,
         maxAttempts,
-        Math.toIntExact(payloadSizeMax.toBytes()),
         policy,
         DIAL_LIMIT,
         lease,
         new JobQueueLimits(
-            requests ? activeMax : 0,
-            Math.max(ACTIVE_BYTES_MAX, payloadSizeMax.toBytes()),
-            queueMax,
-            queueSizeMax.toBytes()),
+            requests ? activeMax : 0, ACTIVE_BYTES_MAX, queueMax, queueSizeMax.toBytes()),
         new ClientLimits(clientOpenMax, clientRate, 2 * clientRate, CLIENTS_MAX),
         MAILBOX_CAPACITY,
         drainLimit);

@@ -8,6 +8,7 @@ import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.Spool;
 import io.grapevine.doctor.MachineCheck;
 import io.grapevine.doctor.NetworkCheck;
 import io.grapevine.doctor.PeerDoctor;
@@ -20,6 +21,7 @@ import io.grapevine.network.membership.Membership;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.work.run.RunHandler;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -55,8 +57,18 @@ class PeerConfiguration {
     return new BlockStore(identity.keyFile().resolveSibling("blocks"));
   }
 
+  /** Beside the key, since the directory for temporary files is often in memory. */
+  @Bean
+  Spool spool(IdentityProperties identity) {
+    Path folder = identity.keyFile().toAbsolutePath().resolveSibling("");
+    // A key from a secret is in a directory that cannot be written.
+    return new Spool(
+        Files.isWritable(folder) ? folder : Path.of(System.getProperty("java.io.tmpdir")));
+  }
+
   @Bean
   PeerNames peerNames(PeerProperties properties, KeyPair identity, Store store) {
+
     return store.names(identity.peerId(), properties.nameOrHost());
   }
 

@@ -4,6 +4,7 @@ import io.grapevine.coordination.LoadProbe;
 import io.grapevine.coordination.MachineLoad;
 import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.Spool;
 import io.grapevine.coordination.peer.PeerComponents;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.files.BlockStore;
@@ -72,6 +73,7 @@ final class PeerFactory {
   private final JobProperties jobs;
   private final WorkerProperties worker;
   private final HandlerCatalog catalog;
+  private final Spool spool;
   private final String version;
   private final LoadProbe probe = new MachineLoad();
 
@@ -96,6 +98,7 @@ final class PeerFactory {
       JobProperties jobs,
       WorkerProperties worker,
       HandlerCatalog catalog,
+      Spool spool,
       ObjectProvider<BuildProperties> build) {
     this.peer = peer;
     this.network = network;
@@ -105,6 +108,7 @@ final class PeerFactory {
     this.jobs = jobs;
     this.worker = worker;
     this.catalog = catalog;
+    this.spool = spool;
     this.version =
         build.stream().map(BuildProperties::getVersion).findFirst().orElse("development");
   }
@@ -293,10 +297,7 @@ final class PeerFactory {
   }
 
   private NetworkConfig exchange() {
-    return new NetworkConfig(
-        Math.toIntExact(worker.payloadSizeMax().toBytes()),
-        Math.toIntExact(jobs.resultSizeMax().toBytes()),
-        jobs.allowedWorkers());
+    return new NetworkConfig(worker.payloadSizeMax().toBytes(), spool, jobs.allowedWorkers());
   }
 
   private HandlerRunner runner(WorkerConfig work, PeerObservers observers) {
@@ -304,7 +305,7 @@ final class PeerFactory {
     return new HandlerRunner(
         catalog,
         work.concurrency(),
-        RunnerConfig.of(Math.toIntExact(worker.resultSizeMax().toBytes())),
+        RunnerConfig.of(spool),
         work.concurrency().isEmpty()
             ? Availability.ALWAYS
             : worker.availability(() -> probe.sample().cpuOfOthers()),

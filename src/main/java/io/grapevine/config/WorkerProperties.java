@@ -1,12 +1,12 @@
 package io.grapevine.config;
 
 import io.grapevine.job.Attributes;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.WorkType;
 import io.grapevine.work.runner.Availability;
 import io.grapevine.worker.AllowedRequester;
 import io.grapevine.worker.ResultSpill;
 import io.grapevine.worker.WorkerConfig;
-import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import jakarta.validation.constraints.Pattern;
 import jakarta.validation.constraints.Positive;
@@ -31,12 +31,9 @@ import org.springframework.util.unit.DataSize;
  * @param processors processors for jobs; 0 means all of this machine
  * @param workTypes the only work types that this worker does; empty means all that it knows
  * @param payloadSizeMax largest payload that this worker accepts
- * @param resultSizeMax largest result of a job
  * @param resultRetention how long a result is kept that its requester has not fetched
- * @param resultMemoryMax results above this size are kept on disk only, until their requester
- *     fetches them
  * @param resultsDiskMax disk space for results that were not fetched; the oldest are removed first;
- *     0 means that they are kept in memory only
+ *     0 means that they do not survive a restart
  * @param allowedRequesters the only peers that may send work here, each as its id, or as {@code
  *     client@id} for one of its clients; empty means all
  * @param hours time of the day in which this machine accepts jobs, such as 22:00-07:00; without it,
@@ -50,10 +47,8 @@ import org.springframework.util.unit.DataSize;
 public record WorkerProperties(
     @Min(0) @DefaultValue("0") int processors,
     @DefaultValue Set<WorkType> workTypes,
-    @Positive @Max(Integer.MAX_VALUE) @DefaultValue("8MB") DataSize payloadSizeMax,
-    @Positive @Max(Integer.MAX_VALUE) @DefaultValue("8MB") DataSize resultSizeMax,
+    @Positive @DefaultValue("1TB") DataSize payloadSizeMax,
     @DurationMin(millis = 1) @DefaultValue("7d") Duration resultRetention,
-    @PositiveOrZero @DefaultValue("256KB") DataSize resultMemoryMax,
     @PositiveOrZero @DefaultValue("1GB") DataSize resultsDiskMax,
     @DefaultValue Set<AllowedRequester> allowedRequesters,
     @Pattern(
@@ -97,7 +92,7 @@ public record WorkerProperties(
         RESULTS_MAX,
         allowedRequesters,
         attributes(name),
-        new ResultSpill(resultMemoryMax.toBytes(), resultsDiskMax.toBytes()));
+        new ResultSpill(Bytes.PIECE_MAX, resultsDiskMax.toBytes()));
   }
 
   private SortedMap<WorkType, Integer> chosen(SortedMap<WorkType, Integer> known) {

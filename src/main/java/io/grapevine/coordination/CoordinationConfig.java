@@ -11,7 +11,6 @@ import java.time.Duration;
  * @param defaultTimeout for a job whose client names none
  * @param maxTimeout longest that a client may name
  * @param maxAttempts most attempts that a client may name
- * @param payloadSizeMax largest payload, in bytes
  * @param policy how to choose a worker for a job without a policy
  * @param dialTimeout for dialling a worker and its answer to an award
  * @param lease silence of a worker after which another one gets the job
@@ -24,7 +23,6 @@ public record CoordinationConfig(
     Duration defaultTimeout,
     Duration maxTimeout,
     int maxAttempts,
-    int payloadSizeMax,
     SelectionPolicy policy,
     Duration dialTimeout,
     Duration lease,

@@ -1,7 +1,6 @@
 package io.grapevine.coordination;
 
 import io.grapevine.job.Content;
-import io.grapevine.job.ContentRange;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -48,16 +47,8 @@ public interface CoordinationService {
   /** The result; empty while there is none. */
   Optional<Content> result(JobId id);
 
-  /**
-   * Part of the result; empty while there is none.
-   *
-   * @param from number of the first byte, from 0
-   * @param most how many bytes
-   */
-  Optional<ContentRange> result(JobId id, int from, int most);
-
-  /** Part of the payload, with the same parameters; empty if there is no such job. */
-  Optional<ContentRange> payload(JobId id, int from, int most);
+  /** The payload; empty if there is no such job. */
+  Optional<Content> payload(JobId id);
 
   /** The history so far, the oldest first; empty if there is no such job. */
   List<JobEvent> history(JobId id);

@@ -1,7 +1,6 @@
 package io.grapevine.coordination;
 
 import io.grapevine.job.Content;
-import io.grapevine.job.ContentRange;
 import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -22,6 +21,17 @@ public interface JobJournal extends AutoCloseable {
    * the others.
    */
   int HISTORY_MAX = 1_000;
+
+  /**
+   * Stores a large payload before its job, which {@link #admit} then adds without that delay. Waits
+   * for the disk. The payload is deleted after some minutes if no job follows.
+   *
+   * @return the same content, for the job
+   * @throws JournalException if it cannot be stored
+   */
+  default Content keep(Content payload) {
+    return payload;
+  }
 
   /**
    * Adds a new job, unless the idempotency key was used before. Never waits for the disk. Entries
@@ -60,23 +70,8 @@ public interface JobJournal extends AutoCloseable {
   /** The payload of a job, also when it is over; empty if there is no such job. */
   Optional<Content> payload(JobId id);
 
-  /** Part of the payload, as {@link #result(JobId, int, int)} gives part of the result. */
-  default Optional<ContentRange> payload(JobId id, int from, int most) {
-    return payload(id).map(whole -> ContentRange.of(whole, from, most));
-  }
-
-  /** The result; empty if there is none. */
+  /** The result; empty if there is none. The bytes of a large one are read when they are needed. */
   Optional<Content> result(JobId id);
-
-  /**
-   * Part of the result. Needs no memory for the rest if the store can read parts.
-   *
-   * @param from number of the first byte, from 0
-   * @param most how many bytes
-   */
-  default Optional<ContentRange> result(JobId id, int from, int most) {
-    return result(id).map(whole -> ContentRange.of(whole, from, most));
-  }
 
   /** Jobs that meet the conditions, the newest first; payloads are as in {@link #find}. */
   JobPage list(JobQuery query);

@@ -27,7 +27,10 @@ public interface ResultStore {
   /** Lists the stored attempts, also those of an earlier process. */
   CompletableFuture<List<StoredAttempt>> recallAttempts();
 
-  /** Stores an attempt. If that fails, it is not resumed after a restart. */
+  /**
+   * Stores an attempt. If that fails, or its payload has more than 2 MiB, it is not resumed after a
+   * restart.
+   */
   void storeAttempt(StoredAttempt attempt);
 
   /** Removes a stored attempt. */

@@ -2,54 +2,195 @@ package io.grapevine.job;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** Immutable bytes with equality by content. */
+/**
+ * Immutable bytes. Small ones are on the heap, and equal by content. Large ones are read piece by
+ * piece from a {@link Source}, and equal only to others from that source.
+ */
 public final class Bytes {
-  private final byte[] content;
+  /** Largest payload or result that is kept on the heap, and largest piece of a larger one. */
+  public static final int PIECE_MAX = 128 << 10;
 
-  private Bytes(byte[] content) {
+  /** Most bytes that {@link #array} reads from a source. */
+  public static final int ARRAY_MAX = 32 << 20;
+
+  private static final byte[] NONE = {};
+
+  private final byte[] content;
+  private final @Nullable Source source;
+  private final long size;
+
+  /** Port: has bytes outside of the heap. Safe for use by many threads. */
+  @FunctionalInterface
+  public interface Source {
+    /** Reads 1 to {@link #PIECE_MAX} bytes from a position before the end. */
+    byte[] read(long position) throws IOException;
+  }
+
+  private Bytes(byte[] content, @Nullable Source source, long size) {
     this.content = content;
+    this.source = source;
+    this.size = size;
   }
 
   /** Uses the array itself, which the caller must not change any more. */
   public static Bytes wrap(byte[] content) {
-    return new Bytes(content);
+    return new Bytes(content, null, content.length);
+  }
+
+  /** The first bytes of a source. */
+  public static Bytes of(Source source, long size) {
+    return new Bytes(NONE, source, size);
   }
 
   /** Number of bytes. */
-  public int size() {
+  public long size() {
+    return size;
+  }
+
+  /** Number of bytes that are on the heap: all or none. */
+  public int heapSize() {
     return content.length;
   }
 
-  /**
-   * The array itself, which the caller must not change. A copy of a large payload would be
-   * expensive.
-   */
-  public byte[] array() {
-    return content;
+  /** Absent if the bytes are on the heap. */
+  public @Nullable Source source() {
+    return source;
   }
 
-  /** The bytes as a text in UTF-8. */
+  /** Whether these are more than {@link #PIECE_MAX} bytes. */
+  public boolean isLarge() {
+    return size > PIECE_MAX;
+  }
+
+  /**
+   * All bytes in an array, which the caller must not change. Prefer {@link #stream} for what may be
+   * large.
+   *
+   * @throws IllegalStateException if a source has more than {@link #ARRAY_MAX} bytes
+   * @throws UncheckedIOException if it cannot be read
+   */
+  public byte[] array() {
+    if (source == null) {
+      return content;
+    }
+    if (size > ARRAY_MAX) {
+      throw new IllegalStateException(size + " bytes are too many for an array; use stream()");
+    }
+    byte[] all = new byte[(int) size];
+    try {
+      stream().readNBytes(all, 0, all.length);
+    } catch (IOException unreadable) {
+      throw new UncheckedIOException(unreadable);
+    }
+    return all;
+  }
+
+  /** The bytes as a text in UTF-8, within the limits of {@link #array}. */
   public String text() {
     return new String(array(), UTF_8);
   }
 
+  /** Reads bytes of any size. The stream skips without reading, and need not be closed. */
+  public InputStream stream() {
+    return source == null ? new ByteArrayInputStream(content) : new Pieces(source);
+  }
+
+  /** Passes on bytes of any size. Those on the heap are one piece. */
+  public void forEachPiece(Consumer<byte[]> consumer) throws IOException {
+    if (source == null) {
+      consumer.accept(content);
+      return;
+    }
+    for (long position = 0; position < size; ) {
+      byte[] piece = piece(source, position);
+      consumer.accept(piece);
+      position += piece.length;
+    }
+  }
+
+  private byte[] piece(Source from, long position) throws IOException {
+    byte[] piece = from.read(position);
+    return piece.length > size - position ? Arrays.copyOf(piece, (int) (size - position)) : piece;
+  }
+
+  /** The bytes from one position up to another, which may be past the end. */
+  public Bytes slice(long from, long to) {
+    long end = Math.min(to, size);
+    Objects.checkFromToIndex(from, end, size);
+    Source whole = source;
+    if (end - from == size) {
+      return this;
+    }
+    return whole == null
+        ? wrap(Arrays.copyOfRange(content, (int) from, (int) end))
+        : of(position -> whole.read(from + position), end - from);
+  }
+
   @Override
   public boolean equals(Object other) {
-    return other instanceof Bytes bytes && Arrays.equals(content, bytes.content);
+    return other instanceof Bytes bytes
+        && size == bytes.size
+        && Objects.equals(source, bytes.source)
+        && Arrays.equals(content, bytes.content);
   }
 
   @Override
   public int hashCode() {
-    return Arrays.hashCode(content);
+    return Arrays.hashCode(content) + Objects.hashCode(source);
   }
 
-  /** Lower-case hexadecimal of the first 16 bytes at most. */
+  /** Lower-case hexadecimal of the first 16 bytes on the heap at most. */
   @Override
   public String toString() {
     int shown = Math.min(content.length, 16);
-    return HexFormat.of().formatHex(content, 0, shown) + (shown < content.length ? "…" : "");
+    return HexFormat.of().formatHex(content, 0, shown) + (shown < size ? "…" : "");
+  }
+
+  /** Has one piece on the heap. */
+  private final class Pieces extends InputStream {
+    private final Source from;
+    private InputStream piece = InputStream.nullInputStream();
+    private long next;
+
+    Pieces(Source from) {
+      this.from = from;
+    }
+
+    @Override
+    public int read() throws IOException {
+      return current().read();
+    }
+
+    @Override
+    public int read(byte[] target, int offset, int length) throws IOException {
+      return length == 0 ? 0 : current().read(target, offset, length);
+    }
+
+    private InputStream current() throws IOException {
+      if (piece.available() == 0 && next < size) {
+        byte[] bytes = piece(from, next);
+        next += bytes.length;
+        piece = new ByteArrayInputStream(bytes);
+      }
+      return piece;
+    }
+
+    @Override
+    public long skip(long count) throws IOException {
+      long skipped = piece.skip(count);
+      long further = Math.clamp(count - skipped, 0, size - next);
+      next += further;
+      return skipped + further;
+    }
   }
 }

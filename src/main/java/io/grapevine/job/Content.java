@@ -1,5 +1,8 @@
 package io.grapevine.job;
 
+import java.io.IOException;
+import java.security.MessageDigest;
+
 /**
  * A payload or a result, with its media type and digest. Only the handler of the work type looks
  * into it.
@@ -26,8 +29,28 @@ public record Content(String mediaType, Bytes bytes, Digest digest) {
     return new Content(mediaType, Bytes.wrap(bytes), Digest.of(bytes));
   }
 
+  /**
+   * Digests bytes of any size.
+   *
+   * @param onProgress runs after each piece, since this may take longer than a lease
+   */
+  public static Content of(String mediaType, Bytes bytes, Runnable onProgress) throws IOException {
+    MessageDigest digest = Digest.sha256();
+    bytes.forEachPiece(
+        piece -> {
+          digest.update(piece);
+          onProgress.run();
+        });
+    return new Content(mediaType, bytes, Digest.ofDigest(digest.digest()));
+  }
+
+  /** The same content, read from another place. */
+  public Content from(Bytes copy) {
+    return new Content(mediaType, copy, digest);
+  }
+
   /** Size in bytes. */
-  public int size() {
+  public long size() {
     return bytes.size();
   }
 

@@ -148,7 +148,7 @@ public record ItemResult(int item, Kind kind, Bytes text) {
    * @param result of a share, which may be anything
    */
   public static Optional<Failure> throttling(Content result) {
-    Matcher head = matcher(result.bytes().array());
+    Matcher head = matcher(result.bytes().slice(0, HEAD_MAX).array());
     return head.lookingAt() && FailureCode.THROTTLED.name().equals(head.group(4))
         ? Optional.of(failure(head))
         : Optional.empty();

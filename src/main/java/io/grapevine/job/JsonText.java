@@ -2,8 +2,13 @@ package io.grapevine.job;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.InputStreamReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -31,7 +36,50 @@ public final class JsonText {
           .disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
           .build();
 
+  /** For texts of any size. Names and numbers have the default limits. */
+  private static final JsonFactory STREAMS =
+      JsonFactory.builder()
+          .streamReadConstraints(
+              StreamReadConstraints.builder()
+                  .maxNestingDepth(DEPTH_MAX + 1)
+                  .maxStringLength(Integer.MAX_VALUE)
+                  .build())
+          .disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
+          .build();
+
   private JsonText() {}
+
+  /**
+   * Parses a text of any size. A string needs no memory unless the caller asks for it. In a text
+   * that is not on the heap, bytes that are not of the character set are an error.
+   */
+  public static JsonParser parser(Bytes text, Charset charset) {
+    // A reader has buffers that would take most of the time of a small text.
+    return text.source() == null
+        ? STREAMS.createParser(ObjectReadContext.empty(), new String(text.array(), charset))
+        : STREAMS.createParser(
+            ObjectReadContext.empty(), new InputStreamReader(text.stream(), charset.newDecoder()));
+  }
+
+  /**
+   * The values of some members of an object of any size, as texts. Empty if it is another value.
+   *
+   * @param names of members whose values are short, and neither objects nor arrays
+   */
+  public static Map<String, String> members(Bytes text, Set<String> names) {
+    Map<String, String> members = new HashMap<>();
+    try (JsonParser parser = parser(text, UTF_8)) {
+      boolean isObject = parser.nextToken() == JsonToken.START_OBJECT;
+      while (isObject && parser.nextToken() != JsonToken.END_OBJECT) {
+        String name = parser.currentName();
+        if (parser.nextToken() != JsonToken.VALUE_NULL && names.contains(name)) {
+          members.put(name, parser.getString());
+        }
+        parser.skipChildren();
+      }
+    }
+    return members;
+  }
 
   /** Whether the bytes are UTF-8 and exactly one JSON value within {@link #DEPTH_MAX}. */
   public static boolean isValue(byte[] text) {

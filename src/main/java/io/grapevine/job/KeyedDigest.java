@@ -1,5 +1,6 @@
 package io.grapevine.job;
 
+import java.io.IOException;
 import java.security.GeneralSecurityException;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -28,6 +29,19 @@ public final class KeyedDigest {
   public void add(Bytes piece) {
     mac.update(piece.array());
     size += piece.size();
+  }
+
+  /**
+   * Adds bytes of any size.
+   *
+   * @param onProgress runs after each piece
+   */
+  public void add(Bytes bytes, Runnable onProgress) throws IOException {
+    bytes.forEachPiece(
+        piece -> {
+          add(Bytes.wrap(piece));
+          onProgress.run();
+        });
   }
 
   /** Number of bytes so far. */

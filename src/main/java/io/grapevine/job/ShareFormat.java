@@ -24,6 +24,12 @@ public final class ShareFormat {
   /** Media type of all items of a batch as they were submitted, one per line. */
   public static final String ITEMS_MEDIA_TYPE = "application/x-ndjson";
 
+  /** Most bytes of the payload of a share. */
+  public static final int SIZE_MAX = 2 << 20;
+
+  /** Most bytes of the result of a share. Its lines are parsed on the heap. */
+  public static final int RESULT_SIZE_MAX = 8 << 20;
+
   /** Most bytes of a line besides the item's payload. */
   public static final int OVERHEAD_MAX = 64;
 

@@ -4,9 +4,11 @@ import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.KeyedDigest;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
+import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.network.wire.ReceiptCodec;
@@ -51,8 +53,8 @@ final class IncomingAttempt {
   /** How long the slot is held after this attempt; set when it is over. */
   private volatile Duration slotFor = Duration.ZERO;
 
-  /** When the worker heard last that its payload is coming. */
-  private long arrivalAt = System.nanoTime();
+  /** When a large payload or result has last renewed the lease. */
+  private volatile long renewedAt = System.nanoTime();
 
   /** Whether another channel has taken the place of this one; guarded by this. */
   private boolean replaced;
@@ -72,7 +74,7 @@ final class IncomingAttempt {
    * @return the next award on this channel; absent if the channel is over
    */
   WorkMessage.@Nullable Award serve() throws IOException {
-    int payloadSizeMax = context.config().payloadSizeMax();
+    long payloadSizeMax = context.config().payloadSizeMax();
     if (award.payloadSize() > payloadSizeMax) {
       decline(DeclineReason.INVALID, "payloads have at most " + payloadSizeMax + " bytes");
       channel.awaitEnd(WorkChannel.END_LIMIT);
@@ -141,8 +143,13 @@ final class IncomingAttempt {
         WireFields.require(
             payload.size() == award.payloadSize(),
             "the payload has another size than in the award");
-        byte[] bytes = channel.readContent(payload.size(), this::payloadArriving);
-        Content content = Content.of(payload.mediaType(), bytes);
+        WireFields.require(
+            payload.size() <= ShareFormat.SIZE_MAX
+                || !payload.mediaType().equals(ShareFormat.MEDIA_TYPE),
+            "the share is too large");
+        Bytes bytes =
+            channel.readContent(payload.size(), context.config().spool(), this::payloadArriving);
+        Content content = Content.of(payload.mediaType(), bytes, this::payloadArriving);
         if (payload.trace() != null) {
           context.tracing().awarded(assignment, payload.trace());
         }
@@ -166,10 +173,15 @@ final class IncomingAttempt {
 
   /** Renews the leases on both sides a few times while a large payload comes. */
   private void payloadArriving() {
+    renewLease(() -> context.events().workerEvent(new WorkerEvent.PayloadArriving(assignment)));
+  }
+
+  /** Runs the renewal if it is due. */
+  private void renewLease(Runnable renewal) {
     long now = System.nanoTime();
-    if (now - arrivalAt >= award.lease().dividedBy(LEASE_PARTS).toNanos()) {
-      arrivalAt = now;
-      context.events().workerEvent(new WorkerEvent.PayloadArriving(assignment));
+    if (now - renewedAt >= award.lease().dividedBy(LEASE_PARTS).toNanos()) {
+      renewedAt = now;
+      renewal.run();
     }
   }
 
@@ -247,25 +259,44 @@ final class IncomingAttempt {
    * @param slot as for {@link #sendFailure}
    */
   void sendResult(Content result, Usage usage, Duration slot) {
-    if (confirmed) {
-      slotFor = slot;
+    if (!confirmed) {
+      return;
+    }
+    slotFor = slot;
+    if (result.bytes().source() == null) {
       channel.sendLater(
           () -> {
             digest.add(result.bytes());
-            Receipt receipt =
-                ReceiptCodec.seal(
-                    context.host().keyPair(),
-                    assignment.attempt(),
-                    assignment.requester(),
-                    digest.finish(),
-                    usage);
-            Bytes envelope = receipt.envelope();
-            return new WorkChannel.Parcel(
-                new WorkMessage.Result(result.mediaType(), result.size(), envelope, slot),
-                result.bytes(),
-                false);
+            return withReceipt(result, usage, slot);
           });
+    } else {
+      Thread.ofVirtual().name("grapevine-receipt").start(() -> sendLarge(result, usage, slot));
     }
+  }
+
+  /** The digest may take longer than a lease, so heartbeats go on meanwhile. */
+  private void sendLarge(Content result, Usage usage, Duration slot) {
+    try {
+      digest.add(result.bytes(), () -> renewLease(() -> sendHeartbeat(null)));
+      channel.send(withReceipt(result, usage, slot));
+    } catch (IOException unreadable) {
+      String detail = "the worker cannot read the result: " + unreadable.getMessage();
+      sendFailure(Failure.transientFailure(FailureCode.WORK_FAILED, detail), true, slot);
+    }
+  }
+
+  private WorkChannel.Parcel withReceipt(Content result, Usage usage, Duration slot) {
+    Receipt receipt =
+        ReceiptCodec.seal(
+            context.host().keyPair(),
+            assignment.attempt(),
+            assignment.requester(),
+            digest.finish(),
+            usage);
+    return new WorkChannel.Parcel(
+        new WorkMessage.Result(result.mediaType(), result.size(), receipt.envelope(), slot),
+        result.bytes(),
+        false);
   }
 
   /** Resets this channel without a report, since the requester uses another one. */

@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import io.grapevine.coordination.Spool;
 import io.grapevine.job.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkCodec;
@@ -130,8 +131,8 @@ final class LocalChannel implements WorkChannel {
   }
 
   @Override
-  public byte[] readContent(long size, Runnable onArrival) {
-    return Objects.requireNonNull(content).array();
+  public Bytes readContent(long size, Spool spool, Runnable onArrival) {
+    return Objects.requireNonNull(content);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import io.grapevine.coordination.Spool;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.Set;
 
@@ -7,10 +8,10 @@ import java.util.Set;
  * Limits for the exchange with other peers.
  *
  * @param payloadSizeMax largest payload that this peer accepts as a worker, in bytes
- * @param resultSizeMax largest result that this peer accepts as a requester, in bytes
+ * @param spool takes the large payloads and results that arrive
  * @param allowedWorkers the only peers that may work for this one; empty for all
  */
-public record NetworkConfig(int payloadSizeMax, int resultSizeMax, Set<PeerId> allowedWorkers) {
+public record NetworkConfig(long payloadSizeMax, Spool spool, Set<PeerId> allowedWorkers) {
   /** Copies the set. */
   public NetworkConfig {
     allowedWorkers = Set.copyOf(allowedWorkers);

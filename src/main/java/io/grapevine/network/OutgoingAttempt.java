@@ -12,6 +12,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.KeyedDigest;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
+import io.grapevine.job.ShareFormat;
 import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.network.wire.ReceiptCodec;
@@ -243,20 +244,21 @@ final class OutgoingAttempt {
       throws IOException {
     lastReceived = true;
     try {
-      int sizeMax = context.config().resultSizeMax();
+      long sizeMax = job.batch() == null ? Long.MAX_VALUE : ShareFormat.RESULT_SIZE_MAX;
       require(
           result.size() <= sizeMax,
           "the result has %d bytes, the limit is %d".formatted(result.size(), sizeMax));
       require(digest.size() == 0 || result.size() == 0, "the output is followed by more bytes");
-      byte[] bytes = open.readContent(result.size(), () -> renewLease(leasePart(), null));
-      Content content = Content.of(result.mediaType(), bytes);
+      Runnable onProgress = () -> renewLease(leasePart(), null);
+      Bytes bytes = open.readContent(result.size(), context.config().spool(), onProgress);
+      Content content = Content.of(result.mediaType(), bytes, onProgress);
       Receipt receipt = ReceiptCodec.open(result.receipt().array());
       require(
           receipt.worker().equals(award.worker())
               && receipt.requester().equals(context.host().peerId())
               && receipt.attempt().equals(award.attempt()),
           "the receipt is for another attempt, requester or worker");
-      digest.add(content.bytes());
+      digest.add(bytes, onProgress);
       require(
           receipt.usage().resultSize() == digest.size() && receipt.result().equals(digest.finish()),
           "the result is not the one in the receipt");

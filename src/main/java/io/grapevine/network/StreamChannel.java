@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import io.grapevine.coordination.Spool;
 import io.grapevine.job.Bytes;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
@@ -65,7 +66,7 @@ final class StreamChannel implements WorkChannel {
     byte[] frame = LengthPrefixed.frame(WorkCodec.encode(parcel.message()));
     Bytes content = parcel.content();
     long size = frame.length + (content == null ? 0L : content.size());
-    if (writer != null || size > promptBytes) {
+    if (writer != null || size > promptBytes || (content != null && content.source() != null)) {
       sendLater(() -> parcel);
       return;
     }
@@ -146,7 +147,7 @@ final class StreamChannel implements WorkChannel {
     stream.output().write(frame);
     Bytes content = parcel.content();
     if (content != null) {
-      stream.output().write(content.array());
+      content.stream().transferTo(stream.output());
     }
     stream.output().flush();
     if (parcel.last()) {
@@ -174,7 +175,7 @@ final class StreamChannel implements WorkChannel {
 
   /** Memory grows with the bytes that arrive, not with the size that was announced. */
   @Override
-  public byte[] readContent(long size, Runnable onArrival) throws IOException {
+  public Bytes readContent(long size, Spool spool, Runnable onArrival) throws IOException {
     InputStream parts =
         new FilterInputStream(stream.input()) {
           @Override
@@ -184,10 +185,10 @@ final class StreamChannel implements WorkChannel {
             return count;
           }
         };
-    byte[] content = parts.readNBytes(Math.toIntExact(size));
-    if (content.length < size) {
+    Bytes content = spool.read(parts, size);
+    if (content.size() < size) {
       throw new MalformedException(
-          "stream ends after %d of %d bytes".formatted(content.length, size));
+          "stream ends after %d of %d bytes".formatted(content.size(), size));
     }
     return content;
   }

@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import io.grapevine.coordination.Spool;
 import io.grapevine.job.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkMessage;
@@ -63,12 +64,12 @@ interface WorkChannel {
   WorkMessage read(Duration limit) throws IOException;
 
   /**
-   * Reads the content that follows the last message, whose size the caller has checked.
+   * Reads the content that follows the last message. A large one goes to the spool.
    *
    * @param onArrival runs after each part, since a large content takes longer than a lease on a
    *     slow connection
    */
-  byte[] readContent(long size, Runnable onArrival) throws IOException;
+  Bytes readContent(long size, Spool spool, Runnable onArrival) throws IOException;
 
   /** Ends the channel in order when there is nothing more to send. */
   void close();

@@ -18,7 +18,8 @@ import org.springframework.util.unit.DataSize;
  * @param allowedHosts names of this peer, such as grapevine.example.com, without scheme and port;
  *     requests for other hosts get a 403. IP addresses, localhost and the host name of this machine
  *     are always allowed
- * @param bodyMax largest body of a request; a larger one gets a 413
+ * @param bodyMax largest body of a batch, a crawl or a call for a language model; a larger one gets
+ *     a 413. A job may have any size
  * @param bodiesMax total size of all request bodies in memory, and likewise of all JSON responses
  *     and of all batch results; further requests get a 503
  * @param waitMax longest wait of {@code Prefer: wait}; keep it below the timeout of your proxy,
@@ -36,7 +37,7 @@ import org.springframework.util.unit.DataSize;
 public record RestProperties(
     @DefaultValue List<String> allowedHosts,
     @Positive @Max(1 << 30) @DefaultValue("8MB") DataSize bodyMax,
-    @DefaultValue("64MB") DataSize bodiesMax,
+    @DefaultValue("24MB") DataSize bodiesMax,
     @DurationMin(millis = 1) @DefaultValue("25s") Duration waitMax,
     @DefaultValue("X-Client-Id") String clientHeader,
     @Min(1) @DefaultValue("256") int eventStreamsMax,

@@ -46,7 +46,7 @@ final class JobQueue {
   /** One job, and the counter that includes it. */
   private record Entry(JobSpec job, FairQueue.Place place, String client, Room room) {
     int size() {
-      return job.payload().size();
+      return job.payload().bytes().heapSize();
     }
   }
 
@@ -61,7 +61,7 @@ final class JobQueue {
    * @return false if there is no room
    */
   boolean enter(JobSpec job, String client) {
-    int size = job.payload().size();
+    int size = job.payload().bytes().heapSize();
     Room queue = waiting(job);
     Room room = queue;
     if (job.isBatch()) {
@@ -106,9 +106,9 @@ final class JobQueue {
     if (entries.putIfAbsent(job.id(), new Entry(job, place, client, room)) != null) {
       throw new IllegalStateException("job " + job.id() + " is here already");
     }
-    room.enter(job.payload().size());
+    room.enter(job.payload().bytes().heapSize());
     if (!job.isBatch()) {
-      unfinished.enter(job.payload().size());
+      unfinished.enter(job.payload().bytes().heapSize());
     }
   }
 

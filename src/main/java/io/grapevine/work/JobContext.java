@@ -27,7 +27,9 @@ public interface JobContext {
     return Optional.empty();
   }
 
-  /** The payload as the client sent it. */
+  /**
+   * The payload as the client sent it. It may have any size: read it by {@code bytes().stream()}.
+   */
   Content payload();
 
   /**
@@ -97,7 +99,7 @@ public interface JobContext {
    * Begins a result that is made piece by piece; return {@link WorkResult#WRITTEN} at its end.
    * Another call begins again, which is possible until the first piece has left. If the client
    * reads it while the job runs, each write leaves at once, waits while the client reads slowly,
-   * and has no limit of size. Otherwise the pieces are collected.
+   * and has no limit of size. Otherwise the pieces are collected, on the disk if they are large.
    *
    * <p>From the first write on, a failure of a live job is final. So write nothing before the work
    * is likely to succeed, and return a short result as a whole.
@@ -121,13 +123,13 @@ public interface JobContext {
   }
 
   /**
-   * The payload as a JSON tree.
+   * The payload as a JSON tree. For a large one, this waits until the worker has the memory.
    *
    * @throws WorkException (permanent) if it is not JSON
    */
   default JsonNode payloadTree() throws WorkException {
     try {
-      return JsonMapper.shared().readTree(payload().bytes().array());
+      return JsonMapper.shared().readTree(payload().bytes().stream());
     } catch (JacksonException notJson) {
       throw WorkException.badInput("the payload is not JSON: " + notJson.getOriginalMessage());
     }
@@ -140,7 +142,7 @@ public interface JobContext {
    */
   default <T> T payloadAs(Class<T> form) throws WorkException {
     try {
-      return JsonMapper.shared().readValue(payload().bytes().array(), form);
+      return JsonMapper.shared().readValue(payload().bytes().stream(), form);
     } catch (JacksonException unfit) {
       throw WorkException.badInput("the payload does not fit: " + unfit.getOriginalMessage());
     }

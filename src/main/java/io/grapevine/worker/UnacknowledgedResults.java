@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class UnacknowledgedResults {
   /** Most bytes of results in memory. */
-  static final long BYTES_MAX = 256L << 20;
+  static final long BYTES_MAX = 64L << 20;
 
   /** How long a connected requester has before its result is copied to disk. */
   static final Duration ACKNOWLEDGEMENT_WAIT = Duration.ofSeconds(1);
@@ -69,6 +69,10 @@ final class UnacknowledgedResults {
     long size() {
       return about.size();
     }
+
+    int heapSize() {
+      return content == null ? 0 : content.bytes().heapSize();
+    }
   }
 
   UnacknowledgedResults(WorkerContext context) {
@@ -88,7 +92,7 @@ final class UnacknowledgedResults {
     StoredResult about =
         new StoredResult(assignment, result.digest(), result.size(), usage, context.now());
     results.put(assignment, new Kept(about, result, isConnected, DiskCopy.NONE));
-    bytes += result.size();
+    bytes += result.bytes().heapSize();
     long room = config.spill().diskBytesMax();
     if (room > 0 && result.size() <= room) {
       unwritten.add(assignment);
@@ -99,7 +103,7 @@ final class UnacknowledgedResults {
     while (results.size() > config.resultsMax()) {
       expire(oldest());
     }
-    while (bytes > Math.max(BYTES_MAX, result.size())) {
+    while (bytes > Math.max(BYTES_MAX, result.bytes().heapSize())) {
       expire(oldestInMemory());
     }
     if (isConnected) {
@@ -215,7 +219,7 @@ final class UnacknowledgedResults {
     boolean staysInMemory = kept.size() <= config.spill().largerThan();
     Content content = staysInMemory ? kept.content() : null;
     results.put(assignment, new Kept(kept.about(), content, kept.isAwaited(), DiskCopy.WRITTEN));
-    bytes -= staysInMemory ? 0 : kept.size();
+    bytes -= staysInMemory ? 0 : kept.heapSize();
     diskBytes += kept.size();
     makeRoomOnDisk();
   }
@@ -301,7 +305,7 @@ final class UnacknowledgedResults {
 
   private Assignment oldestInMemory() {
     return results.values().stream()
-        .filter(kept -> kept.content() != null)
+        .filter(kept -> kept.heapSize() > 0)
         .findFirst()
         .orElseThrow()
         .about()
@@ -322,9 +326,7 @@ final class UnacknowledgedResults {
       return false;
     }
     unwritten.remove(assignment);
-    if (kept.content() != null) {
-      bytes -= kept.size();
-    }
+    bytes -= kept.heapSize();
     if (kept.copy() == DiskCopy.WRITTEN) {
       diskBytes -= kept.size();
     }

@@ -69,6 +69,12 @@ class LineBudgetTest {
       work             100  long attempts survive a restart
       libp2p          2000  machines behind NAT meet: relays, hole punching, port mapping, changed addresses
       network           50  how each peer is reached; streams move to a direct connection
+      job              150  payloads and results may have any size
+      coordination     200  large payloads and results pass through files, not through the heap
+      limits           100  one budget for all that is parsed on the heap
+      storage          300  large payloads and results are stored in parts
+      rest             150  a job of any size is read as a stream
+      work             250  a schema checks a large payload without loading it
       """;
 
   @ParameterizedTest

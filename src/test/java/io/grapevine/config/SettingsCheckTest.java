@@ -139,7 +139,6 @@ class SettingsCheckTest {
         "jobs.drain-limit | soon | not a valid duration",
         "jobs.default-timeout | 999d | is longer than grapevine.jobs.max-timeout",
         "worker.payload-size-max | 8 | needs a unit",
-        "worker.payload-size-max | 3GB | 2147483647",
         "name | ${MACHINE} | refers to a variable that is not set",
         "worker.attributes | region=eu | grapevine.worker.attributes.NAME=VALUE",
         "worker.processors | many | not a whole number",

@@ -11,6 +11,7 @@ import io.grapevine.network.wire.BidMessage;
 import io.grapevine.network.wire.RandomValues;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.Randomised;
+import io.grapevine.testing.Settings;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -29,7 +30,7 @@ class BidReceiverTest {
       new BidReceiver(
           new NetworkContext(
               network,
-              new NetworkConfig(1, 1, Set.of(FRIEND)),
+              new NetworkConfig(1, Settings.spool(), Set.of(FRIEND)),
               events,
               new NetworkObserver() {
                 @Override

@@ -119,7 +119,8 @@ abstract class JobNetworkContract {
     String large = "0123456789abcdef".repeat(1 << 18);
     Job job = requester.echo(large);
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
-    assertThat(requester.coordination.result(job.id()).map(Content::size)).contains(large.length());
+    assertThat(requester.coordination.result(job.id()).map(Content::size))
+        .contains((long) large.length());
   }
 
   @Test

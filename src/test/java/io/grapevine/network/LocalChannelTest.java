@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grapevine.job.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.testing.Settings;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketException;
@@ -29,7 +30,7 @@ class LocalChannelTest {
     requester.sendLater(
         () -> new WorkChannel.Parcel(new WorkMessage.Acknowledgement(), null, false));
     assertThat(worker.read(LIMIT)).isEqualTo(payload);
-    assertThat(worker.readContent(content.size(), () -> {})).isSameAs(content.array());
+    assertThat(worker.readContent(content.size(), Settings.spool(), () -> {})).isSameAs(content);
     assertThat(worker.read(LIMIT)).isEqualTo(new WorkMessage.Acknowledgement());
   }
 

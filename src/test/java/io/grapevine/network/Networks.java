@@ -8,6 +8,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
+import io.grapevine.testing.Settings;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.List;
@@ -18,7 +19,7 @@ import java.util.Set;
 @FunctionalInterface
 public interface Networks {
   /** The limits of a peer without settings. */
-  NetworkConfig CONFIG = new NetworkConfig(8 << 20, 16 << 20, Set.of());
+  NetworkConfig CONFIG = new NetworkConfig(8 << 20, Settings.spool(), Set.of());
 
   /** On the own stack. */
   Networks OWN = () -> own(KeyPair.generate(new SecureRandom()));

@@ -9,6 +9,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.testing.Settings;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -80,7 +81,7 @@ class StreamChannelTest {
 
   @Test
   void contentThatIsCutIsRefusedWithoutMemoryForTheRest() {
-    assertThatThrownBy(() -> channel.readContent(Integer.MAX_VALUE, () -> {}))
+    assertThatThrownBy(() -> channel.readContent(Integer.MAX_VALUE, Settings.spool(), () -> {}))
         .isInstanceOf(MalformedException.class)
         .hasMessageContaining("10 of");
   }

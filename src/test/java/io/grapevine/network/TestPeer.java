@@ -95,7 +95,6 @@ final class TestPeer implements AutoCloseable {
         bounds.defaultTimeout(),
         bounds.maxTimeout(),
         bounds.maxAttempts(),
-        bounds.payloadSizeMax(),
         bounds.policy(),
         bounds.dialTimeout(),
         bounds.lease(),

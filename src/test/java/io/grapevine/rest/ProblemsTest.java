@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 class ProblemsTest extends RestTest {
-  private static final int FRAME = "{\"type\":\"echo\",\"payload\":\"\"}".length();
+  private static final String BATCHES = "/api/v1/batches";
 
   @ParameterizedTest
   @ValueSource(
@@ -166,13 +166,13 @@ class ProblemsTest extends RestTest {
 
   @Test
   void largestBodyIsAccepted() throws Exception {
-    assertThat(submit(ofSize(BODY_MAX)).statusCode()).isEqualTo(202);
+    assertThat(post(BATCHES, ofSize(BODY_MAX)).statusCode()).isEqualTo(202);
   }
 
   @Test
   void tooLargeLengthIsRefused() throws Exception {
     JsonNode problem =
-        problem(submit(ofSize(BODY_MAX + 1)), 413, "content-too-large", "Content too large");
+        problem(post(BATCHES, ofSize(BODY_MAX + 1)), 413, "content-too-large", "Content too large");
 
     assertThat(problem.path("detail").asString("")).contains(Integer.toString(BODY_MAX));
     assertThat(service.requests()).isEmpty();
@@ -185,7 +185,7 @@ class ProblemsTest extends RestTest {
 
     HttpResponse<String> response =
         send(
-            to("/api/v1/jobs")
+            to(BATCHES)
                 .header("Content-Type", "application/json")
                 .POST(BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body))));
 
@@ -199,7 +199,7 @@ class ProblemsTest extends RestTest {
 
     HttpResponse<String> response =
         send(
-            to("/api/v1/jobs")
+            to(BATCHES)
                 .header("Content-Type", "application/json")
                 .POST(BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body))));
 
@@ -207,7 +207,8 @@ class ProblemsTest extends RestTest {
   }
 
   private static String ofSize(int size) {
-    return "{\"type\":\"echo\",\"payload\":\"" + "x".repeat(size - FRAME) + "\"}";
+    String batch = "{\"type\":\"echo\",\"items\":[\"%s\"]}";
+    return batch.formatted("x".repeat(size - batch.formatted("").length()));
   }
 
   @Test
@@ -215,7 +216,7 @@ class ProblemsTest extends RestTest {
     String answer =
         raw(
             """
-            POST /api/v1/jobs HTTP/1.1
+            POST /api/v1/batches HTTP/1.1
             Host: localhost
             Content-Type: application/json
             Content-Length: 999999999

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.PeerHttp;
+import io.grapevine.coordination.Spool;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeFiles;
+import io.grapevine.testing.Settings;
 import io.grapevine.work.run.Lending;
 import java.io.IOException;
 import java.net.Socket;
@@ -149,6 +151,11 @@ public abstract class RestTest {
     @Bean
     FakeCoordinationService coordinationService() {
       return new FakeCoordinationService();
+    }
+
+    @Bean
+    Spool spool() {
+      return Settings.spool();
     }
 
     /** No other peer can be reached. */

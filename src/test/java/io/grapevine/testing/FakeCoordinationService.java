@@ -21,7 +21,6 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.Content;
-import io.grapevine.job.ContentRange;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -293,13 +292,8 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
   }
 
   @Override
-  public Optional<ContentRange> result(JobId id, int from, int most) {
-    return result(id).map(whole -> ContentRange.of(whole, from, most));
-  }
-
-  @Override
-  public Optional<ContentRange> payload(JobId id, int from, int most) {
-    return find(id).map(job -> ContentRange.of(job.spec().payload(), from, most));
+  public Optional<Content> payload(JobId id) {
+    return find(id).map(job -> job.spec().payload());
   }
 
   @Override

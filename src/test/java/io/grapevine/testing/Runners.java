@@ -14,7 +14,7 @@ public final class Runners {
 
   /** With the usual limits. */
   public static HandlerRunner of(HandlerCatalog catalog, Map<WorkType, Integer> concurrency) {
-    return of(catalog, concurrency, RunnerConfig.of(8 << 20));
+    return of(catalog, concurrency, RunnerConfig.of(Settings.spool()));
   }
 
   public static HandlerRunner of(

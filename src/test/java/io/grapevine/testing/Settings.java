@@ -1,6 +1,7 @@
 package io.grapevine.testing;
 
 import io.grapevine.coordination.CoordinationConfig;
+import io.grapevine.coordination.Spool;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -8,6 +9,7 @@ import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.JobQueueLimits;
 import io.grapevine.scheduler.ReconnectPolicy;
 import io.grapevine.scheduler.SchedulerConfig;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -34,12 +36,16 @@ public final class Settings {
         10_000);
   }
 
+  /** Its files have no names, so tests can share it. */
+  public static Spool spool() {
+    return new Spool(Path.of(System.getProperty("java.io.tmpdir")));
+  }
+
   public static CoordinationConfig coordination() {
     return new CoordinationConfig(
         Duration.ofMinutes(1),
         Duration.ofHours(1),
         10,
-        8 << 20,
         SelectionPolicy.SOONEST,
         Duration.ofSeconds(3),
         Duration.ofSeconds(5),

@@ -5,7 +5,6 @@ import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
-import io.grapevine.job.ContentRange;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -47,6 +46,11 @@ public final class LiveJobJournal implements JobJournal {
 
   private Optional<JobInMemory> live(JobId id) {
     return Optional.ofNullable(live.get(id));
+  }
+
+  @Override
+  public Content keep(Content payload) {
+    return lasting.keep(payload);
   }
 
   @Override
@@ -106,22 +110,8 @@ public final class LiveJobJournal implements JobJournal {
   }
 
   @Override
-  public Optional<ContentRange> payload(JobId id, int from, int most) {
-    return live.containsKey(id)
-        ? JobJournal.super.payload(id, from, most)
-        : lasting.payload(id, from, most);
-  }
-
-  @Override
   public Optional<Content> result(JobId id) {
     return live(id).map(JobInMemory::result).orElseGet(() -> lasting.result(id));
-  }
-
-  @Override
-  public Optional<ContentRange> result(JobId id, int from, int most) {
-    return live.containsKey(id)
-        ? JobJournal.super.result(id, from, most)
-        : lasting.result(id, from, most);
   }
 
   @Override

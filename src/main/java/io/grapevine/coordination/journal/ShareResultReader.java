@@ -11,6 +11,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.limits.HeapBudget;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.batch.FoundItems;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 public final class ShareResultReader {
   /** Shares that are read at a time. */
   private static final int PAGE = 50;
+
+  /** The bytes of a result, its lines, and a line as characters and as text. */
+  private static final int COPIES = 6;
 
   private final JobJournal journal;
 
@@ -113,7 +117,8 @@ public final class ShareResultReader {
 
   /** A worker's result that is malformed counts as if it had no line. */
   private static List<ItemResult> results(Content content) {
-    try {
+    try (var _ =
+        HeapBudget.PROCESS.reserveAtMost(content.bytes().isLarge() ? COPIES * content.size() : 0)) {
       return ShareFormat.lines(content).stream().map(ItemResult::parse).toList();
     } catch (IllegalArgumentException malformed) {
       return List.of();

@@ -76,7 +76,7 @@ final class LiveOutput implements LiveJob {
   }
 
   private static int size(Step.Output piece) {
-    return PIECE_OVERHEAD + piece.bytes().size();
+    return PIECE_OVERHEAD + piece.bytes().heapSize();
   }
 
   /**

@@ -24,7 +24,6 @@ import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
-import io.grapevine.job.ContentRange;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -42,6 +41,7 @@ import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.RecentWork;
 import io.grapevine.ledger.WorkTotals;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.JobQueueLimits;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.SchedulerLoad;
@@ -209,6 +209,14 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   private Submission submitNew(JobRequest request, JobId id, JobJournal.@Nullable Key key) {
     JobSpec spec = admission.spec(request, id);
+    if (spec.payload().bytes().source() != null && !spec.isLive()) {
+      // Before the time of the job begins, and before a worker waits for the payload.
+      try {
+        spec = spec.withPayload(components.journal().keep(spec.payload()));
+      } catch (JournalException _) {
+        return new Submission.StorageUnavailable(JobQueueLimits.RETRY_AFTER_MIN);
+      }
+    }
     var entry = new JobEvent.Submitted(id, clock.instant(), spec, components.network().self());
     live.submitted(entry);
     listeners.notifyEach(each -> each.jobSubmitted(entry));
@@ -255,18 +263,13 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   @Override
-  public Optional<ContentRange> payload(JobId id, int from, int most) {
-    return components.journal().payload(id, from, most);
+  public Optional<Content> payload(JobId id) {
+    return components.journal().payload(id);
   }
 
   @Override
   public Optional<Content> result(JobId id) {
     return components.journal().result(id);
-  }
-
-  @Override
-  public Optional<ContentRange> result(JobId id, int from, int most) {
-    return components.journal().result(id, from, most);
   }
 
   @Override

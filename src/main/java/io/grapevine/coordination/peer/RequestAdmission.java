@@ -69,9 +69,8 @@ final class RequestAdmission {
       return outOfRange("maxAttempts", "must be between 1 and " + config.maxAttempts());
     }
     boolean isBatch = request.isBatch();
-    int sizeMax = isBatch ? BATCH_SIZE_MAX : config.payloadSizeMax();
-    if (request.payload().size() > sizeMax) {
-      return outOfRange(isBatch ? "items" : "payload", "must have at most " + sizeMax + " bytes");
+    if (isBatch && request.payload().size() > BATCH_SIZE_MAX) {
+      return outOfRange("items", "must have at most " + BATCH_SIZE_MAX + " bytes");
     }
     if (isTooLong(options.attemptTimeout())) {
       return outOfRange("attemptTimeout", "must be at most " + config.maxTimeout());

@@ -17,6 +17,7 @@ import io.grapevine.rest.model.ResultView;
 import io.grapevine.rest.model.Views;
 import io.grapevine.rest.model.WaitText;
 import jakarta.servlet.http.HttpServletRequest;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
@@ -29,7 +30,6 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestAttribute;
-import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
@@ -61,13 +61,14 @@ final class JobController {
 
   @PostMapping(consumes = MediaType.APPLICATION_JSON_VALUE)
   ResponseEntity<JobView> submit(
-      @RequestBody byte[] body,
       HttpServletRequest request,
       // Not required by its type either, but Spring would read the annotations at each request.
       @RequestHeader(name = "Idempotency-Key", required = false) @Nullable String idempotencyKey,
-      @RequestHeader(name = "Prefer", required = false) @Nullable String prefer) {
-    JobRequest job =
-        reader.job(body, submissions.client(request), Parameters.idempotencyKey(idempotencyKey));
+      @RequestHeader(name = "Prefer", required = false) @Nullable String prefer)
+      throws IOException {
+    String client = submissions.client(request);
+    String key = Parameters.idempotencyKey(idempotencyKey);
+    JobRequest job = reader.job(reader.body(request), client, key);
     return submissions.submit(
         job,
         request,
@@ -134,7 +135,7 @@ final class JobController {
   private JobView view(Job job) {
     ResultView result =
         job.status() == JobStatus.SUCCEEDED
-            ? service.result(job.id(), 0, ResultView.JSON_SIZE_MAX).map(ResultView::of).orElse(null)
+            ? service.result(job.id()).map(ResultView::of).orElse(null)
             : null;
     boolean isWaiting = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;
     Optional<WaitReason> reason = isWaiting ? service.waitReason(job.id()) : Optional.empty();

@@ -1,7 +1,7 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.job.ContentRange;
+import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.Parameters;
@@ -49,26 +49,22 @@ final class JobResultController {
       @PathVariable String id, HttpServletRequest request, HttpServletResponse response) {
     JobId jobId = Parameters.jobId(id);
     Job job = service.find(jobId).orElseThrow(() -> Parameters.jobNotFound(id));
-    ContentRange content = service.result(jobId, 0, 0).orElseThrow(() -> noResult(job));
-    return send(jobId, content, service::result, request, response);
+    Content content = service.result(jobId).orElseThrow(() -> noResult(job));
+    return send(jobId, content, request, response);
   }
 
   @GetMapping(JobController.PATH + "/{id}/payload")
   ResponseEntity<Resource> payload(
       @PathVariable String id, HttpServletRequest request, HttpServletResponse response) {
     JobId jobId = Parameters.jobId(id);
-    ContentRange content =
-        service.payload(jobId, 0, 0).orElseThrow(() -> Parameters.jobNotFound(id));
-    return send(jobId, content, service::payload, request, response);
+    Content content = service.payload(jobId).orElseThrow(() -> Parameters.jobNotFound(id));
+    return send(jobId, content, request, response);
   }
 
   private ResponseEntity<Resource> send(
-      JobId id,
-      ContentRange content,
-      ContentResource.Source source,
-      HttpServletRequest request,
-      HttpServletResponse response) {
-    Resource bytes = new ContentResource(source, id, content.size(), readers);
+      JobId id, Content content, HttpServletRequest request, HttpServletResponse response) {
+
+    Resource bytes = new ContentResource(content.bytes(), readers);
     String range = request.getHeader(HttpHeaders.RANGE);
     if (range != null && !canSend(range, bytes)) {
       return ResponseEntity.status(HttpStatus.REQUESTED_RANGE_NOT_SATISFIABLE)

@@ -1,7 +1,5 @@
 package io.grapevine.rest.jobs;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobSpec;
@@ -53,8 +51,9 @@ final class JobSearch implements Predicate<Job> {
       text.add(outcome.failure().detail());
     }
     service
-        .payload(job.id(), 0, PAYLOAD_SEARCHED)
-        .ifPresent(part -> text.add(unescaped(new String(part.bytes().array(), UTF_8))));
+        .payload(job.id())
+        .ifPresent(
+            payload -> text.add(unescaped(payload.bytes().slice(0, PAYLOAD_SEARCHED).text())));
     return text.toString();
   }
 

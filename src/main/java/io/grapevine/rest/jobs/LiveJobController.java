@@ -6,7 +6,6 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.PostMapping;
-import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
 /** Runs jobs whose clients read the output while the worker makes it. */
@@ -23,9 +22,9 @@ final class LiveJobController {
   }
 
   @PostMapping(path = JobController.PATH + "/live", consumes = MediaType.APPLICATION_JSON_VALUE)
-  void run(@RequestBody byte[] body, HttpServletRequest request, HttpServletResponse response)
-      throws IOException {
-    JobId job = submissions.accept(reader.liveJob(body, submissions.client(request))).id();
+  void run(HttpServletRequest request, HttpServletResponse response) throws IOException {
+    JobId job =
+        submissions.accept(reader.liveJob(reader.body(request), submissions.client(request))).id();
     response.setHeader("Location", request.getContextPath() + JobController.PATH + "/" + job);
     responses.send(job, _ -> {}, request, response);
   }

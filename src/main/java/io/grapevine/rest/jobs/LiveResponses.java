@@ -73,7 +73,7 @@ public final class LiveResponses {
           case Step.Over(Job ended, Content result) when ended.status() == JobStatus.SUCCEEDED -> {
             if (latest == null && result != null) {
               begin(ended.worker(), result.mediaType(), response);
-              response.setContentLength(result.size());
+              response.setContentLengthLong(result.size());
               write(result.bytes(), response);
             }
             return;
@@ -113,12 +113,12 @@ public final class LiveResponses {
 
   private static void write(Bytes piece, HttpServletResponse response) throws IOException {
     OutputStream out = response.getOutputStream();
-    out.write(piece.array());
+    piece.stream().transferTo(out);
     out.flush();
   }
 
   private static boolean endsLine(Bytes piece) {
-    return piece.size() > 0 && piece.array()[piece.size() - 1] == '\n';
+    return piece.size() > 0 && piece.array()[piece.heapSize() - 1] == '\n';
   }
 
   private static ProblemException problem(Job job) {

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * can delay others or make them fail, but cannot use more memory. Safe for use by many threads.
  */
 final class ResultMemoryLimiter {
-  private static final int READS_AT_ONCE = 4;
+  private static final int READS_AT_ONCE = 2;
   private static final int UNIT = 1_024;
 
   private final Semaphore reads = new Semaphore(READS_AT_ONCE, true);

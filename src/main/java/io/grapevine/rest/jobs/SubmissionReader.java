@@ -5,19 +5,24 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.Spool;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.WorkType;
+import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.Contract;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.OptionsView;
 import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ValidationError;
 import io.grapevine.work.runner.JsonSchema;
 import jakarta.servlet.http.HttpServletRequest;
+import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -29,6 +34,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
+import org.springframework.http.converter.HttpMessageNotReadableException;
+import org.springframework.http.server.ServletServerHttpRequest;
 import org.springframework.stereotype.Component;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonPointer;
@@ -45,6 +52,9 @@ final class SubmissionReader {
   /** Longest text of one option; 32 labels or 64 workers of full length are shorter. */
   private static final int OPTION_LENGTH_MAX = 1 << 17;
 
+  /** The characters of a batch, its text, its lines, and their bytes. */
+  private static final int COPIES = 7;
+
   private static final Set<String> OPTIONS =
       Arrays.stream(OptionsView.class.getRecordComponents())
           .map(RecordComponent::getName)
@@ -53,11 +63,47 @@ final class SubmissionReader {
   private final JsonSchema schema = Contract.schema("JobSubmission");
   private final CrawlReader crawls = new CrawlReader();
   private final CoordinationService service;
+  private final Spool spool;
 
   /** Reads an example, so that the first client does not wait until the classes are loaded. */
-  SubmissionReader(CoordinationService service) {
+  SubmissionReader(CoordinationService service, Spool spool) {
     this.service = service;
+    this.spool = spool;
     job("{\"type\":\"echo\",\"payload\":{},\"timeout\":\"PT10S\"}".getBytes(UTF_8), "", null);
+  }
+
+  /**
+   * Receives the body of a job, which may have any size.
+   *
+   * @throws ProblemException if it does not fit on the disk
+   */
+  Bytes body(HttpServletRequest request) {
+    try {
+      long declared = request.getContentLengthLong();
+      spool.requireRoom(declared);
+      return spool.read(request.getInputStream(), declared < 0 ? Long.MAX_VALUE : declared);
+    } catch (Spool.FullException full) {
+      throw ProblemException.temporary(
+          ProblemType.STORAGE_UNAVAILABLE, full.getMessage() + " Retry later or use another peer.");
+    } catch (IOException broken) {
+      throw new HttpMessageNotReadableException(
+          "the body is broken", broken, new ServletServerHttpRequest(request));
+    }
+  }
+
+  /**
+   * Reads a job of any size.
+   *
+   * @throws ProblemException if the body is not a job
+   */
+  JobRequest job(Bytes body, String client, @Nullable String idempotencyKey) throws IOException {
+    if (body.source() == null) {
+      return job(body.array(), client, idempotencyKey);
+    }
+    LargeJob parts = LargeJob.of(body);
+    JobRequest job = job(parts.options(), client, idempotencyKey);
+    Content payload = Content.of(Content.JSON, parts.payload(), () -> {});
+    return new JobRequest(job.type(), payload, job.options(), client, idempotencyKey);
   }
 
   /**
@@ -95,7 +141,7 @@ final class SubmissionReader {
    *
    * @throws ProblemException if the body is not a job, or must not run twice
    */
-  JobRequest liveJob(byte[] body, String client) {
+  JobRequest liveJob(Bytes body, String client) throws IOException {
     JobRequest job = job(body, client, null);
     if (job.options().delivery() == Delivery.AT_MOST_ONCE) {
       throw ValidationErrors.invalidJob(
@@ -121,12 +167,15 @@ final class SubmissionReader {
   JobRequest batch(
       HttpServletRequest query, byte[] body, String client, @Nullable String idempotencyKey) {
     // Spring accepts an empty body of any type, also without one.
-    BatchItems items =
-        body.length > 0
-                && MediaType.parseMediaType(query.getContentType())
-                    .isCompatibleWith(MediaType.APPLICATION_JSON)
-            ? BatchItems.ofDocument(body)
-            : BatchItems.ofLines(body);
+    BatchItems items;
+    try (var _ = reserveFor(body)) {
+      items =
+          body.length > 0
+                  && MediaType.parseMediaType(query.getContentType())
+                      .isCompatibleWith(MediaType.APPLICATION_JSON)
+              ? BatchItems.ofDocument(body)
+              : BatchItems.ofLines(body);
+    }
     ObjectNode options = options(query, items.type());
     if (items.type() != null && !items.type().equals(options.path("type").asString())) {
       throw ProblemException.invalidRequest(
@@ -143,13 +192,21 @@ final class SubmissionReader {
    */
   JobRequest crawl(
       HttpServletRequest query, byte[] body, String client, @Nullable String idempotencyKey) {
-    Content pages = crawls.read(query, body);
+    Content pages;
+    try (var _ = reserveFor(body)) {
+      pages = crawls.read(query, body);
+    }
     return request(
         options(query, CrawlReader.TYPE),
         pages,
         client,
         idempotencyKey,
         SubmissionReader::invalidQuery);
+  }
+
+  private static HeapBudget.Reserved reserveFor(byte[] body) {
+    return HeapBudget.PROCESS.reserveAtMost(
+        body.length > Bytes.PIECE_MAX ? COPIES * (long) body.length : 0);
   }
 
   /** The options in a query. */

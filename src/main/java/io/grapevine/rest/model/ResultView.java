@@ -1,7 +1,6 @@
 package io.grapevine.rest.model;
 
 import io.grapevine.job.Content;
-import io.grapevine.job.ContentRange;
 import io.grapevine.job.Job;
 import io.grapevine.job.Receipt;
 import org.jspecify.annotations.Nullable;
@@ -19,13 +18,8 @@ public record ResultView(
   /** Largest JSON that is shown inside of a job, in bytes. */
   public static final int JSON_SIZE_MAX = 64 * 1024;
 
-  /**
-   * The whole view.
-   *
-   * @param content begins at the first byte, and has {@link #JSON_SIZE_MAX} bytes if there are so
-   *     many
-   */
-  public static ResultView of(ContentRange content) {
+  /** The whole view. */
+  public static ResultView of(Content content) {
     return new ResultView(
         content.mediaType(),
         content.size(),

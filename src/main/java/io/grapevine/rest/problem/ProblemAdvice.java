@@ -3,6 +3,7 @@ package io.grapevine.rest.problem;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.JournalException;
+import io.grapevine.limits.HeapBudget;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -42,6 +43,19 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
   void answer(ProblemException cause, HttpServletRequest request, HttpServletResponse response)
       throws IOException {
     ProblemWriter.write(request, response, cause);
+  }
+
+  @ExceptionHandler
+  void answer(
+      HeapBudget.NoMemoryException cause, HttpServletRequest request, HttpServletResponse response)
+      throws IOException {
+    String detail = String.valueOf(cause.getMessage());
+    ProblemWriter.write(
+        request,
+        response,
+        cause.isTemporary()
+            ? ProblemException.temporary(ProblemType.OVERLOADED, detail)
+            : ProblemException.of(ProblemType.CONTENT_TOO_LARGE, detail));
   }
 
   /** Reads fail with it. Submissions have a response of their own. */

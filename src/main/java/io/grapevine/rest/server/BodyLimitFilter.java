@@ -1,5 +1,6 @@
 package io.grapevine.rest.server;
 
+import io.grapevine.job.Bytes;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.springframework.http.HttpHeaders;
 import org.springframework.util.unit.DataSize;
@@ -23,9 +25,12 @@ import org.springframework.web.filter.OncePerRequestFilter;
  * Refuses bodies over a limit: by their declared length before anything is read, and chunked ones
  * when they pass the limit. The bodies of all requests together have a limit too, since many
  * clients could otherwise do what one may not. Compressed bodies can hide any size and are refused.
+ * The body of a job may have any size, since only its beginning stays on the heap.
  */
 final class BodyLimitFilter extends OncePerRequestFilter {
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
+
+  private static final Set<String> SPOOLED = Set.of("/api/v1/jobs", "/api/v1/jobs/live");
 
   private final long each;
   private final long together;
@@ -51,7 +56,8 @@ final class BodyLimitFilter extends OncePerRequestFilter {
   protected void doFilterInternal(
       HttpServletRequest request, HttpServletResponse response, FilterChain chain)
       throws ServletException, IOException {
-    if (request.getContentLengthLong() > each) {
+    boolean isSpooled = SPOOLED.contains(request.getServletPath());
+    if (!isSpooled && request.getContentLengthLong() > each) {
       ProblemWriter.write(request, response, tooLarge());
       return;
     }
@@ -65,7 +71,7 @@ final class BodyLimitFilter extends OncePerRequestFilter {
               "The body has a Content-Encoding. Send it uncompressed, without that header."));
       return;
     }
-    LimitedRequest limited = new LimitedRequest(request);
+    LimitedRequest limited = new LimitedRequest(request, isSpooled);
     try {
       chain.doFilter(limited, response);
     } finally {
@@ -93,14 +99,17 @@ final class BodyLimitFilter extends OncePerRequestFilter {
 
   /** A request whose body ends with a problem when it passes a limit. */
   private final class LimitedRequest extends HttpServletRequestWrapper {
+    private final boolean isSpooled;
     private long read;
 
-    LimitedRequest(HttpServletRequest request) {
+    LimitedRequest(HttpServletRequest request, boolean isSpooled) {
       super(request);
+      this.isSpooled = isSpooled;
     }
 
-    private void count(int more) {
-      if (read + more > each) {
+    private void count(int arrived) {
+      long more = isSpooled ? Math.min(arrived, Bytes.PIECE_MAX - read) : arrived;
+      if (!isSpooled && read + more > each) {
         throw tooLarge();
       }
       if (inMemory.addAndGet(more) > together) {

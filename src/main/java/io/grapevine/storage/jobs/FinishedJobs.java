@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FinishedJobs {
   private static final int JOBS_MAX = 1_000;
-  private static final long BYTES_MAX = 32L << 20;
+  private static final long BYTES_MAX = 16L << 20;
 
   private final SequencedMap<JobId, Finished> jobs = new LinkedHashMap<>();
   private long bytes;
@@ -49,7 +49,7 @@ final class FinishedJobs {
     private static final int OVERHEAD_BYTES = 1_024;
 
     long size() {
-      return OVERHEAD_BYTES + (result == null ? 0L : result.size());
+      return OVERHEAD_BYTES + (result == null ? 0L : result.bytes().heapSize());
     }
   }
 }

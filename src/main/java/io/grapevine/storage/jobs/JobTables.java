@@ -10,7 +10,6 @@ import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
-import io.grapevine.job.ContentRange;
 import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -18,12 +17,15 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.LargeContents;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.WhereClause;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -54,15 +56,25 @@ final class JobTables {
 
   private final PeerId self;
   private final JdbcClient reads;
+  private final LargeContents contents;
 
-  JobTables(PeerId self, JdbcClient reads) {
+  JobTables(PeerId self, Database database) {
     this.self = self;
-    this.reads = reads;
+    this.reads = database.reads();
+    this.contents = database.contents();
   }
 
-  /** Adds a new job with everything that its client sent. */
+  /**
+   * Adds a new job with everything that its client sent.
+   *
+   * @param payload as {@link LargeContents#write} has given it
+   */
   void insert(
-      WriteBatch batch, JobEvent.Submitted event, String encoded, JobJournal.@Nullable Key key)
+      WriteBatch batch,
+      JobEvent.Submitted event,
+      Content payload,
+      String encoded,
+      JobJournal.@Nullable Key key)
       throws SQLException {
     byte[] id = Columns.id(event.job());
     if (key != null) {
@@ -71,7 +83,7 @@ final class JobTables {
           KeyTakenException::new,
           row(key, id));
     }
-    Content payload = event.spec().payload();
+
     JobId parent = event.spec().batch();
     String submitter = event.spec().client();
     batch.addRequired(
@@ -85,7 +97,7 @@ final class JobTables {
         event.spec().type().name(),
         JobStatus.QUEUED.name(),
         Columns.nanos(event.at()),
-        (long) payload.size(),
+        payload.size(),
         parent == null ? null : Columns.id(parent),
         submitter);
     for (Client client : Caller.clientsOf(event.spec())) {
@@ -137,16 +149,13 @@ final class JobTables {
         encoded);
   }
 
-  static void insertContent(WriteBatch batch, JobId job, int kind, Content content)
-      throws SQLException {
+  void insertContent(WriteBatch batch, JobId job, int kind, Content content) throws SQLException {
+    List<@Nullable Object> row = new ArrayList<>(contents.attach(batch, content));
+    Collections.addAll(row, Columns.id(job), kind);
     batch.add(
-        "INSERT INTO job_contents (job, kind, media_type, digest, content) VALUES (?, ?, ?, ?, ?)"
-            + " ON CONFLICT DO NOTHING",
-        Columns.id(job),
-        kind,
-        content.mediaType(),
-        content.digest().toBytes(),
-        content.bytes().array());
+        "INSERT INTO job_contents (media_type, digest, content, large, job, kind)"
+            + " VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
+        row.toArray());
   }
 
   /** Updates the columns that queries use, if an event changed them. */
@@ -240,6 +249,10 @@ final class JobTables {
       Content payload =
           content(id, PAYLOAD)
               .orElseThrow(() -> new DamagedJobException("The payload of job " + id + " is gone"));
+      if (first.spec().batch() != null) {
+        // The scheduler reads the items, and must not wait for the store.
+        payload = payload.from(Bytes.wrap(payload.bytes().array()));
+      }
       history.set(
           0,
           new JobEvent.Submitted(
@@ -277,30 +290,9 @@ final class JobTables {
 
   Optional<Content> content(JobId id, int kind) {
     return reads
-        .sql("SELECT media_type, content, digest FROM job_contents WHERE job = ? AND kind = ?")
+        .sql("SELECT " + LargeContents.COLUMNS + " FROM job_contents c WHERE job = ? AND kind = ?")
         .params(Columns.id(id), kind)
-        .query(
-            (row, number) ->
-                new Content(
-                    row.getString(1),
-                    Bytes.wrap(row.getBytes(2)),
-                    Digest.ofDigest(row.getBytes(3))))
-        .optional();
-  }
-
-  Optional<ContentRange> part(JobId id, int kind, int from, int most) {
-    return reads
-        .sql(
-            "SELECT media_type, length(content), digest, substr(content, ?, ?) FROM job_contents"
-                + " WHERE job = ? AND kind = ?")
-        .params(from + 1, most, Columns.id(id), kind)
-        .query(
-            (row, number) ->
-                new ContentRange(
-                    row.getString(1),
-                    row.getInt(2),
-                    Digest.ofDigest(row.getBytes(3)),
-                    Bytes.wrap(row.getBytes(4))))
+        .query((row, number) -> contents.read(row))
         .optional();
   }
 

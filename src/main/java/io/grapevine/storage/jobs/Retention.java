@@ -1,5 +1,6 @@
 package io.grapevine.storage.jobs;
 
+import io.grapevine.job.Bytes;
 import io.grapevine.job.JobId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
@@ -33,6 +34,12 @@ final class Retention implements AutoCloseable {
 
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(60);
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
+
+  /** A single result may be larger than all that is kept. Its client has this long to read it. */
+  private static final Duration LARGE_KEPT_MIN = Duration.ofMinutes(10);
+
+  private static final String NOT_SPARED =
+      "(content_size <= " + Bytes.ARRAY_MAX + " OR finished_at < ?)";
 
   /** Jobs that are deleted in one transaction. */
   private static final int JOBS_PER_WRITE = 100;
@@ -83,7 +90,7 @@ final class Retention implements AutoCloseable {
     long oldest = Columns.nanos(clock.instant().minus(config.keptFor()));
     Size deleted;
     do {
-      deleted = delete(oldest, JOBS_PER_WRITE);
+      deleted = delete(oldest, Long.MAX_VALUE, JOBS_PER_WRITE);
     } while (deleted.jobs() > 0 && !thread.isShutdown());
     // The shares of a batch arrive before it, and a hand-over can end between them.
     delete(
@@ -92,31 +99,39 @@ final class Retention implements AutoCloseable {
                 + " AND NOT EXISTS (SELECT 1 FROM jobs whole WHERE whole.id = jobs.batch) LIMIT ?",
             oldest,
             JOBS_PER_WRITE));
+    long spared = Columns.nanos(clock.instant().minus(LARGE_KEPT_MIN));
     Size kept =
         reads
             .sql(
                 "SELECT count(*), coalesce(sum(content_size), 0) FROM jobs"
-                    + " WHERE outcome IS NOT NULL AND (batch IS NULL OR batch IN"
+                    + " WHERE "
+                    + NOT_SPARED
+                    + " AND outcome IS NOT NULL AND (batch IS NULL OR batch IN"
                     + " (SELECT id FROM jobs WHERE outcome IS NOT NULL))")
+            .param(spared)
             .query((row, number) -> new Size(row.getLong(1), row.getLong(2)))
             .single();
     while ((kept.jobs() > config.keptMax() || kept.bytes() > config.keptBytesMax())
         && !thread.isShutdown()) {
       long surplus = Math.clamp(kept.jobs() - config.keptMax(), 1, JOBS_PER_WRITE);
-      deleted = delete(Long.MAX_VALUE, surplus);
+      deleted = delete(Long.MAX_VALUE, spared, surplus);
       if (deleted.jobs() == 0) {
-        return;
+        break;
       }
       kept = new Size(kept.jobs() - deleted.jobs(), kept.bytes() - deleted.bytes());
     }
+    database.contents().deleteUnused(() -> !thread.isShutdown());
     shrinkFile();
   }
 
   /** Deletes the jobs and batches that finished first. */
-  private Size delete(long finishedBefore, long most) {
+  private Size delete(long finishedBefore, long spared, long most) {
     List<Finished> oldest =
         finished(
-            "finished_at < ? AND (batch IS NULL OR batch = id) ORDER BY finished_at LIMIT ?",
+            NOT_SPARED
+                + " AND finished_at < ? AND (batch IS NULL OR batch = id) ORDER BY finished_at"
+                + " LIMIT ?",
+            spared,
             finishedBefore,
             most);
     Size deleted = new Size(0, 0);

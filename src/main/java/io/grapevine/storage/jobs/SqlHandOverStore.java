@@ -326,13 +326,13 @@ final class SqlHandOverStore implements HandOverStore {
   private void insert(WriteBatch batch, WholeJob whole) throws SQLException {
     List<JobEvent> history = whole.history();
     JobEvent.Submitted first = (JobEvent.Submitted) history.getFirst();
-    tables.insert(batch, first, EventCodec.encode(first), null);
+    tables.insert(batch, first, first.spec().payload(), EventCodec.encode(first), null);
     for (int seq = 1; seq < history.size(); seq++) {
       JobTables.insertEvent(batch, first.job(), seq, EventCodec.encode(history.get(seq)));
     }
     long bytes = first.spec().payload().size();
     if (whole.result() != null) {
-      JobTables.insertContent(batch, first.job(), JobTables.RESULT, whole.result());
+      tables.insertContent(batch, first.job(), JobTables.RESULT, whole.result());
       bytes += whole.result().size();
     }
     if (whole.key() != null) {

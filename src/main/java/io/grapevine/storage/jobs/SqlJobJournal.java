@@ -8,7 +8,6 @@ import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Content;
-import io.grapevine.job.ContentRange;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -18,9 +17,11 @@ import io.grapevine.storage.jobs.JobTables.KeyUse;
 import io.grapevine.storage.jobs.UnfinishedJob.Entry;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.GroupWriter;
+import io.grapevine.storage.sql.LargeContents;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
+import java.io.UncheckedIOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -56,6 +57,7 @@ public final class SqlJobJournal implements JobJournal {
 
   private final GroupWriter writer;
   private final JobTables tables;
+  private final LargeContents contents;
   private final Lease lease;
   private final Retention retention;
   private final boolean isDurable;
@@ -77,7 +79,8 @@ public final class SqlJobJournal implements JobJournal {
 
   private SqlJobJournal(PeerId self, Database database, JournalConfig config, InstantSource clock) {
     this.writer = database.writer();
-    this.tables = new JobTables(self, database.reads());
+    this.tables = new JobTables(self, database);
+    this.contents = database.contents();
     this.lease = new Lease(self, database, config.lease(), tables, this::load, this::markAllBroken);
     this.retention = new Retention(database, config, clock, this::forget);
     this.isDurable = database.isDurable();
@@ -96,6 +99,15 @@ public final class SqlJobJournal implements JobJournal {
     journal.lease.register();
     journal.retention.start();
     return journal;
+  }
+
+  @Override
+  public Content keep(Content payload) {
+    try {
+      return contents.write(payload, () -> true).join();
+    } catch (CompletionException unwritable) {
+      throw journalException(unwritable);
+    }
   }
 
   @Override
@@ -134,19 +146,23 @@ public final class SqlJobJournal implements JobJournal {
   private CompletableFuture<Submission> insert(
       JobEvent.Submitted event, String encoded, @Nullable Key key, boolean isFollowed) {
     UnfinishedJob job = UnfinishedJob.submitted(event);
-    Write write =
-        batch -> {
-          checkWritable(event.job(), job, batch);
-          tables.insert(batch, event, encoded, key);
-        };
+
     // Entries that are appended from now on are queued behind this write.
     synchronized (job) {
       if (unfinished.putIfAbsent(event.job(), job) != null) {
         return CompletableFuture.failedFuture(
             new IllegalStateException("job " + event.job() + " is in the journal already"));
       }
-      return writer
-          .submitNew(write, encoded.length() + (long) event.spec().payload().size(), !isFollowed)
+      return job.inTurn(
+              contents.write(event.spec().payload(), () -> true),
+              payload ->
+                  writer.submitNew(
+                      batch -> {
+                        checkWritable(event.job(), job, batch);
+                        tables.insert(batch, event, payload, encoded, key);
+                      },
+                      encoded.length() + (long) payload.bytes().heapSize(),
+                      !isFollowed))
           .whenComplete(
               (_, failure) -> {
                 if (failure == null) {
@@ -183,29 +199,35 @@ public final class SqlJobJournal implements JobJournal {
       if (entry.seq() == Entry.NOT_KEPT) {
         return CompletableFuture.completedFuture(null);
       }
-      long resultSize = result == null ? 0 : result.size();
-      Write write =
-          batch -> {
-            checkWritable(event.job(), job, batch);
-            JobTables.insertEvent(batch, event.job(), entry.seq(), EventCodec.encode(event));
-            if (result != null) {
-              JobTables.insertContent(batch, event.job(), JobTables.RESULT, result);
-            }
-            tables.update(batch, entry.before(), entry.after(), job.payload().size() + resultSize);
-          };
-      boolean isAwaited = event instanceof JobEvent.Awarded || event instanceof JobEvent.Concluded;
-      CompletableFuture<Void> written =
-          isAwaited
-              ? writer.submit(write, ENTRY_BYTES + resultSize)
-              : writer.submitLazily(write, ENTRY_BYTES + resultSize);
-      return written
+      CompletableFuture<Optional<Content>> parts =
+          result == null
+              ? CompletableFuture.completedFuture(Optional.empty())
+              : contents.write(result, () -> true).thenApply(Optional::of);
+      return job.inTurn(parts, stored -> submit(job, entry, stored.orElse(null)))
           .exceptionallyCompose(
               failure -> {
                 job.markBroken();
                 return CompletableFuture.failedFuture(journalException(failure));
               })
-          .thenRun(() -> written(job, entry, result));
+          .thenRun(() -> written(job, entry, parts.join().orElse(null)));
     }
+  }
+
+  private CompletableFuture<Void> submit(UnfinishedJob job, Entry entry, @Nullable Content result) {
+    JobEvent event = entry.event();
+    long resultSize = result == null ? 0 : result.size();
+    Write write =
+        batch -> {
+          checkWritable(event.job(), job, batch);
+          JobTables.insertEvent(batch, event.job(), entry.seq(), EventCodec.encode(event));
+          if (result != null) {
+            tables.insertContent(batch, event.job(), JobTables.RESULT, result);
+          }
+          tables.update(batch, entry.before(), entry.after(), job.payload().size() + resultSize);
+        };
+    long bytes = ENTRY_BYTES + (result == null ? 0L : result.bytes().heapSize());
+    boolean isAwaited = event instanceof JobEvent.Awarded || event instanceof JobEvent.Concluded;
+    return isAwaited ? writer.submit(write, bytes) : writer.submitLazily(write, bytes);
   }
 
   private void checkWritable(JobId id, UnfinishedJob job, WriteBatch batch) throws SQLException {
@@ -301,13 +323,6 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   @Override
-  public Optional<ContentRange> payload(JobId id, int from, int most) {
-    return stored(id)
-        .map(job -> ContentRange.of(job.payload(), from, most))
-        .or(() -> read(() -> tables.part(id, JobTables.PAYLOAD, from, most)));
-  }
-
-  @Override
   public Optional<Content> result(JobId id) {
     if (stored(id).isPresent()) {
       return Optional.empty();
@@ -316,18 +331,6 @@ public final class SqlJobJournal implements JobJournal {
         .find(id)
         .map(FinishedJobs.Finished::result)
         .or(() -> read(() -> tables.content(id, JobTables.RESULT)));
-  }
-
-  @Override
-  public Optional<ContentRange> result(JobId id, int from, int most) {
-    if (stored(id).isPresent()) {
-      return Optional.empty();
-    }
-    return finished
-        .find(id)
-        .map(FinishedJobs.Finished::result)
-        .map(whole -> ContentRange.of(whole, from, most))
-        .or(() -> read(() -> tables.part(id, JobTables.RESULT, from, most)));
   }
 
   @Override
@@ -459,6 +462,8 @@ public final class SqlJobJournal implements JobJournal {
   static <T> T read(Supplier<T> query) {
     try {
       return query.get();
+    } catch (UncheckedIOException unreadable) {
+      throw new JournalException(String.valueOf(unreadable.getMessage()), unreadable);
     } catch (DataAccessException unreachable) {
       throw new JournalException(
           "the store cannot be read: " + unreachable.getMostSpecificCause().getMessage(),

@@ -9,11 +9,15 @@ import io.grapevine.job.Digest;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.ReservationId;
+import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.LargeContents;
+import io.grapevine.storage.sql.Write;
+import io.grapevine.storage.sql.WriteBatch;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredAttempt;
 import io.grapevine.worker.StoredResult;
@@ -24,8 +28,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +45,9 @@ public final class SqlResultStore implements ResultStore {
   private final Database database;
   private final String worker;
 
+  /** Stores that are under way. */
+  private final Map<Assignment, CompletableFuture<Void>> storing = new ConcurrentHashMap<>();
+
   /** Results in an open database, which other workers may share. */
   public SqlResultStore(Database database, PeerId worker) {
     this.database = database;
@@ -48,7 +58,8 @@ public final class SqlResultStore implements ResultStore {
   public CompletableFuture<List<StoredResult>> recall() {
     String sql =
         "SELECT requester, job, attempt, reservation, finished_at, run_time, payload_size, digest,"
-            + " length(content) AS size FROM worker_results WHERE worker = ?";
+            + " coalesce((SELECT size FROM large_contents WHERE id = large), length(content)) AS"
+            + " size FROM worker_results WHERE worker = ?";
     return read(() -> database.reads().sql(sql).param(worker).query((row, _) -> about(row)).list());
   }
 
@@ -64,21 +75,39 @@ public final class SqlResultStore implements ResultStore {
 
   @Override
   public CompletableFuture<Void> store(StoredResult about, Content result) {
-    String sql =
-        "INSERT INTO worker_results (worker, requester, job, attempt, reservation, finished_at,"
-            + " run_time, payload_size, digest, media_type, content)"
-            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING";
-    List<Object> row = new ArrayList<>(key(about.assignment()));
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    storing.put(about.assignment(), done);
+    BooleanSupplier isWanted = () -> done.equals(storing.get(about.assignment()));
+    var _ =
+        database
+            .contents()
+            .write(result, isWanted)
+            .thenCompose(
+                written -> database.writer().submit(batch -> insert(batch, about, written)))
+            .whenComplete(
+                (_, failure) -> {
+                  if (storing.remove(about.assignment(), done) && failure != null) {
+                    done.completeExceptionally(failure);
+                  } else {
+                    done.complete(null);
+                  }
+                });
+    return done;
+  }
+
+  private void insert(WriteBatch batch, StoredResult about, Content result) throws SQLException {
+    List<@Nullable Object> row = new ArrayList<>(key(about.assignment()));
     Collections.addAll(
         row,
         Columns.nanos(about.since()),
         about.usage().runTime().toNanos(),
-        about.usage().payloadSize(),
-        about.digest().toBytes(),
-        result.mediaType(),
-        result.bytes().array());
-    // The worker limits the bytes of its results, so they do not count for the writer's queue.
-    return database.writer().submit(batch -> batch.add(sql, row.toArray()));
+        about.usage().payloadSize());
+    row.addAll(database.contents().attach(batch, result));
+    batch.add(
+        "INSERT INTO worker_results (worker, requester, job, attempt, reservation, finished_at,"
+            + " run_time, payload_size, media_type, digest, content, large)"
+            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
+        row.toArray());
   }
 
   @Override
@@ -87,17 +116,31 @@ public final class SqlResultStore implements ResultStore {
         () ->
             database
                 .reads()
-                .sql("SELECT media_type, content FROM worker_results" + BY_KEY)
+                .sql("SELECT " + LargeContents.COLUMNS + " FROM worker_results c" + BY_KEY)
                 .params(key(assignment))
-                .query((row, _) -> Content.of(row.getString(1), row.getBytes(2)))
+                .query((row, _) -> checked(database.contents().read(row)))
                 .single());
+  }
+
+  /**
+   * A small result gets the digest of its bytes. For a large one the requester would wait too long.
+   */
+  private static Content checked(Content result) {
+    return result.bytes().isLarge()
+        ? result
+        : Content.of(result.mediaType(), result.bytes().array());
   }
 
   /** Failures are only logged, by the writer: the result is found after a restart, and expires. */
   @Override
   public void forget(Assignment assignment) {
     Object[] key = key(assignment).toArray();
-    var _ = database.writer().submit(rows -> rows.add("DELETE FROM worker_results" + BY_KEY, key));
+    Write delete = rows -> rows.add("DELETE FROM worker_results" + BY_KEY, key);
+    CompletableFuture<Void> stored = storing.remove(assignment);
+    var _ =
+        stored == null
+            ? database.writer().submit(delete)
+            : stored.thenCompose(_ -> database.writer().submit(delete));
   }
 
   @Override
@@ -126,6 +169,9 @@ public final class SqlResultStore implements ResultStore {
 
   @Override
   public void storeAttempt(StoredAttempt attempt) {
+    if (attempt.payload().size() > ShareFormat.SIZE_MAX) {
+      return; // The row has the whole payload.
+    }
     String sql =
         "INSERT INTO worker_attempts (worker, requester, job, attempt, reservation, type,"
             + " requirements, ends_at, client, client_peer, media_type, content)"

@@ -8,6 +8,8 @@ import io.grapevine.job.JobEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * An unfinished job in memory: as it is in the store, and as it will be when all submitted entries
@@ -19,6 +21,9 @@ final class UnfinishedJob {
   private Job ahead;
   private int entries;
   private boolean broken;
+
+  /** Complete when the latest write is in the queue of the writer. */
+  private CompletableFuture<?> queued = CompletableFuture.completedFuture(null);
 
   private UnfinishedJob(List<JobEvent> history, Job job, int entries) {
     this.history = new ArrayList<>(history);
@@ -79,6 +84,20 @@ final class UnfinishedJob {
       durable = durable.apply(event);
     }
     return new Entry(event, before, ahead, isKept ? entries++ : Entry.NOT_KEPT);
+  }
+
+  /**
+   * Submits a write when the parts of its content are stored, and after the earlier writes of this
+   * job. Without a large content that is at once.
+   *
+   * @return what {@code submit} returns; failed if this content or an earlier one is not stored
+   */
+  synchronized <C> CompletableFuture<Void> inTurn(
+      CompletableFuture<C> content, Function<C, CompletableFuture<Void>> submit) {
+    CompletableFuture<CompletableFuture<Void>> submitted =
+        queued.thenCombine(content, (_, stored) -> submit.apply(stored));
+    queued = submitted;
+    return submitted.thenCompose(Function.identity());
   }
 
   /** The submission is durable. */

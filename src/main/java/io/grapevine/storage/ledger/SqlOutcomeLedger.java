@@ -118,7 +118,7 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
 
   @Override
   public void append(OutcomeEnvelope envelope, Instant receivedAt) {
-    if (closed || !queueBytes.tryAcquire(envelope.signed().size())) {
+    if (closed || !queueBytes.tryAcquire(envelope.signed().heapSize())) {
       dropped.add(envelope.outcomes().size());
       return;
     }
@@ -142,7 +142,7 @@ public final class SqlOutcomeLedger implements OutcomeLedger {
         List<Received> group = new ArrayList<>(List.of(queue.take()));
         queue.drainTo(group, ENVELOPES_PER_WRITE - 1);
         group.removeIf(END::equals);
-        group.forEach(each -> queueBytes.release(each.envelope().signed().size()));
+        group.forEach(each -> queueBytes.release(each.envelope().signed().heapSize()));
         write(group);
         deleteOldest();
       }

@@ -33,6 +33,7 @@ public final class Database implements AutoCloseable {
   private final GroupWriter writer;
   private final HikariDataSource pool;
   private final JdbcClient reads;
+  private final LargeContents contents = new LargeContents(this);
 
   /** The lock of a file, or the connection that keeps a database in memory. */
   private final AutoCloseable held;
@@ -188,6 +189,11 @@ public final class Database implements AutoCloseable {
   /** For queries; sees what is committed, and in memory also what is being committed. */
   public JdbcClient reads() {
     return reads;
+  }
+
+  /** Payloads and results that are too large for a row. */
+  public LargeContents contents() {
+    return contents;
   }
 
   /** Completes the writes that wait, up to a time limit, and closes the connections. */

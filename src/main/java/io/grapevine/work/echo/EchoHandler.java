@@ -1,14 +1,16 @@
 package io.grapevine.work.echo;
 
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Content;
 import io.grapevine.job.DurationText;
+import io.grapevine.job.JsonText;
 import io.grapevine.job.WorkType;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class EchoHandler implements WorkHandler {
   private static final WorkType TYPE = new WorkType("echo");
   private static final long STEP_MILLIS = 200;
+  private static final Set<String> OPTIONS = Set.of("delay", "failure", "failureRate");
 
   // The pattern allows only PT0S to PT5M, so the handler need not check the delay.
   private static final String SCHEMA =
@@ -95,25 +98,15 @@ public final class EchoHandler implements WorkHandler {
 
   @Override
   public WorkResult run(JobContext job) throws WorkException, InterruptedException {
-    if (isObject(job.payload())) {
-      Options options = job.payloadAs(Options.class);
-      pause(job, options.delay());
-      String failure = options.failure();
-      Double rate = options.failureRate();
-      if (failure != null && isUnlucky(job.attempt(), rate == null ? 1 : rate)) {
-        fail(failure);
-      }
+    // Other members are skipped, since a payload may be large.
+    Map<String, String> options = JsonText.members(job.payload().bytes(), OPTIONS);
+    pause(job, options.get("delay"));
+    String failure = options.get("failure");
+    if (failure != null
+        && isUnlucky(job.attempt(), Double.parseDouble(options.getOrDefault("failureRate", "1")))) {
+      fail(failure);
     }
     return new WorkResult(job.payload());
-  }
-
-  private static boolean isObject(Content payload) {
-    byte[] text = payload.bytes().array();
-    int start = 0;
-    while (start < text.length && text[start] <= ' ') {
-      start++;
-    }
-    return start < text.length && text[start] == '{';
   }
 
   private static void pause(JobContext job, @Nullable String delay) throws InterruptedException {
@@ -143,8 +136,4 @@ public final class EchoHandler implements WorkHandler {
     long bits = attempt.job().value().getLeastSignificantBits() + attempt.number();
     return new SplittableRandom(bits).nextDouble() < rate;
   }
-
-  /** The members that control a run. Others are skipped, since a payload may be large. */
-  private record Options(
-      @Nullable String delay, @Nullable String failure, @Nullable Double failureRate) {}
 }

@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.core5.http.HttpHeaders;
-import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
+import org.apache.hc.core5.http.io.entity.EntityTemplate;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -163,14 +163,16 @@ final class EndpointCall {
       boolean isPresentable = EndpointResponse.isPresentable(payload.mediaType());
       request.setHeader(
           HttpHeaders.CONTENT_TYPE, isPresentable ? payload.mediaType() : Content.JSON);
-      request.setEntity(new ByteArrayEntity(payload.bytes().array(), null));
+      request.setEntity(
+          new EntityTemplate(
+              payload.size(), null, null, out -> payload.bytes().stream().transferTo(out)));
     }
     return client.exchange(
         url,
         List.of(InetAddress.getAllByName(url.host())),
         request,
         limit,
-        response -> EndpointResponse.read(response, endpoint.answerSizeMax(), job));
+        response -> EndpointResponse.read(response, job));
   }
 
   /** The body may say {@code {"percent": 40, "message": "page 4 of 10"}}. */

@@ -1,9 +1,12 @@
 package io.grapevine.work.http;
 
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Locale;
@@ -19,7 +22,7 @@ import org.apache.hc.core5.http.HttpHeaders;
  * @param location where the result is or will be, as it was sent
  * @param retryAfter the pause that the endpoint asks for
  * @param content the whole body of a result, or the beginning of another one
- * @param isWritten whether the body is a stream, which went to the output of the job
+ * @param isWritten whether the body went to the output of the job
  */
 public record EndpointResponse(
     int status,
@@ -40,14 +43,37 @@ public record EndpointResponse(
 
   private static final Set<Integer> TEMPORARY = Set.of(408, 425, 429);
 
-  /** Most bytes of an error that are read to find its end. */
+  /** Most bytes that are read of a response that is not a result. */
   private static final int ERROR_SIZE_MAX = 1 << 20;
 
   private static final Pattern MEDIA_TYPE = Pattern.compile("[\\x20-\\x7e]{1,255}");
   private static final String UNKNOWN_MEDIA_TYPE = "application/octet-stream";
 
   /**
-   * Reads a response. A result that is a stream goes to the output of the job as it comes.
+   * Reads a response. A result that is a stream or is large goes to the output of the job as it
+   * comes.
+   */
+  static EndpointResponse read(ClassicHttpResponse response, JobContext job) throws IOException {
+    int status = response.getCode();
+    if (status / 100 != 2
+        || status == ACCEPTED
+        || isStream(Responses.header(response, HttpHeaders.CONTENT_TYPE))) {
+      return read(response, ERROR_SIZE_MAX, job);
+    }
+    InputStream body = Responses.content(response);
+    EndpointResponse head = of(response, body.readNBytes(Bytes.PIECE_MAX + 1), false);
+    if (!head.content().bytes().isLarge()) {
+      return head;
+    }
+    OutputStream output = job.output(head.content().mediaType());
+    output.write(head.content().bytes().array());
+    body.transferTo(output);
+    return of(response, new byte[0], true);
+  }
+
+  /**
+   * Reads a response that its caller parses. A result that is a stream goes to the output of the
+   * job as it comes.
    *
    * @throws BodyTooLargeException if another result has more bytes
    */
@@ -65,8 +91,13 @@ public record EndpointResponse(
               ? Responses.body(response, sizeMax)
               : Responses.content(response).readNBytes(ERROR_SIZE_MAX);
     }
+    return of(response, body, isStream);
+  }
+
+  private static EndpointResponse of(ClassicHttpResponse response, byte[] body, boolean isWritten) {
+    String mediaType = Responses.header(response, HttpHeaders.CONTENT_TYPE);
     return new EndpointResponse(
-        status,
+        response.getCode(),
         Optional.of(Responses.header(response, HttpHeaders.LOCATION))
             .filter(location -> !location.isEmpty()),
         Responses.retryAfter(
@@ -74,7 +105,7 @@ public record EndpointResponse(
             Responses.header(response, HttpHeaders.DATE),
             InstantSource.system()),
         Content.of(isPresentable(mediaType) ? mediaType : UNKNOWN_MEDIA_TYPE, body),
-        isStream);
+        isWritten);
   }
 
   private static boolean isStream(String mediaType) {

@@ -17,7 +17,6 @@ import java.util.regex.Pattern;
  *     JSON
  * @param example valid payload
  * @param concurrency jobs at once; 0 to let the worker find the best number
- * @param answerSizeMax largest answer, in bytes
  */
 public record HttpEndpoint(
     WorkType type,
@@ -26,8 +25,7 @@ public record HttpEndpoint(
     String description,
     String payloadSchema,
     String example,
-    int concurrency,
-    int answerSizeMax) {
+    int concurrency) {
 
   private static final Pattern HEADER_NAME = Pattern.compile("[!#$%&'*+.^_`|~0-9A-Za-z-]+");
   private static final Pattern HEADER_VALUE = Pattern.compile("[\\x20-\\x7e\\t]*");
@@ -55,9 +53,8 @@ public record HttpEndpoint(
                     .formatted(name, type));
           }
         });
-    if (concurrency < 0 || answerSizeMax < 1) {
-      throw new IllegalArgumentException(
-          "the endpoint of " + type + " needs a positive answer size and no negative concurrency");
+    if (concurrency < 0) {
+      throw new IllegalArgumentException("the endpoint of " + type + " has a negative concurrency");
     }
   }
 

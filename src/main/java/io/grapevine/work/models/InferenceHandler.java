@@ -153,7 +153,7 @@ public final class InferenceHandler implements WorkHandler {
     // Images can make a payload large, so it is read up to the model only.
     try (JsonParser parser =
         new FilteringParserDelegate(
-            JsonMapper.shared().createParser(payload.bytes().array()),
+            JsonMapper.shared().createParser(payload.bytes().stream()),
             new JsonPointerBasedFilter("/body/model"),
             TokenFilter.Inclusion.ONLY_INCLUDE_ALL,
             false)) {

@@ -77,7 +77,8 @@ public final class HandlerCatalog implements WorkCatalog {
     if (entry == null) {
       return List.of();
     }
-    return payload.size() < LARGE_PAYLOAD
+    // One that is not on the heap reserves its memory.
+    return payload.bytes().heapSize() < LARGE_PAYLOAD
         ? entry.schema.check(payload)
         : CompletableFuture.supplyAsync(() -> entry.schema.check(payload), CHECKS).join();
   }

@@ -39,8 +39,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs each attempt on a platform thread of its own, since handlers may compute. The worker's slots
- * limit the number of runs. This class limits the time of a run and the size of its result, and
- * reports how it ended exactly once.
+ * limit the number of runs. This class limits the time of a run, and reports how it ended exactly
+ * once.
  *
  * <p>Java cannot end a handler that ignores its interrupt: the run is reported as failed and its
  * thread is abandoned. While too many abandoned threads are alive, new runs fail immediately, so
@@ -228,39 +228,31 @@ public final class HandlerRunner implements JobRunner, Consoles {
 
   private RunResult work(HandlerRun run, WorkType type, WorkHandler handler) {
     if (!ShareFormat.isShare(run.payload())) {
-      RunContext job = new RunContext(run, null, config.resultSizeMax());
+      RunContext job = new RunContext(run, null, config.spool());
       return guarded(run, type, () -> result(job, type, handler));
     }
     ShareRunner share =
         new ShareRunner(
             run,
-            config.resultSizeMax(),
+            config,
             item -> guarded(run, type, () -> result(item, type, handler)),
-            lines -> stop(run, guarded(run, type, () -> lines)));
+            lines -> stop(run, guarded(run, type, lines)));
     return guarded(run, type, share::work);
   }
 
   private Content result(RunContext job, WorkType type, WorkHandler handler)
       throws WorkException, InterruptedException {
-    List<PayloadError> errors = catalog.check(type, job.payload());
-    if (!errors.isEmpty()) {
-      throw WorkException.badInput(
-          "the payload does not satisfy the schema of %s: %s"
-              .formatted(type, JsonSchema.describe(errors)));
-    }
-    try {
-      Content returned = handler.run(job).content();
-      Content result = job.written().orElse(returned);
-      if (result.size() <= config.resultSizeMax()) {
-        return result;
+    try (job) {
+      List<PayloadError> errors = job.withMemory(() -> catalog.check(type, job.payload()));
+      if (!errors.isEmpty()) {
+        throw WorkException.badInput(
+            "the payload does not satisfy the schema of %s: %s"
+                .formatted(type, JsonSchema.describe(errors)));
       }
-    } catch (WorkException | RuntimeException failure) {
-      if (!job.isTooLarge()) {
-        throw failure;
-      }
+      return job.result(handler.run(job).content());
+    } catch (IOException full) {
+      throw WorkException.retryable("the worker cannot keep the result: " + full.getMessage());
     }
-    throw WorkException.permanent(
-        "the result has more than %d bytes, the limit".formatted(config.resultSizeMax()));
   }
 
   /** Turns every way in which the work can end into a result. */

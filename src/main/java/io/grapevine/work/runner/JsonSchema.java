@@ -12,8 +12,10 @@ import com.networknt.schema.ValidationLimitExceededException;
 import com.networknt.schema.path.PathType;
 import com.networknt.schema.resource.SchemaLoader;
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.WellFormedText;
+import io.grapevine.limits.HeapBudget;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -97,17 +99,29 @@ public final class JsonSchema {
     }
   }
 
-  /** What is wrong with a payload; a text that is not JSON has one error. */
+  /**
+   * What is wrong with a payload; a text that is not JSON has one error.
+   *
+   * @throws HeapBudget.NoMemoryException if a large one cannot be checked
+   */
   List<PayloadError> check(Content payload) {
     if (!payload.isJson()) {
       return whole("must be JSON, not " + payload.mediaType());
     }
-    JsonNode tree;
+    Bytes text = payload.bytes();
     try {
-      tree = JsonMapper.shared().readTree(payload.bytes().array());
+      if (text.source() == null) {
+        return checkValue(JsonMapper.shared().readTree(text.array()));
+      }
+      try (var _ = HeapBudget.PROCESS.reserve(LargeJson.weigh(text, schema.getSchemaNode()))) {
+        return checkValue(LargeJson.read(text, schema.getSchemaNode()));
+      }
     } catch (JacksonException notJson) {
       return whole("is not JSON: " + notJson.getOriginalMessage());
     }
+  }
+
+  private List<PayloadError> checkValue(JsonNode tree) {
     return tree.isMissingNode() ? whole("is empty") : check(tree);
   }
 

@@ -1,42 +1,50 @@
 package io.grapevine.work.runner;
 
+import io.grapevine.coordination.Spool;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BatchItem;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.Console;
+import io.grapevine.limits.HeapBudget;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
 
 /** What a handler sees of its run: a whole job, or one item of a share. */
-final class RunContext implements JobContext {
+final class RunContext implements JobContext, AutoCloseable {
   /** Spreads numbers over 64 bits: 2^64 divided by the golden ratio. */
   private static final long SPREAD = 0x9E3779B97F4A7C15L;
 
   private final HandlerRun run;
   private final @Nullable BatchItem item;
-  private final int resultSizeMax;
+  private final Spool spool;
+  private final Queue<HeapBudget.Reserved> memory = new ConcurrentLinkedQueue<>();
   private @Nullable Output output;
   private volatile @Nullable Duration pause;
 
   /**
    * @param item absent for a whole job
    */
-  RunContext(HandlerRun run, @Nullable BatchItem item, int resultSizeMax) {
+  RunContext(HandlerRun run, @Nullable BatchItem item, Spool spool) {
     this.run = run;
     this.item = item;
-    this.resultSizeMax = resultSizeMax;
+    this.spool = spool;
   }
 
   /** An item has a job id of its own, which follows from the share and the item's number. */
@@ -134,29 +142,87 @@ final class RunContext implements JobContext {
 
   @Override
   public OutputStream output(String mediaType) {
-    if (run.sent() > 0 || isTooLarge()) {
+    if (run.sent() > 0) {
       throw new IllegalStateException("this output cannot begin again");
+    }
+    if (output != null) {
+      output.kept.discard();
     }
     output = new Output(mediaType);
     return output;
   }
 
-  /** The output that has not left yet, if the handler has begun one. */
-  Optional<Content> written() {
-    return Optional.ofNullable(output).map(it -> Content.of(it.mediaType, it.kept.toByteArray()));
+  /** The tree of a large payload counts as memory until the run ends. */
+  @Override
+  public JsonNode payloadTree() throws WorkException {
+    reserveForTree();
+    return JobContext.super.payloadTree();
   }
 
-  /** Whether more was written than a result may have. */
-  boolean isTooLarge() {
-    return output != null && output.size > resultSizeMax;
+  @Override
+  public <T> T payloadAs(Class<T> form) throws WorkException {
+    reserveForTree();
+    return JobContext.super.payloadAs(form);
+  }
+
+  private void reserveForTree() throws WorkException {
+    Bytes text = payload().bytes();
+    if (text.isLarge() && memory.isEmpty()) {
+      try {
+        long weight = LargeJson.weigh(text);
+        memory.add(withMemory(() -> HeapBudget.PROCESS.reserve(weight)));
+      } catch (JacksonException notJson) {
+        throw WorkException.badInput("the payload is not JSON: " + notJson.getOriginalMessage());
+      }
+    }
+  }
+
+  /**
+   * Repeats a step while others have the memory for it.
+   *
+   * @throws WorkException if the heap is too small, which is no fault of the job
+   */
+  <T> T withMemory(Supplier<T> step) throws WorkException {
+    while (true) {
+      try {
+        return step.get();
+      } catch (HeapBudget.NoMemoryException none) {
+        if (!none.isTemporary() || isCancelled()) {
+          throw WorkException.retryable(String.valueOf(none.getMessage()));
+        }
+      }
+    }
+  }
+
+  /**
+   * The result of the run, off the heap if it is large: the output that has not left yet, unless
+   * the handler has returned something in its place.
+   */
+  Content result(Content returned) throws IOException {
+    if (output != null && (returned.size() == 0 || run.sent() > 0)) {
+      return Content.of(output.mediaType, output.kept.finish(), () -> {});
+    }
+    return returned.bytes().heapSize() > Bytes.PIECE_MAX
+        ? returned.from(spool.read(returned.bytes().stream(), returned.size()))
+        : returned;
+  }
+
+  /** Frees the memory of the payload, and the output if it is not finished. */
+  @Override
+  public void close() {
+    for (HeapBudget.Reserved next; (next = memory.poll()) != null; ) {
+      next.close();
+    }
+    if (output != null) {
+      output.kept.discard();
+    }
   }
 
   /** Live output leaves for the client at once; other output becomes a result. For one thread. */
   private final class Output extends OutputStream {
     private final boolean isLive = item == null && run.isLive();
-    private final ByteArrayOutputStream kept = new ByteArrayOutputStream();
+    private final Spool.Writer kept = spool.writer();
     private final String mediaType;
-    private long size;
 
     Output(String mediaType) {
       this.mediaType = mediaType;
@@ -171,13 +237,9 @@ final class RunContext implements JobContext {
     public void write(byte[] source, int offset, int length) throws IOException {
       if (isLive) {
         run.send(mediaType, source, offset, offset + length);
-        return;
+      } else {
+        kept.write(source, offset, length);
       }
-      size += length;
-      if (size > resultSizeMax) {
-        throw new IOException("the result has more than " + resultSizeMax + " bytes, the limit");
-      }
-      kept.write(source, offset, length);
     }
   }
 }

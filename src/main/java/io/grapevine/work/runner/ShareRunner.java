@@ -1,16 +1,20 @@
 package io.grapevine.work.runner;
 
+import io.grapevine.coordination.Spool;
 import io.grapevine.job.BatchItem;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.limits.HeapBudget;
 import io.grapevine.work.WorkException;
-import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -29,26 +33,33 @@ final class ShareRunner {
   /** After this time a share of several items ends, so that one that hangs holds up no other. */
   static final Duration OVERDUE = Duration.ofSeconds(2);
 
+  /** The bytes of a result, its characters, its text, and its line. */
+  private static final int COPIES = 6;
+
   private static final Failure STOPPED =
       Failure.transientFailure(
           FailureCode.DEADLINE_EXCEEDED, "the item was stopped, since others waited for it");
 
   private final HandlerRun run;
+  private final Spool spool;
   private final int roomMax;
   private final Function<RunContext, RunResult> step;
-  private final Consumer<Content> stop;
+  private final Consumer<Callable<Content>> stop;
   private final List<ItemResult> lines = new ArrayList<>();
   private long size;
 
   /**
-   * @param roomMax most bytes of results
    * @param step runs the handler for one item, as if it were a job
    * @param stop interrupts the handler, and ends the run with this result
    */
   ShareRunner(
-      HandlerRun run, int roomMax, Function<RunContext, RunResult> step, Consumer<Content> stop) {
+      HandlerRun run,
+      RunnerConfig config,
+      Function<RunContext, RunResult> step,
+      Consumer<Callable<Content>> stop) {
     this.run = run;
-    this.roomMax = roomMax;
+    this.spool = config.spool();
+    this.roomMax = config.shareSizeMax();
     this.step = step;
     this.stop = stop;
   }
@@ -59,10 +70,10 @@ final class ShareRunner {
    * @throws WorkException if the payload is no share
    * @throws InterruptedException if the run is stopped meanwhile
    */
-  Content work() throws WorkException, InterruptedException {
+  Content work() throws WorkException, InterruptedException, IOException {
     List<BatchItem> items = items();
     if (items.size() > 1) {
-      run.schedule(() -> stop.accept(result(items, true)), OVERDUE);
+      run.schedule(() -> stop.accept(() -> result(items, true)), OVERDUE);
     }
     int done = 0;
     for (BatchItem item : items) {
@@ -90,7 +101,7 @@ final class ShareRunner {
   }
 
   /** The lines so far, and one for each item that is given back. */
-  private synchronized Content result(List<BatchItem> items, boolean isOverdue) {
+  private synchronized Content result(List<BatchItem> items, boolean isOverdue) throws IOException {
     List<ItemResult> all = new ArrayList<>(lines);
     for (BatchItem item : items.subList(lines.size(), items.size())) {
       all.add(
@@ -98,12 +109,12 @@ final class ShareRunner {
               ? ItemResult.failed(item.number(), STOPPED)
               : ItemResult.deferred(item.number(), Duration.ZERO));
     }
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    Spool.Writer out = spool.writer();
     for (ItemResult line : all) {
-      out.writeBytes(line.text().array());
+      line.text().stream().transferTo(out);
       out.write('\n');
     }
-    return Content.of(ShareFormat.RESULT_MEDIA_TYPE, out.toByteArray());
+    return Content.of(ShareFormat.RESULT_MEDIA_TYPE, out.finish(), () -> {});
   }
 
   private List<BatchItem> items() throws WorkException {
@@ -114,8 +125,8 @@ final class ShareRunner {
     }
   }
 
-  private ItemResult outcomeOf(BatchItem item) {
-    RunContext context = new RunContext(run, item, roomMax);
+  private ItemResult outcomeOf(BatchItem item) throws InterruptedException, IOException {
+    RunContext context = new RunContext(run, item, spool);
     RunResult ending = step.apply(context);
     Duration pause = context.pause();
     return switch (ending) {
@@ -127,14 +138,24 @@ final class ShareRunner {
   }
 
   /** A result takes at most the room that is always left. */
-  private ItemResult result(BatchItem item, Content result) {
-    ItemResult line = ItemResult.succeeded(item.number(), result);
-    if (line.text().size() <= roomMax - roomMax / PARTS - ShareFormat.OVERHEAD_MAX) {
-      return line;
+  private ItemResult result(BatchItem item, Content result)
+      throws InterruptedException, IOException {
+    int room = roomMax - roomMax / PARTS - ShareFormat.OVERHEAD_MAX;
+    if (result.size() <= room) {
+      try (var _ =
+          HeapBudget.PROCESS.await(result.bytes().isLarge() ? COPIES * result.size() : 0)) {
+        ItemResult line = ItemResult.succeeded(item.number(), result);
+        Bytes text = line.text();
+        if (text.size() <= room) {
+          return text.isLarge()
+              ? new ItemResult(line.item(), line.kind(), spool.read(text.stream(), room))
+              : line;
+        }
+      }
     }
     WorkException tooLarge =
         WorkException.permanent(
-            "the result has %d bytes; an item of a batch may have about %d"
+            "the result has %d bytes; an item of a batch may have about %d. Submit it as a job of its own"
                 .formatted(result.size(), roomMax - roomMax / PARTS));
     return ItemResult.failed(item.number(), tooLarge.failure());
   }

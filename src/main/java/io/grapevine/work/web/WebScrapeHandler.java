@@ -2,11 +2,13 @@ package io.grapevine.work.web;
 
 import io.grapevine.job.Attributes;
 import io.grapevine.job.BatchPlan;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.SharedPace;
 import io.grapevine.job.WorkType;
+import io.grapevine.limits.HeapBudget;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
@@ -32,6 +34,9 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
 
   /** Most runs wait: for a site, or for their turn. */
   static final int CONCURRENCY = 16;
+
+  /** The tree of a page takes about this many times its bytes. */
+  private static final int TREE_FACTOR = 12;
 
   static final WorkType TYPE = new WorkType("web-scrape");
 
@@ -160,7 +165,11 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
   private WorkResult result(PageRequest request, FetchedPage page, JobContext job)
       throws WorkException, InterruptedException {
     job.progress(80, "reading " + page.body().size() + " bytes");
-    ObjectNode read = ScrapedPage.read(request.url(), page, config.limits());
+    ObjectNode read;
+    Bytes body = page.body();
+    try (var _ = HeapBudget.PROCESS.await(body.isLarge() ? TREE_FACTOR * body.size() : 0)) {
+      read = ScrapedPage.read(request.url(), page, config.limits());
+    }
     String seen = read.path("title").asString() + " " + read.path("text").asString();
     fetcher.checkRefusal(page, PlainText.shorten(seen.strip(), SEEN_LENGTH_MAX));
     return WorkResult.json(read);

@@ -21,7 +21,6 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
-import io.grapevine.job.ContentRange;
 import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -108,10 +107,8 @@ public abstract class JobJournalContract {
     assertThat(job.worker()).isEqualTo(peer(1));
     assertThat(journal.history(job(1))).hasSize(4).endsWith(later.getLast());
     assertThat(journal.result(job(1))).contains(result);
-    assertThat(journal.result(job(1), 1, 2)).contains(ContentRange.of(result, 1, 2));
+
     assertThat(journal.payload(job(1))).contains(submitted(1).spec().payload());
-    assertThat(journal.payload(job(1), 1, 2))
-        .contains(ContentRange.of(submitted(1).spec().payload(), 1, 2));
   }
 
   @Test

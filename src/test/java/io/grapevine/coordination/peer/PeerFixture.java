@@ -98,7 +98,6 @@ final class PeerFixture implements AutoCloseable {
         d.defaultTimeout(),
         d.maxTimeout(),
         d.maxAttempts(),
-        d.payloadSizeMax(),
         d.policy(),
         dialTimeout,
         d.lease(),

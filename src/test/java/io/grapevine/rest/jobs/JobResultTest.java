@@ -1,13 +1,15 @@
 package io.grapevine.rest.jobs;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.JobStories;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
@@ -82,7 +84,7 @@ class JobResultTest extends RestTest {
   @Test
   void largeResultIsReadInParts() throws Exception {
     Job job = service.given("echo", "1", Map.of());
-    String large = "0123456789".repeat(ContentResource.PART_SIZE / 4);
+    String large = "0123456789".repeat(Bytes.PIECE_MAX / 4);
     JobStories.succeed(service, job, "text/plain", large);
     String path = "/api/v1/jobs/" + job.id() + "/result";
 
@@ -111,16 +113,21 @@ class JobResultTest extends RestTest {
   @Test
   void deletedResultBreaksTheAnswerOff() throws Exception {
     Job job = service.given("echo", "1", Map.of());
-    JobStories.succeed(
-        service, job, "application/json", "x".repeat(128 * ContentResource.PART_SIZE));
+    Bytes.Source deleted =
+        position -> {
+          if (position > 0) {
+            throw new IOException("the content was deleted");
+          }
+          return "x".repeat(Bytes.PIECE_MAX).getBytes(UTF_8);
+        };
+    Content result =
+        Content.of("application/json", new byte[0]).from(Bytes.of(deleted, 2L * Bytes.PIECE_MAX));
+    JobStories.succeed(service, job, "application/json", "1");
+    service.deliver(job.id(), result);
     HttpRequest request = to("/api/v1/jobs/" + job.id() + "/result").build();
 
-    try (InputStream body = CLIENT.send(request, BodyHandlers.ofInputStream()).body()) {
-      assertThat(body.read()).isEqualTo('x');
-      service.reset();
-
-      assertThatThrownBy(body::readAllBytes).isInstanceOf(IOException.class);
-    }
+    assertThatThrownBy(() -> CLIENT.send(request, BodyHandlers.ofByteArray()))
+        .isInstanceOf(IOException.class);
   }
 
   @Test

@@ -75,7 +75,7 @@ class BrokenConnectionTest {
         expected.add(event);
       }
       assertThat(
-              new JobTables(StoredJobs.SELF, database.reads())
+              new JobTables(StoredJobs.SELF, database)
                   .history(job(number))
                   .subList(1, expected.size()))
           .isEqualTo(expected.subList(1, expected.size()));

@@ -63,7 +63,7 @@ abstract class MigrationContract {
       List<JobEvent> done =
           new ArrayList<>(List.of(submitted(8, Map.of("team", "a", "timeout", "b"))));
       done.addAll(StoredJobs.success(8, content("done")));
-      JobTables stored = new JobTables(StoredJobs.SELF, database.reads());
+      JobTables stored = new JobTables(StoredJobs.SELF, database);
       assertThat(stored.fullHistory(job(8))).isEqualTo(done);
       assertThat(stored.fullHistory(job(9))).containsExactly(submitted(9), refused(9));
       assertThat(journal.unfinished()).hasSize(2).contains(List.of(submitted(1)));
@@ -98,7 +98,7 @@ abstract class MigrationContract {
       journal.append(refused(2), null).join();
 
       AttemptId attempt = new AttemptId(job(2), 1);
-      assertThat(new JobTables(SELF, database.reads()).history(job(2)))
+      assertThat(new JobTables(SELF, database).history(job(2)))
           .hasSize(6)
           .endsWith(
               new JobEvent.OfferAnnounced(job(2), START, 1),

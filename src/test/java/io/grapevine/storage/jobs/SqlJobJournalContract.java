@@ -15,8 +15,8 @@ import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.coordination.journal.JobJournalContract;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
-import io.grapevine.job.ContentRange;
 import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -30,6 +30,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -58,6 +59,58 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   }
 
   @Test
+  void largePayloadIsReadInPartsAfterARestart() {
+    Content payload = large(1);
+    SqlJobJournal first = reopened();
+    var admitted = first.admit(withPayload(payload), null, true);
+    // The entry must wait for the parts of the payload.
+    first.append(StoredJobs.success(1, payload).getFirst(), null).join();
+    admitted.join();
+
+    List<JobEvent> history = reopened().unfinished().getFirst();
+
+    assertThat(history).hasSize(2);
+    Bytes read = Job.of(history).spec().payload().bytes();
+    assertThat(read.heapSize()).isZero();
+    assertThat(read.array()).isEqualTo(payload.bytes().array());
+    assertThat(read.slice(131_070, 131_080).array())
+        .isEqualTo(payload.bytes().slice(131_070, 131_080).array());
+  }
+
+  @Test
+  void largeResultIsDeletedWithItsJobAndNotBefore() {
+    Content result = large(2);
+    SqlJobJournal first = reopened();
+    Content unnamed = first.keep(large(3));
+    first.admit(submitted(1), null, false).join();
+    for (JobEvent event : StoredJobs.success(1, result)) {
+      first.append(event, event instanceof JobEvent.Concluded ? result : null).join();
+    }
+    Database open = database.orElseThrow();
+
+    open.contents().deleteUnused(() -> true);
+    Content stored = first.result(job(1)).orElseThrow();
+    assertThat(stored.bytes().array()).isEqualTo(result.bytes().array());
+
+    open.writer().submit(batch -> JobTables.delete(batch, job(1))).join();
+    open.contents().deleteUnused(() -> true);
+    assertThatThrownBy(() -> stored.bytes().array()).hasMessageContaining("deleted");
+    assertThat(unnamed.bytes().array()).as("waits for its job").isEqualTo(large(3).bytes().array());
+  }
+
+  private static Content large(int seed) {
+    byte[] bytes = new byte[9 * Bytes.PIECE_MAX + 7];
+    new Random(seed).nextBytes(bytes);
+    return Content.of("application/octet-stream", bytes);
+  }
+
+  private static JobEvent.Submitted withPayload(Content payload) {
+    JobEvent.Submitted plain = submitted(1);
+    return new JobEvent.Submitted(
+        plain.job(), plain.at(), plain.spec().withPayload(payload), plain.requester());
+  }
+
+  @Test
   void finishedJobIsCompleteAfterARestart() {
     JobJournal.Key key = new JobJournal.Key("k", Digest.of(new byte[] {1}));
     SqlJobJournal first = reopened();
@@ -71,8 +124,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     SqlJobJournal second = reopened();
     assertThat(second.find(job(1))).contains(before);
     assertThat(second.result(job(1))).contains(result);
-    assertThat(second.result(job(1), 1, 2)).contains(ContentRange.of(result, 1, 2));
-    assertThat(second.result(job(1), 99, 2)).contains(ContentRange.of(result, 99, 2));
+
     assertThat(second.history(job(1))).hasSize(later.size() + 1).endsWith(later.getLast());
     assertThat(second.recall(key)).contains(new Submission.Repeated(before));
     assertThat(second.unfinished()).isEmpty();

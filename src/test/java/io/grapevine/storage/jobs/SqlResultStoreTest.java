@@ -51,7 +51,8 @@ class SqlResultStoreTest {
       StoredResult empty = store(results, 3, content(""));
 
       assertThat(results.recall().join()).containsExactlyInAnyOrder(large, empty);
-      assertThat(results.load(large.assignment()).join()).isEqualTo(picture);
+      Content loaded = results.load(large.assignment()).join();
+      assertThat(Content.of(loaded.mediaType(), loaded.bytes().array())).isEqualTo(picture);
       assertThat(results.load(empty.assignment()).join()).isEqualTo(content(""));
       assertThatThrownBy(results.load(forgotten.assignment())::join)
           .isInstanceOf(CompletionException.class);

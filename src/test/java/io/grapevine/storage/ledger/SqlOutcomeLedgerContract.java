@@ -100,7 +100,7 @@ abstract class SqlOutcomeLedgerContract {
 
     assertThat(ledger.envelopes(1, 1, 999)).isEqualTo(Map.of(1L, first.signed()));
     assertThat(ledger.envelopes(2, 9, 999)).containsOnlyKeys(3L, 4L);
-    assertThat(ledger.envelopes(1, 9, 2 * first.signed().size())).containsOnlyKeys(1L, 3L);
+    assertThat(ledger.envelopes(1, 9, 2 * first.signed().heapSize())).containsOnlyKeys(1L, 3L);
   }
 
   @Test

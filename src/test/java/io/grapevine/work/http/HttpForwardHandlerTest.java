@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.sun.net.httpserver.HttpServer;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -25,6 +26,7 @@ import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,7 +42,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class HttpForwardHandlerTest {
   private static final WorkType TYPE = new WorkType("summarise");
-  private static final int ANSWER_SIZE_MAX = 1_000;
 
   private HttpServer server;
   private BoundedHttpClient client;
@@ -69,8 +70,7 @@ class HttpForwardHandlerTest {
   }
 
   static HttpEndpoint endpoint(String url, Map<String, String> headers) throws WorkException {
-    return new HttpEndpoint(
-        TYPE, HttpUrl.parse(url), headers, "Shortens.", "true", "1", 2, ANSWER_SIZE_MAX);
+    return new HttpEndpoint(TYPE, HttpUrl.parse(url), headers, "Shortens.", "true", "1", 2);
   }
 
   private void answer(int status, String type, byte[] body) {
@@ -169,15 +169,13 @@ class HttpForwardHandlerTest {
   }
 
   @Test
-  void responseSizeIsLimited() throws Exception {
-    answer(200, "text/plain", new byte[ANSWER_SIZE_MAX]);
-    assertThat(handler(url().toString()).run(TestContext.of("1")).content().size())
-        .isEqualTo(ANSWER_SIZE_MAX);
-    server.removeContext("/");
-    answer(200, "text/plain", new byte[ANSWER_SIZE_MAX + 1]);
-    Failure failure = failureOf(url().toString());
-    assertThat(failure.retryable()).isFalse();
-    assertThat(failure.detail()).contains("larger than 1000 bytes");
+  void largeResponseGoesToTheOutput() throws Exception {
+    byte[] large = new byte[3 * Bytes.PIECE_MAX];
+    Arrays.fill(large, (byte) 'x');
+    answer(200, "text/plain", large);
+    TestContext job = TestContext.of("1");
+    assertThat(handler(url().toString()).run(job)).isEqualTo(WorkResult.WRITTEN);
+    assertThat(job.written().toByteArray()).isEqualTo(large);
   }
 
   @Test

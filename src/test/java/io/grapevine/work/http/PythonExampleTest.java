@@ -69,7 +69,7 @@ class PythonExampleTest {
 
   private HttpForwardHandler handler(WorkType type, String url) throws Exception {
     return new HttpForwardHandler(
-        new HttpEndpoint(type, HttpUrl.parse(url), Map.of(), "", "true", "1", 4, 1_000), client);
+        new HttpEndpoint(type, HttpUrl.parse(url), Map.of(), "", "true", "1", 4), client);
   }
 
   @AfterAll

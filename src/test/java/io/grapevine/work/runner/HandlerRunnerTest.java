@@ -6,7 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobRunner.RunListener;
 import io.grapevine.coordination.JobTracing;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
+import io.grapevine.job.Digest;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Progress;
@@ -15,6 +17,7 @@ import io.grapevine.job.Requirements;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.Runners;
+import io.grapevine.testing.Settings;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.Runs;
 import io.grapevine.work.WorkException;
@@ -70,7 +73,7 @@ class HandlerRunnerTest {
         Runners.of(
             new HandlerCatalog(List.of(handler)),
             Map.of(TestHandler.TYPE, 2),
-            new RunnerConfig(RESULT_SIZE_MAX, GRACE, progressInterval, 2));
+            new RunnerConfig(Settings.spool(), RESULT_SIZE_MAX, GRACE, progressInterval, 2));
     made.set(runner);
     return runner;
   }
@@ -159,18 +162,19 @@ class HandlerRunnerTest {
   }
 
   @Test
-  void outputOfAnOrdinaryJobIsLimited() throws Exception {
-    Failure failure =
-        failureOf(
+  void largeOutputIsNotOnTheHeap() throws Exception {
+    int size = 3 * Bytes.PIECE_MAX + 1;
+    start(
+        runner(
             job -> {
-              OutputStream output = job.output("text/plain");
-              while (!job.isCancelled()) {
-                write(output, 100);
-              }
+              write(job.output("text/plain"), size);
               return WorkResult.WRITTEN;
-            });
-    assertThat(failure.detail()).contains("more than 1000 bytes");
-    assertThat(failure.retryable()).isFalse();
+            }),
+        FIRST,
+        LONG);
+    Content result = heard.awaitDone().result();
+    assertThat(result.bytes().heapSize()).isZero();
+    assertThat(result.digest()).isEqualTo(Digest.of(new byte[size]));
   }
 
   private static void write(OutputStream output, int size) {
@@ -213,7 +217,10 @@ class HandlerRunnerTest {
               while (!served.get() && !job.isCancelled()) {
                 Thread.onSpinWait();
               }
-              return ofSize(served.get() ? 1 : RESULT_SIZE_MAX + 1);
+              if (!served.get()) {
+                throw WorkException.permanent("no virtual thread ran meanwhile");
+              }
+              return ofSize(1);
             });
     for (int number = 1; number <= runs; number++) {
       start(runner, Runs.assignment(number), Duration.ofSeconds(10));
@@ -319,12 +326,11 @@ class HandlerRunnerTest {
   }
 
   @Test
-  void resultSizeIsLimited() throws Exception {
-    start(runner(job -> ofSize(RESULT_SIZE_MAX)), FIRST, LONG);
-    assertThat(heard.awaitDone().result().size()).isEqualTo(RESULT_SIZE_MAX);
-    Failure failure = failureOf(job -> ofSize(RESULT_SIZE_MAX + 1));
-    assertThat(failure.retryable()).isFalse();
-    assertThat(failure.detail()).contains("1000");
+  void largeResultLeavesTheHeap() throws Exception {
+    start(runner(job -> ofSize(Bytes.PIECE_MAX + 1)), FIRST, LONG);
+    Bytes result = heard.awaitDone().result().bytes();
+    assertThat(result.size()).isEqualTo(Bytes.PIECE_MAX + 1);
+    assertThat(result.heapSize()).isZero();
   }
 
   @Test
@@ -546,7 +552,7 @@ class HandlerRunnerTest {
         new HandlerRunner(
             new HandlerCatalog(List.of(TestHandler.of(_ -> WorkResult.json(1)))),
             Map.of(TestHandler.TYPE, 2),
-            RunnerConfig.of(8 << 20),
+            RunnerConfig.of(Settings.spool()),
             new Availability(later, false, Clock.systemUTC(), () -> 0),
             JobTracing.NONE);
     made.set(runner);

@@ -13,6 +13,7 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.testing.Runners;
+import io.grapevine.testing.Settings;
 import io.grapevine.work.Runs;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
@@ -66,7 +67,8 @@ class ShareRunnerTest {
         Runners.of(
             new HandlerCatalog(List.of(handler)),
             Map.of(TestHandler.TYPE, 2),
-            new RunnerConfig(RESULT_SIZE_MAX, Duration.ofSeconds(2), Duration.ofNanos(1), 2));
+            new RunnerConfig(
+                Settings.spool(), RESULT_SIZE_MAX, Duration.ofSeconds(2), Duration.ofNanos(1), 2));
     made.set(runner);
     runner.start(
         new StartRun(

@@ -1,0 +1,137 @@
+package io.grapevine.rest.jobs;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.job.Bytes;
+import io.grapevine.job.JsonText;
+import io.grapevine.limits.HeapBudget;
+import io.grapevine.rest.JsonBody;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import java.io.ByteArrayOutputStream;
+import java.io.Writer;
+import java.nio.charset.CharacterCodingException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.Set;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+
+/**
+ * The body of a job that is not on the heap, in two parts.
+ *
+ * @param options the body with a small value in place of the payload
+ * @param payload one JSON value in UTF-8, without a member that is there twice
+ */
+record LargeJob(byte[] options, Bytes payload) {
+  /** Far more than all options of full length. */
+  private static final int OPTIONS_SIZE_MAX = 1 << 20;
+
+  /** Bytes of a name in a set, besides its characters. */
+  private static final int NAME_BYTES = 100;
+
+  /** Names up to this weight need no reserved memory. */
+  private static final int NAMES_FREE = 256 << 10;
+
+  private static final Bytes BYTE_ORDER_MARK = Bytes.wrap("\uFEFF".getBytes(UTF_8));
+
+  /**
+   * Finds the payload, and checks it.
+   *
+   * @throws ProblemException if the body is not a JSON object, or its options are too large
+   */
+  static LargeJob of(Bytes sent) {
+    int mark = BYTE_ORDER_MARK.heapSize();
+    Bytes body =
+        Bytes.wrap(sent.slice(0, mark).array()).equals(BYTE_ORDER_MARK)
+            ? sent.slice(mark, sent.size())
+            : sent;
+    long start = 0;
+    long end = 0;
+    // In this character set, the places of characters are those of bytes.
+    try (JsonParser parser = JsonText.parser(body, ISO_8859_1)) {
+      if (parser.nextToken() != JsonToken.START_OBJECT) {
+        throw JsonBody.malformed("The body is not a JSON object", null);
+      }
+      while (end == 0 && parser.nextToken() != JsonToken.END_OBJECT) {
+        boolean isPayload = parser.currentName().equals("payload");
+        JsonToken value = parser.nextToken();
+        long place = parser.currentTokenLocation().getCharOffset();
+        parser.skipChildren();
+        if (isPayload) {
+          if (value == JsonToken.VALUE_STRING) {
+            parser.readString(Writer.nullWriter());
+          }
+          start = place;
+          end = parser.currentLocation().getCharOffset();
+        }
+      }
+    } catch (JacksonException notJson) {
+      throw JsonBody.malformed(notJson);
+    }
+    if (body.size() - (end - start) > OPTIONS_SIZE_MAX) {
+      throw ProblemException.of(
+          ProblemType.CONTENT_TOO_LARGE,
+          "The job has more than %d bytes outside of its payload.".formatted(OPTIONS_SIZE_MAX));
+    }
+    ByteArrayOutputStream options = new ByteArrayOutputStream();
+    options.writeBytes(body.slice(0, start).array());
+    options.writeBytes(end == 0 ? new byte[0] : new byte[] {'0'});
+    options.writeBytes(body.slice(end, body.size()).array());
+    Bytes payload = body.slice(start, end);
+    check(payload);
+    return new LargeJob(
+        options.toByteArray(), payload.isLarge() ? payload : Bytes.wrap(payload.array()));
+  }
+
+  /** The parser can find a member that is there twice, but has no limit for the names. */
+  private static void check(Bytes payload) {
+    for (long room = NAMES_FREE; ; room *= 2) {
+      try (var _ = HeapBudget.PROCESS.reserve(room - NAMES_FREE)) {
+        if (checkWithin(room, payload)) {
+          return;
+        }
+      }
+    }
+  }
+
+  /** False if the names need more memory. */
+  private static boolean checkWithin(long room, Bytes payload) {
+    Deque<Set<String>> open = new ArrayDeque<>();
+    long used = 0;
+    try (JsonParser parser = JsonText.parser(payload, UTF_8)) {
+      for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+        if (parser.streamReadContext().getNestingDepth() > JsonText.DEPTH_MAX) {
+          throw JsonBody.malformed("The payload is nested too deeply", null);
+        }
+        switch (token) {
+          case START_OBJECT -> open.push(new HashSet<>());
+          case END_OBJECT -> used -= open.pop().stream().mapToLong(LargeJob::weight).sum();
+          case PROPERTY_NAME -> {
+            if (!open.element().add(parser.currentName())) {
+              throw JsonBody.malformed(
+                  "The payload has a member twice", parser.currentTokenLocation());
+            }
+            used += weight(parser.currentName());
+          }
+          default -> {}
+        }
+        if (used > room) {
+          return false;
+        }
+      }
+      return true;
+    } catch (JacksonException notJson) {
+      throw notJson.getCause() instanceof CharacterCodingException
+          ? JsonBody.malformed("The body is not UTF-8", null)
+          : JsonBody.malformed(notJson);
+    }
+  }
+
+  private static long weight(String name) {
+    return NAME_BYTES + 2L * name.length();
+  }
+}

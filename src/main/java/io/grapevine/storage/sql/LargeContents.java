@@ -1,0 +1,265 @@
+package io.grapevine.storage.sql;
+
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
+import io.grapevine.job.Digest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.security.SecureRandom;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.dao.DataAccessException;
+
+/**
+ * Stores large payloads and results in parts, so that no statement and no transaction has a whole
+ * one. They are in the database, and so in its backups and at each requester that shares it. A
+ * content is written first, and then named by a row of another table. It is deleted when no row
+ * names it any more. Safe for use by many threads.
+ */
+public final class LargeContents {
+  /** The columns for {@link #read}, of a table that is called {@code c} in the query. */
+  public static final String COLUMNS =
+      "c.media_type, c.digest, c.content, c.large, (SELECT size FROM large_contents WHERE id ="
+          + " c.large)";
+
+  /** Stored contents depend on it. */
+  private static final int PART_SIZE = 128 << 10;
+
+  private static final int PARTS_PER_WRITE = 8;
+  private static final int PARTS_PER_DELETE = 64;
+
+  /** Other writes wait behind these, so there are few. */
+  private static final int WRITES_AT_ONCE = 4;
+
+  /** How long a content waits for its next part, or for the row that names it. */
+  private static final Duration GRACE = Duration.ofMinutes(5);
+
+  private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  private static final String UNUSED =
+      " AND NOT EXISTS (SELECT 1 FROM job_contents WHERE large = large_contents.id)"
+          + " AND NOT EXISTS (SELECT 1 FROM worker_results WHERE large = large_contents.id)";
+
+  private final Database database;
+  private final Semaphore writes = new Semaphore(WRITES_AT_ONCE, true);
+
+  /** A database in memory leaves the bytes on the disk where they are. */
+  private final Map<String, Bytes.Source> elsewhere = new ConcurrentHashMap<>();
+
+  LargeContents(Database database) {
+    this.database = database;
+  }
+
+  /**
+   * Writes the parts of a large content, on a thread of its own.
+   *
+   * @param isWanted is asked between the parts
+   * @return the content as it is read from here, for {@link #attach}; complete at once if it is
+   *     small or is here already; failed with {@link StoreException} if it cannot be written
+   */
+  public CompletableFuture<Content> write(Content content, BooleanSupplier isWanted) {
+    if (!content.bytes().isLarge() || parts(content) != null) {
+      return CompletableFuture.completedFuture(content);
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            return content.from(copy(content.bytes(), isWanted));
+          } catch (IOException failed) {
+            throw new StoreException("a content cannot be stored: " + failed.getMessage(), failed);
+          }
+        },
+        Thread::startVirtualThread);
+  }
+
+  private Bytes copy(Bytes bytes, BooleanSupplier isWanted) throws IOException {
+    byte[] id = new byte[16];
+    RANDOM.nextBytes(id);
+    Bytes.Source source = database.isDurable() ? null : bytes.source();
+    long count = source == null ? Math.ceilDiv(bytes.size(), PART_SIZE) : 0;
+    InputStream in = bytes.stream();
+    long first = 0;
+    do {
+      writes.acquireUninterruptibly();
+      try {
+        if (!isWanted.getAsBoolean()) {
+          throw new IOException("it is not needed any more");
+        }
+        List<Object[]> rows = new ArrayList<>();
+        for (long place = first; place < Math.min(count, first + PARTS_PER_WRITE); place++) {
+          rows.add(new Object[] {id, (int) place, in.readNBytes(PART_SIZE)});
+        }
+        boolean isFirst = first == 0;
+        await(batch -> insert(batch, id, bytes.size(), isFirst, rows), rows.size() * PART_SIZE);
+      } finally {
+        writes.release();
+      }
+      first += PARTS_PER_WRITE;
+    } while (first < count);
+    if (source != null) {
+      elsewhere.put(hex(id), source);
+    }
+    return Bytes.of(new Parts(this, hex(id)), bytes.size());
+  }
+
+  private void insert(WriteBatch batch, byte[] id, long size, boolean isFirst, List<Object[]> rows)
+      throws SQLException {
+    String until = database.dialect().nowMillis() + " + " + GRACE.toMillis();
+    if (isFirst) {
+      batch.add(
+          "INSERT INTO large_contents VALUES (?, ?, " + until + ") ON CONFLICT DO NOTHING",
+          id,
+          size);
+    } else {
+      keepUntil(batch, id, until);
+    }
+    for (Object[] row : rows) {
+      batch.add("INSERT INTO content_parts VALUES (?, ?, ?) ON CONFLICT DO NOTHING", row);
+    }
+  }
+
+  /** Fails if the deletion has begun. */
+  private static void keepUntil(WriteBatch batch, byte[] id, String time) throws SQLException {
+    batch.addRequired(
+        "UPDATE large_contents SET kept_until = " + time + " WHERE id = ? AND kept_until >= 0",
+        () -> new StoreException("a content was deleted before it was used"),
+        (Object) id);
+  }
+
+  /**
+   * The values of the columns {@code media_type, digest, content, large} for a row of this write.
+   *
+   * @param written by {@link #write}
+   */
+  public List<@Nullable Object> attach(WriteBatch batch, Content written) throws SQLException {
+    Parts parts = parts(written);
+    byte[] id = parts == null ? null : HexFormat.of().parseHex(parts.id());
+    if (id != null) {
+      keepUntil(batch, id, "0");
+    }
+    byte[] own = id == null ? written.bytes().array() : new byte[0];
+    return Arrays.asList(written.mediaType(), written.digest().toBytes(), own, id);
+  }
+
+  /**
+   * The content of a row that begins with {@link #COLUMNS}. Parts are read when they are needed.
+   */
+  public Content read(ResultSet row) throws SQLException {
+    byte[] id = row.getBytes(4);
+    return new Content(
+        row.getString(1),
+        id == null
+            ? Bytes.wrap(row.getBytes(3))
+            : Bytes.of(new Parts(this, hex(id)), row.getLong(5)),
+        Digest.ofDigest(row.getBytes(2)));
+  }
+
+  /**
+   * Deletes the contents that no row names, a few parts in each transaction.
+   *
+   * @throws CompletionException or {@link DataAccessException} if the database does not work
+   */
+  public void deleteUnused(BooleanSupplier mayContinue) {
+    String unused = "kept_until < " + database.dialect().nowMillis() + UNUSED;
+    record Unused(String id, long size) {}
+    List<Unused> found =
+        database
+            .reads()
+            .sql("SELECT id, size FROM large_contents WHERE " + unused)
+            .query((row, _) -> new Unused(hex(row.getBytes(1)), row.getLong(2)))
+            .list();
+    for (Unused content : found) {
+      byte[] id = HexFormat.of().parseHex(content.id());
+      // The mark decides between this deletion and a row that is written now.
+      String mark = "UPDATE large_contents SET kept_until = -1 WHERE id = ? AND " + unused;
+      String marked = "(SELECT id FROM large_contents WHERE id = ? AND kept_until < 0)";
+      for (long done = 0; done * PART_SIZE < content.size(); done += PARTS_PER_DELETE) {
+        if (!mayContinue.getAsBoolean()) {
+          return;
+        }
+        int end = (int) done + PARTS_PER_DELETE;
+        await(
+            batch -> {
+              batch.add(mark, (Object) id);
+              batch.add(
+                  "DELETE FROM content_parts WHERE content = " + marked + " AND place < ?",
+                  id,
+                  end);
+            },
+            0);
+      }
+      await(batch -> batch.add("DELETE FROM large_contents WHERE id = " + marked, (Object) id), 0);
+      elsewhere.computeIfPresent(content.id(), (_, source) -> exists(id) ? source : null);
+    }
+  }
+
+  private boolean exists(byte[] id) {
+    return !database
+        .reads()
+        .sql("SELECT 1 FROM large_contents WHERE id = ?")
+        .param(id)
+        .query()
+        .listOfRows()
+        .isEmpty();
+  }
+
+  private void await(Write write, int bytes) {
+    database
+        .writer()
+        .submit(write, bytes)
+        .orTimeout(WRITE_LIMIT.toSeconds(), TimeUnit.SECONDS)
+        .join();
+  }
+
+  private @Nullable Parts parts(Content content) {
+    return content.bytes().source() instanceof Parts parts && parts.owner().equals(this)
+        ? parts
+        : null;
+  }
+
+  private static String hex(byte[] id) {
+    return HexFormat.of().formatHex(id);
+  }
+
+  private record Parts(LargeContents owner, String id) implements Bytes.Source {
+    @Override
+    public byte[] read(long position) throws IOException {
+      Bytes.Source other = owner.elsewhere.get(id);
+      if (other != null) {
+        return other.read(position);
+      }
+      // The driver of SQLite does not let other virtual threads run.
+      Thread.yield();
+      try {
+        return owner
+            .database
+            .reads()
+            .sql("SELECT substr(part, ?) FROM content_parts WHERE content = ? AND place = ?")
+            .params(
+                (int) (position % PART_SIZE) + 1,
+                HexFormat.of().parseHex(id),
+                (int) (position / PART_SIZE))
+            .query((row, _) -> row.getBytes(1))
+            .optional()
+            .filter(part -> part.length > 0)
+            .orElseThrow(() -> new IOException("the content was deleted while it was read"));
+      } catch (DataAccessException unreachable) {
+        throw new IOException("the store cannot be read", unreachable);
+      }
+    }
+  }
+}

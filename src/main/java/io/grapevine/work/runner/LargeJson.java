@@ -1,0 +1,143 @@
+package io.grapevine.work.runner;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.job.Bytes;
+import io.grapevine.job.JsonText;
+import java.io.Writer;
+import java.util.Set;
+import java.util.function.Function;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Reads of a large JSON text only what a schema looks at. A value of which the schema asks nothing,
+ * or only the type, is replaced by an empty one. So the schema finds the same errors, and an
+ * attachment of any size needs no memory. The methods throw {@link
+ * tools.jackson.core.JacksonException} if the text is not one JSON value.
+ */
+final class LargeJson {
+  /** Keywords that do not look into a value, or only at the members that they name. */
+  private static final Set<String> SHALLOW =
+      Set.of(
+          "$schema",
+          "$id",
+          "$defs",
+          "$comment",
+          "title",
+          "description",
+          "default",
+          "examples",
+          "errorMessage",
+          "contentEncoding",
+          "contentMediaType",
+          "type",
+          "properties",
+          "required",
+          "additionalProperties");
+
+  /** Bytes of a tree for an object, an array or a member, and for another value. */
+  private static final int CONTAINER_BYTES = 100;
+
+  private static final int VALUE_BYTES = 40;
+
+  private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+  private static final ObjectReader TREES =
+      JsonMapper.shared().reader().without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+
+  private long weight;
+  private long longestToken;
+
+  private LargeJson() {}
+
+  /** The memory that {@link #read} needs, in bytes. */
+  static long weigh(Bytes text, JsonNode schema) {
+    LargeJson scale = new LargeJson();
+    var _ = parse(text, schema, scale::add);
+    // The parser has the characters of a string twice before it makes the string.
+    return scale.weight + 3 * scale.longestToken;
+  }
+
+  /** The memory of the whole text as a tree, in bytes. */
+  static long weigh(Bytes text) {
+    return weigh(text, NODES.objectNode().putNull("const"));
+  }
+
+  /** The value, as far as the schema looks at it. */
+  static JsonNode read(Bytes text, JsonNode schema) {
+    return parse(text, schema, TREES::readTree);
+  }
+
+  private static JsonNode parse(Bytes text, JsonNode schema, Function<JsonParser, JsonNode> whole) {
+    try (JsonParser parser = JsonText.parser(text, UTF_8)) {
+      JsonNode value =
+          parser.nextToken() == null ? NODES.missingNode() : value(parser, schema, whole);
+      if (parser.nextToken() != null) {
+        throw new StreamReadException(parser, "there is more after the end of the value");
+      }
+      return value;
+    }
+  }
+
+  private static JsonNode value(
+      JsonParser parser, JsonNode schema, Function<JsonParser, JsonNode> whole) {
+    JsonNode others = schema.path("additionalProperties");
+    if (!SHALLOW.containsAll(schema.propertyNames()) || others.isObject()) {
+      return whole.apply(parser);
+    }
+    if (parser.hasToken(JsonToken.START_ARRAY)) {
+      parser.skipChildren();
+      return NODES.arrayNode();
+    }
+    if (!parser.hasToken(JsonToken.START_OBJECT)) {
+      return parser.hasToken(JsonToken.VALUE_STRING)
+          ? NODES.stringNode("")
+          : TREES.readTree(parser);
+    }
+    ObjectNode members = NODES.objectNode();
+    int unknown = 0;
+    while (parser.nextToken() != JsonToken.END_OBJECT) {
+      String name = parser.currentName();
+      parser.nextToken();
+      JsonNode member = schema.path("properties").path(name);
+      if (!member.isMissingNode()
+          || schema.path("required").valueStream().anyMatch(one -> one.asString().equals(name))
+          || (!others.asBoolean(true) && unknown++ < JsonSchema.ERRORS_MAX)) {
+        members.set(name, value(parser, member, whole));
+      } else {
+        parser.skipChildren();
+      }
+    }
+    return members;
+  }
+
+  /** Adds the weight of the current value, and skips it. */
+  private JsonNode add(JsonParser parser) {
+    int depth = 0;
+    long position = parser.currentLocation().getCharOffset();
+    while (true) {
+      JsonToken token = parser.currentToken();
+      depth += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
+      weight += token.isScalarValue() ? VALUE_BYTES : token.isStructEnd() ? 0 : CONTAINER_BYTES;
+      // The end of a string is known only if it is read, so it is read into nothing.
+      if (token == JsonToken.VALUE_STRING) {
+        parser.readString(Writer.nullWriter());
+      }
+      long length = parser.currentLocation().getCharOffset() - position;
+      position += length;
+      weight += 2 * length;
+      longestToken = Math.max(longestToken, length);
+      if (depth == 0) {
+        return NODES.nullNode();
+      }
+      parser.nextToken();
+    }
+  }
+}

@@ -1,0 +1,34 @@
+package io.grapevine.limits;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.grapevine.limits.HeapBudget.NoMemoryException;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class HeapBudgetTest {
+  private static final int MB = 1 << 20;
+
+  private final HeapBudget budget = new HeapBudget(10 * MB, Duration.ZERO);
+
+  @Test
+  void memoryThatOthersHaveIsRefusedUntilTheyClose() {
+    try (var _ = budget.reserve(6 * MB)) {
+      budget.reserve(4 * MB).close();
+      assertThatExceptionOfType(NoMemoryException.class)
+          .isThrownBy(() -> budget.reserve(5 * MB))
+          .satisfies(none -> assertThat(none.isTemporary()).isTrue());
+    }
+    budget.reserve(10 * MB).close();
+  }
+
+  @Test
+  void moreThanTheBudgetIsRefusedForGoodUnlessItMayRunAlone() {
+    assertThatExceptionOfType(NoMemoryException.class)
+        .isThrownBy(() -> budget.reserve(11 * MB))
+        .withMessageContaining("needs 11 MB")
+        .satisfies(none -> assertThat(none.isTemporary()).isFalse());
+    budget.reserveAtMost(11 * MB).close();
+  }
+}
