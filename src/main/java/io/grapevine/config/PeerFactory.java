@@ -5,6 +5,7 @@ import io.grapevine.coordination.MachineLoad;
 import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.peer.JobFiles;
 import io.grapevine.coordination.peer.PeerComponents;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.files.BlockStore;
@@ -193,7 +194,8 @@ final class PeerFactory {
                 new SecureRandom(),
                 version,
                 names,
-                store.results(identity.peerId())));
+                store.results(identity.peerId()),
+                new JobFiles(identity.peerId(), files, catalog, store.jobsKept().keptFor())));
     LedgerSync ledgerSync =
         LedgerSync.start(peers, ledger, new MonotonicClock(), observers.network());
     membership.serve(host, names);

@@ -2,15 +2,19 @@ package io.grapevine.coordination;
 
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Content;
 import io.grapevine.job.Offer;
 import io.grapevine.job.OutcomeEnvelope;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.worker.WorkerEvent;
+import java.io.IOException;
+import java.util.Optional;
 
 /**
  * Receives the messages for a peer from its {@link JobNetwork}. Any thread may call it. Never
- * waits, except {@link #outputReceived}. If the mailbox is full, gossip and bids are dropped and
+ * waits, except {@link #outputReceived} . If the mailbox is full, gossip and bids are dropped and
  * counted, and the stream of an attempt is ended.
  */
 public interface NetworkEvents {
@@ -25,11 +29,28 @@ public interface NetworkEvents {
   boolean schedulerEvent(SchedulerEvent event);
 
   /**
-   * A worker sent output of a live job. The only method that waits: while the client reads slowly.
+   * A worker sent output of a live job. Waits while the client reads slowly.
    *
    * @return false if the client is gone, or has output of another attempt already
    */
   boolean outputReceived(AttemptId attempt, LiveJob.Step.Output output) throws InterruptedException;
+
+  /**
+   * The work that is left before a result is complete: fetching the files that it names. Empty if
+   * it names none.
+   */
+  default Optional<Fetch> filesOf(WorkType type, Content result, PeerId worker) {
+    return Optional.empty();
+  }
+
+  /** A transfer. It takes as long as bytes arrive. */
+  @FunctionalInterface
+  interface Fetch {
+    /**
+     * @throws java.nio.file.NoSuchFileException if the worker does not have the files
+     */
+    void run() throws IOException, InterruptedException;
+  }
 
   /**
    * Something happened to this peer's worker.

@@ -58,11 +58,20 @@ public interface OtherRequesters {
 
   /** What this port needs from its own peer. */
   interface Local {
+    /** A refusal after which the sender asks again at once. */
+    String FILES_ARRIVING = "It is still fetching their files.";
+
     /** Whether the peer has the role of a requester. */
     boolean isRequester();
 
-    /** Why the peer cannot continue so many jobs of others now; empty if it can. */
-    Optional<String> refusal(List<JobSpec> jobs);
+    /**
+     * Why the peer cannot continue these jobs of another one now; empty if it can. Fetches their
+     * files, and waits a few seconds for them.
+     */
+    Optional<String> refusal(List<JobSpec> jobs, PeerId sender);
+
+    /** Another peer has these jobs and their files now. */
+    void handedOver(List<JobId> jobs);
 
     /** The scheduler stops to work on jobs or batches. Their workers continue. */
     void suspend(List<JobId> jobs);

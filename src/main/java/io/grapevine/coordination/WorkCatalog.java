@@ -29,4 +29,9 @@ public interface WorkCatalog {
   default BatchPlan plan(WorkType type, Content items) {
     return BatchPlan.FIXED;
   }
+
+  /** The members of a payload or a result that name trees of files. */
+  default Set<String> files(WorkType type) {
+    return Set.of();
+  }
 }

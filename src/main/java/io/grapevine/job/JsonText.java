@@ -6,7 +6,7 @@ import java.io.InputStreamReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import tools.jackson.core.JacksonException;
@@ -67,7 +67,7 @@ public final class JsonText {
    * @param names of members whose values are short, and neither objects nor arrays
    */
   public static Map<String, String> members(Bytes text, Set<String> names) {
-    Map<String, String> members = new HashMap<>();
+    Map<String, String> members = new LinkedHashMap<>();
     try (JsonParser parser = parser(text, UTF_8)) {
       boolean isObject = parser.nextToken() == JsonToken.START_OBJECT;
       while (isObject && parser.nextToken() != JsonToken.END_OBJECT) {

@@ -3,6 +3,7 @@ package io.grapevine.network;
 import static io.grapevine.network.wire.WireFields.require;
 
 import io.grapevine.coordination.LiveJob;
+import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
@@ -22,9 +23,13 @@ import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.nio.file.NoSuchFileException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -262,6 +267,11 @@ final class OutgoingAttempt {
       require(
           receipt.usage().resultSize() == digest.size() && receipt.result().equals(digest.finish()),
           "the result is not the one in the receipt");
+      Optional<NetworkEvents.Fetch> files =
+          context.events().filesOf(job.type(), content, award.worker());
+      if (files.isPresent()) {
+        await(files.get(), onProgress);
+      }
       synchronized (this) {
         delivered = true;
       }
@@ -271,6 +281,38 @@ final class OutgoingAttempt {
       context.observer().streamMalformed(Topics.WORK_PROTOCOL);
       reportLast(new AttemptEvent.InvalidResultReceived(award.attempt(), describe(malformed)));
       open.reset();
+    }
+  }
+
+  /**
+   * Fetches the files of a result, until the attempt ends. The worker sends no heartbeats any more.
+   */
+  private void await(NetworkEvents.Fetch files, Runnable renewLease) throws IOException {
+    FutureTask<Boolean> fetch =
+        new FutureTask<>(
+            () -> {
+              files.run();
+              return true;
+            });
+    Thread thread = Thread.ofVirtual().name("grapevine-result-files").start(fetch);
+    try {
+      while (!thread.join(leasePart())) {
+        if (isOver()) {
+          throw new IOException("the attempt is over");
+        }
+        renewLease.run();
+      }
+      fetch.get();
+    } catch (ExecutionException failed) {
+      require(
+          !(failed.getCause() instanceof NoSuchFileException),
+          "the worker does not have the files of its result");
+      throw new IOException("the files of the result did not arrive: " + failed.getCause(), failed);
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while the files of a result came");
+    } finally {
+      fetch.cancel(true);
     }
   }
 

@@ -21,7 +21,9 @@ record Line(
         Kind.of(job),
         job.options().workers(),
         job.client(),
-        job.isBatch() ? 1 : rounded(Math.ceilDiv(job.payload().size(), 1_024)),
+        job.isBatch()
+            ? 1
+            : rounded(Math.clamp(Math.ceilDiv(job.payload().size(), 1_024), 0, 1 << 28)),
         pausing);
   }
 

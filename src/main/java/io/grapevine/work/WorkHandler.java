@@ -8,6 +8,7 @@ import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
+import java.util.Set;
 
 /**
  * A work type. To add one, implement this interface and make the class a bean. The peer then bids
@@ -85,6 +86,16 @@ public interface WorkHandler {
    */
   default BatchPlan plan(Content items) {
     return new HostPlan();
+  }
+
+  /**
+   * The members of a payload, an item or a result that name trees of files: each has the id of a
+   * tree, or a list of ids. The requester refuses a payload whose trees it lacks, and shares them
+   * until the job is over; the handler fetches them. The handler writes the trees of a result to
+   * its peer's store, and the job succeeds when the requester has fetched them.
+   */
+  default Set<String> files() {
+    return Set.of();
   }
 
   /** The variants that this handler offers at the moment; called once a second. */

@@ -116,6 +116,7 @@ class PackageArrowsArchTest {
       only(
           "coordination",
           "job",
+          "files",
           "scheduler",
           "worker",
           "ledger",

@@ -11,10 +11,17 @@ import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.coordination.peer.JobFiles;
 import io.grapevine.coordination.peer.PeerComponents;
+import io.grapevine.files.BlockStore;
+import io.grapevine.files.FileExchange;
+import io.grapevine.files.Root;
+import io.grapevine.job.BlobId;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.worker.WorkerConfig;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +40,7 @@ public final class PeerComponentsBuilder {
   private MonotonicClock clock = new MonotonicClock();
   private RandomGenerator random = new SecureRandom();
   private ResultStore results = new FakeResultStore();
+  private FileExchange files = new NoFiles();
 
   public PeerComponentsBuilder(JobNetwork network, JobJournal journal, WorkCatalog catalog) {
     this.network = network;
@@ -88,6 +96,12 @@ public final class PeerComponentsBuilder {
     return this;
   }
 
+  /** Needed only for work types with files. */
+  public PeerComponentsBuilder files(FileExchange value) {
+    files = value;
+    return this;
+  }
+
   public PeerComponents build() {
     return new PeerComponents(
         network,
@@ -103,6 +117,29 @@ public final class PeerComponentsBuilder {
         random,
         "unknown",
         new PeerNames(network.self(), network.self().toShortString(), new NoArchive()),
-        results);
+        results,
+        new JobFiles(network.self(), files, catalog, Duration.ofDays(1)));
+  }
+
+  private static final class NoFiles implements FileExchange {
+    @Override
+    public BlockStore store() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void shareTree(Object owner, BlobId tree) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public long fetch(Object owner, Root root, List<PeerId> sources, Listener listener) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void release(Object owner) {
+      throw new UnsupportedOperationException();
+    }
   }
 }

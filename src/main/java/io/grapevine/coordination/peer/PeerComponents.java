@@ -34,6 +34,7 @@ import java.util.random.RandomGenerator;
  * @param version of the software; other peers see it
  * @param names of all peers
  * @param results keeps the results of its own work until they are acknowledged
+ * @param files keeps the trees that jobs name
  */
 public record PeerComponents(
     JobNetwork network,
@@ -49,7 +50,8 @@ public record PeerComponents(
     RandomGenerator random,
     String version,
     PeerNames names,
-    ResultStore results) {
+    ResultStore results,
+    JobFiles files) {
 
   /** Adds a place for live jobs, which no journal keeps. */
   public PeerComponents {

@@ -192,6 +192,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         admission
             .check(request)
             .or(() -> key.flatMap(scheduler::recall))
+            .or(() -> components.files().refusal(request))
             .orElseGet(
                 () -> key.isEmpty() ? submitNew(request, ids.next(), null) : submitOnce(request));
     listeners.notifyEach(each -> each.requestAnswered(answer));
@@ -218,11 +219,13 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
       }
     }
     var entry = new JobEvent.Submitted(id, clock.instant(), spec, components.network().self());
+    components.files().share(spec);
     live.submitted(entry);
     listeners.notifyEach(each -> each.jobSubmitted(entry));
     Submission answer = scheduler.submit(entry, request.client(), key);
     if (!(answer instanceof Submission.Accepted)) {
       live.rejected(id);
+      components.files().release(id);
       listeners.notifyEach(each -> each.jobRejected(id));
     }
     return answer;
@@ -467,11 +470,18 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     }
 
     @Override
-    public Optional<String> refusal(List<JobSpec> jobs) {
+    public Optional<String> refusal(List<JobSpec> jobs, PeerId sender) {
       if (isStopping) {
         return Optional.of("It is about to stop.");
       }
-      return admission.refusalOfOthers(jobs, scheduler.load().unfinished());
+      return admission
+          .refusalOfOthers(jobs, scheduler.load().unfinished())
+          .or(() -> components.files().inherit(jobs, sender));
+    }
+
+    @Override
+    public void handedOver(List<JobId> jobs) {
+      jobs.forEach(components.files()::release);
     }
 
     @Override
@@ -481,7 +491,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
     @Override
     public void resume(List<JobEvent> history) {
-      scheduler.post(new SchedulerEvent.Recovered(history));
+      scheduler.resume(history);
     }
 
     @Override
@@ -522,6 +532,11 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     public boolean outputReceived(AttemptId attempt, LiveJob.Step.Output output)
         throws InterruptedException {
       return live.received(attempt, output, this::schedulerEvent);
+    }
+
+    @Override
+    public Optional<Fetch> filesOf(WorkType type, Content result, PeerId worker) {
+      return components.files().ofResult(type, result, worker);
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -63,6 +64,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private final JournalWriter writer;
   private final ShareResultReader shares;
   private final JobNetwork network;
+  private final JobFiles files;
   private final JobWatches watches;
   private final BatchRegistry batches;
   private final Listeners listeners;
@@ -77,6 +79,9 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
    * event.
    */
   private final Queue<SchedulerEvent> next = new ArrayDeque<>();
+
+  /** Ends when the jobs that were taken over have their files. For the thread of the journal. */
+  private CompletableFuture<?> takeOvers = CompletableFuture.completedFuture(null);
 
   private boolean running;
 
@@ -123,6 +128,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
         new JournalWriter(
             journal, action -> loop.post(EventPriority.COMMANDS, action), this::handle);
     this.shares = new ShareResultReader(journal);
+    this.files = components.files();
     this.watches = watches;
     this.batches = batches;
     this.listeners = listeners;
@@ -137,7 +143,17 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     if (!unfinished.isEmpty()) {
       LOG.info("{} unfinished jobs continue", unfinished.size());
     }
-    unfinished.forEach(history -> post(new SchedulerEvent.Recovered(history)));
+    unfinished.forEach(this::resume);
+  }
+
+  /** Continues a job whose files are here. For any thread but the loop's. */
+  void resume(List<JobEvent> history) {
+    files.share(specOf(history));
+    post(new SchedulerEvent.Recovered(history));
+  }
+
+  private static JobSpec specOf(List<JobEvent> history) {
+    return ((JobEvent.Submitted) history.getFirst()).spec();
   }
 
   /** Submits a job, and waits until it is in the journal or is rejected. */
@@ -228,7 +244,17 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   @Override
   public void takenOver(List<JobEvent> history) {
     LOG.info("job {} is taken over from a dead requester", history.getFirst().job());
-    post(new SchedulerEvent.Recovered(history));
+
+    if (files.mayHaveTrees(specOf(history).type())) {
+      // One after the other, so that a batch comes before its shares.
+      takeOvers =
+          takeOvers
+              .thenRunAsync(() -> files.takeOver(history), Thread::startVirtualThread)
+              .handle((_, _) -> history)
+              .thenAccept(this::resume);
+    } else {
+      resume(history);
+    }
   }
 
   @Override
@@ -309,6 +335,9 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   }
 
   private void notify(JobEvent event) {
+    if (event instanceof JobEvent.Concluded) {
+      files.release(event.job());
+    }
     watches.notify(event);
     listeners.notifyEach(each -> each.jobEvent(event));
   }

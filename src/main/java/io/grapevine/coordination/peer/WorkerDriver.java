@@ -37,12 +37,12 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -71,12 +71,13 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private final JobNetwork network;
   private final JobRunner runner;
   private final ResultStore results;
+  private final JobFiles files;
   private final LoadProbe probe;
   private final InstantSource clock;
   private final Listeners listeners;
   private final EventLoop loop;
   private final RandomGenerator random;
-  private final Set<Assignment> runs = new LinkedHashSet<>();
+  private final Map<Assignment, WorkType> runs = new ConcurrentHashMap<>();
   private Worker worker;
   private boolean draining;
   private volatile Load latestLoad;
@@ -88,6 +89,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     this.names = components.names();
     this.runner = components.runner();
     this.results = components.results();
+    this.files = components.files();
     this.probe = components.probe();
     this.clock = components.clock();
     this.listeners = listeners;
@@ -177,8 +179,11 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   void handle(WorkerEvent event) {
     loop.requireOwnThread();
-    if (event instanceof WorkerEvent.DrainRequested) {
-      draining = true;
+    switch (event) {
+      case WorkerEvent.DrainRequested _ -> draining = true;
+      case WorkerEvent.ResultAcknowledged(Assignment attempt) -> files.release(attempt);
+      case WorkerEvent.CancelReceived(Assignment attempt) -> files.release(attempt);
+      default -> {}
     }
     try {
       carryOut(worker.handle(event, clock.instant()));
@@ -235,6 +240,10 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   @Override
   public void completed(Assignment assignment, Content result, Usage usage) {
+    WorkType type = runs.get(assignment);
+    if (type != null) {
+      files.offer(assignment, type, result);
+    }
     ended(assignment, new WorkerEvent.RunCompleted(assignment, result, usage));
   }
 
@@ -283,7 +292,10 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
                 .load(assignment)
                 .whenComplete((result, fault) -> post(loaded(assignment, result, fault)));
       }
-      case WorkerEffect.DeleteResult(Assignment assignment) -> results.forget(assignment);
+      case WorkerEffect.DeleteResult(Assignment assignment) -> {
+        results.forget(assignment);
+        files.release(assignment);
+      }
       case WorkerEffect.StoreAttempt(StoredAttempt attempt) -> {
         if (!network.isLive(attempt.assignment())) {
           results.storeAttempt(attempt);
@@ -302,9 +314,10 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     }
   }
 
-  private static WorkerEvent loaded(
+  private WorkerEvent loaded(
       Assignment assignment, @Nullable Content result, @Nullable Throwable fault) {
     if (result != null) {
+      files.offer(assignment, null, result);
       return new WorkerEvent.ResultLoaded(assignment, result);
     }
     LOG.warn("the result of {} cannot be read", assignment, fault);
@@ -316,7 +329,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   }
 
   private void start(WorkerEffect.StartRun start, boolean isResumed) {
-    runs.add(start.assignment());
+    runs.put(start.assignment(), start.type());
     Client submitter = start.submitter();
     LOG.info(
         "job {} of type {} runs here for {}{}",
@@ -345,7 +358,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     LOG.error("the worker failed on {}; its {} runs are stopped", event, runs.size(), fault);
     listeners.invariantBroken("the worker failed: " + fault);
     worker = new Worker(self, config, random);
-    List<Assignment> orphans = List.copyOf(runs);
+    List<Assignment> orphans = List.copyOf(runs.keySet());
     for (Assignment orphan : orphans) {
       stop(orphan);
       results.forgetAttempt(orphan);

@@ -132,7 +132,8 @@ final class Inheritance {
     Optional<String> refusal =
         context
             .local()
-            .refusal(jobs.stream().filter(job -> !job.isOver()).map(WholeJob::spec).toList());
+            .refusal(
+                jobs.stream().filter(job -> !job.isOver()).map(WholeJob::spec).toList(), sender);
     if (refusal.isPresent()) {
       return refusal.get();
     }

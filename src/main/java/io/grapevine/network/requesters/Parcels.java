@@ -6,6 +6,8 @@ import io.grapevine.coordination.HandOverStore;
 import io.grapevine.coordination.HandOverStore.Parcel;
 import io.grapevine.coordination.HandOverStore.SizedJob;
 import io.grapevine.coordination.HandOverStore.WholeJob;
+import io.grapevine.coordination.OtherRequesters;
+import io.grapevine.job.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.ParcelJobs;
 import io.grapevine.network.wire.RequesterAnswer;
@@ -31,6 +33,9 @@ final class Parcels {
   private static final int JOBS_USUAL = 200;
 
   private static final int BYTES_USUAL = 4 << 20;
+
+  private static final String TOO_LARGE =
+      "A job is too large for a hand-over. Wait for its outcome, or cancel it.";
 
   private final RequestersContext context;
   private final HandOverStore store;
@@ -71,7 +76,8 @@ final class Parcels {
 
   /** Copies finished jobs, so that the heir can answer for them, as far as the time lasts. */
   void copy(List<SizedJob> jobs, PeerId heir, Instant end) throws HandOverException {
-    for (List<SizedJob> some : split(jobs)) {
+    for (List<SizedJob> some :
+        split(jobs.stream().filter(job -> job.bytes() <= Bytes.ARRAY_MAX).toList())) {
       deliver(
           new Parcel(UUID.randomUUID(), heir, some.stream().map(SizedJob::id).toList()), some, end);
     }
@@ -90,6 +96,9 @@ final class Parcels {
       }
     }
     requireTime(end);
+    if (all.stream().anyMatch(job -> job.bytes() > Bytes.ARRAY_MAX)) {
+      throw new HandOverException(TOO_LARGE);
+    }
     List<WholeJob> whole = all.stream().flatMap(job -> store.read(job.id()).stream()).toList();
     ParcelJobs message =
         RequesterCodec.encode(whole, context.contacts().of(parcel.heir()).isReplica);
@@ -97,14 +106,15 @@ final class Parcels {
       throw new HandOverException("A job is damaged in the store. Look at the log of this peer.");
     }
     if (message.getSerializedSize() > Inheritance.BYTES_MAX) {
-      throw new HandOverException(
-          "A job is too large for a hand-over. Wait for its outcome, or cancel it.");
+      throw new HandOverException(TOO_LARGE);
     }
-    RequesterAnswer answer =
-        call(
-            parcel,
-            RequesterCall.newBuilder().setParcel(RequesterCodec.parcelId(parcel.id())).build(),
-            message);
+    RequesterCall call =
+        RequesterCall.newBuilder().setParcel(RequesterCodec.parcelId(parcel.id())).build();
+    RequesterAnswer answer = call(parcel, call, message);
+    while (answer.getRefusal().equals(OtherRequesters.Local.FILES_ARRIVING)
+        && context.clock().instant().isBefore(end)) {
+      answer = call(parcel, call, message);
+    }
     if (!answer.getRefusal().isEmpty()) {
       throw new HandOverException(
           "%s refused the jobs: %s Try again later, or use another machine."
@@ -131,6 +141,7 @@ final class Parcels {
       // A peer that asks the heir a moment before and this one a moment after must find the key.
       store.claims(parcel).forEach(claim -> claims.remember(context.self(), claim));
       store.delivered(parcel);
+      context.local().handedOver(parcel.jobs());
       LOG.info(
           "{} jobs were handed over to {}",
           parcel.jobs().size(),

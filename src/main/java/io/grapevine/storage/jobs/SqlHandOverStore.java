@@ -306,6 +306,7 @@ final class SqlHandOverStore implements HandOverStore {
     if (verdict(id).isPresent()) {
       return List.of();
     }
+    List<WholeJob> kept = jobs.stream().map(this::withParts).toList();
     long now = Columns.nanos(clock.instant());
     write(
         batch -> {
@@ -315,12 +316,22 @@ final class SqlHandOverStore implements HandOverStore {
               () -> new JournalException("the parcel was refused before"),
               id,
               now);
-          for (WholeJob job : jobs) {
+          for (WholeJob job : kept) {
             insert(batch, job);
           }
         });
     jobs.forEach(job -> delivered.remove(job.spec().id()));
     return load(jobs.stream().filter(job -> !job.isOver()).map(job -> job.spec().id()).toList());
+  }
+
+  /** Writes the parts of large contents, which would otherwise be read as a whole. */
+  private WholeJob withParts(WholeJob job) {
+    List<JobEvent> history = new ArrayList<>(job.history());
+    JobEvent.Submitted first = (JobEvent.Submitted) history.getFirst();
+    JobSpec spec = first.spec().withPayload(journal.keep(first.spec().payload()));
+    history.set(0, new JobEvent.Submitted(first.job(), first.at(), spec, first.requester()));
+    return new WholeJob(
+        history, job.result() == null ? null : journal.keep(job.result()), job.key());
   }
 
   private void insert(WriteBatch batch, WholeJob whole) throws SQLException {

@@ -165,6 +165,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     return true;
   }
 
+  @Override
   public Set<String> files() {
     return Set.of("files", "with", "own", "outputs");
   }

@@ -94,6 +94,11 @@ public final class HandlerCatalog implements WorkCatalog {
     return entry == null ? new HostPlan() : new GuardedPlan(entry.handler, items);
   }
 
+  @Override
+  public Set<String> files(WorkType type) {
+    return handler(type).map(WorkHandler::files).orElse(Set.of());
+  }
+
   /** The concurrency that each handler asks for. */
   public SortedMap<WorkType, Integer> concurrency() {
     SortedMap<WorkType, Integer> concurrency = new TreeMap<>();

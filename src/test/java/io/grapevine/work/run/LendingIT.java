@@ -12,9 +12,9 @@ import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Checkpoints;
 import io.grapevine.files.FileExchange;
-import io.grapevine.files.Root;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
+import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.membership.Invitation;
@@ -98,11 +98,19 @@ class LendingIT {
   }
 
   @Test
+  void commandWhoseFilesAreNotHereIsRefused() throws Exception {
+    String tree = new BlobId(Digest.of(new byte[1]), 99).toString();
+    var job = Map.of("type", "run", "payload", sh("true").put("files", tree));
+
+    assertThat(call(laptop, "POST", "/api/v1/jobs", job).body())
+        .contains("/payload/files", "upload them first");
+  }
+
+  @Test
   void commandRunsWithItsFilesAndCannotReadTheKey() throws Exception {
     BlockStore store = laptop.getBean(BlockStore.class);
     BlobId text = Blobs.write(store, new ByteArrayInputStream("hello".getBytes(UTF_8)));
     BlobId files = Tree.of(List.of(Tree.Entry.file("in", text, 0))).write(store);
-    peer(laptop).files().shareTree(this, files);
 
     JsonNode result =
         result(submit(sh("cat in; cat " + key("box")).put("files", files.toString())));
@@ -277,8 +285,7 @@ class LendingIT {
   private String output(JsonNode result, String name) throws Exception {
     BlobId outputs = BlobId.parse(result.path("outputs").asString());
     FileExchange files = peer(laptop).files();
-    peer(box).files().shareTree(this, outputs);
-    files.fetch(this, Root.tree(outputs), List.of(peer(box).peerId()), FileExchange.Listener.NONE);
+
     BlobId content =
         Tree.read(files.store(), outputs).find(name).map(Tree.Entry::content).orElseThrow();
     return new String(Blobs.read(files.store(), content).readAllBytes(), UTF_8);

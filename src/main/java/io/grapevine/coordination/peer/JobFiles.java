@@ -1,0 +1,248 @@
+package io.grapevine.coordination.peer;
+
+import static io.grapevine.limits.Comparables.min;
+
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.NetworkEvents;
+import io.grapevine.coordination.OtherRequesters;
+import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.files.FileExchange;
+import io.grapevine.files.Root;
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Content;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.TreeNames;
+import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.worker.Assignment;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the trees of files that jobs name. A requester shares those of a payload until the job is
+ * over. A worker shares those of a result until it is acknowledged, and the requester fetches them
+ * before that. So the files of a job that has succeeded are at its requester, and a transfer that
+ * breaks is continued as the delivery of any result is. Safe for use by many threads.
+ */
+public final class JobFiles {
+  private static final Logger LOG = LoggerFactory.getLogger(JobFiles.class);
+
+  /** After this time the files of a result are removed when the store needs their space. */
+  private static final Duration KEPT_MAX = Duration.ofDays(7);
+
+  private static final int ERRORS_MAX = 20;
+  private static final int ARRIVING_MAX = 64;
+  private static final long INHERIT_WAIT_SECONDS = 2;
+
+  private final PeerId self;
+  private final FileExchange exchange;
+  private final WorkCatalog catalog;
+  private final Duration keptFor;
+  private final Set<JobId> payloads = ConcurrentHashMap.newKeySet();
+  private final Map<List<JobId>, CompletableFuture<Optional<String>>> arriving =
+      new ConcurrentHashMap<>();
+  private final Map<Assignment, Set<BlobId>> results = new ConcurrentHashMap<>();
+
+  /**
+   * @param keptFor how long finished jobs are kept
+   */
+  public JobFiles(PeerId self, FileExchange exchange, WorkCatalog catalog, Duration keptFor) {
+    this.self = self;
+    this.exchange = exchange;
+    this.catalog = catalog;
+    this.keptFor = min(keptFor, KEPT_MAX);
+  }
+
+  private Map<BlobId, String> trees(WorkType type, Content content) {
+    return TreeNames.in(content, catalog.files(type));
+  }
+
+  /** Whether jobs of this type can name trees. */
+  boolean mayHaveTrees(WorkType type) {
+    return !catalog.files(type).isEmpty();
+  }
+
+  // The requester
+
+  /** Refuses a request that names trees which this peer lacks. Waits for the disk. */
+  Optional<Submission> refusal(JobRequest request) {
+    List<PayloadError> errors =
+        trees(request.type(), request.payload()).entrySet().stream()
+            .filter(tree -> !exchange.store().has(Root.tree(tree.getKey())))
+            .limit(ERRORS_MAX)
+            .map(
+                tree ->
+                    new PayloadError(
+                        tree.getValue(),
+                        "names files that this peer does not have; upload them first"))
+            .toList();
+    return errors.isEmpty() ? Optional.empty() : Optional.of(new Submission.InvalidPayload(errors));
+  }
+
+  /** Shares the trees of a job until {@link #release(JobId)}. Those of a share are its batch's. */
+  void share(JobSpec job) {
+    if (job.batch() == null || job.isBatch()) {
+      for (BlobId tree : trees(job.type(), job.payload()).keySet()) {
+        payloads.add(job.id());
+        exchange.shareTree(job.id(), tree);
+      }
+    }
+  }
+
+  /**
+   * Fetches the trees of jobs that another peer hands over. It waits less long than the sender
+   * does, and the transfer goes on until the sender asks again.
+   *
+   * @return why the jobs cannot be accepted now; empty if their trees are here
+   */
+  Optional<String> inherit(List<JobSpec> jobs, PeerId sender) {
+    List<JobSpec> named = jobs.stream().filter(job -> mayHaveTrees(job.type())).toList();
+    if (named.isEmpty()) {
+      return Optional.empty();
+    }
+    List<JobId> ids = named.stream().map(JobSpec::id).toList();
+    if (arriving.size() >= ARRIVING_MAX && !arriving.containsKey(ids)) {
+      return Optional.of("It fetches the files of too many other jobs.");
+    }
+    CompletableFuture<Optional<String>> transfer =
+        arriving.computeIfAbsent(
+            ids,
+            _ ->
+                CompletableFuture.supplyAsync(
+                    () -> fetchPayloads(named, List.of(sender)), Thread::startVirtualThread));
+    Optional<String> answer =
+        transfer
+            .copy()
+            .completeOnTimeout(
+                Optional.of(OtherRequesters.Local.FILES_ARRIVING),
+                INHERIT_WAIT_SECONDS,
+                TimeUnit.SECONDS)
+            .join();
+    // A sender that does not ask again must not hold its place.
+    Executor later = CompletableFuture.delayedExecutor(transfer.isDone() ? 0 : 1, TimeUnit.MINUTES);
+    var _ = transfer.whenCompleteAsync((_, _) -> arriving.remove(ids, transfer), later);
+    return answer;
+  }
+
+  /**
+   * Fetches the trees of a dead requester's job, whose workers may have them. Without them it
+   * fails.
+   */
+  void takeOver(List<JobEvent> history) {
+    Job job = Job.of(history);
+    Stream<PeerId> first = Stream.of(((JobEvent.Submitted) history.getFirst()).requester());
+    List<PeerId> sources =
+        Stream.concat(first, job.attempts().stream().map(Job.Attempt::worker)).distinct().toList();
+    fetchPayloads(List.of(job.spec()), sources)
+        .ifPresent(why -> LOG.warn("job {} continues without its files. {}", job.id(), why));
+  }
+
+  /** The store keeps the trees long enough for {@link #share}. Returns what went wrong. */
+  private Optional<String> fetchPayloads(List<JobSpec> jobs, List<PeerId> sources) {
+    Object owner = new Object();
+    try {
+      for (JobSpec job : jobs) {
+        for (BlobId tree : trees(job.type(), job.payload()).keySet()) {
+          exchange.fetch(owner, Root.tree(tree), sources, FileExchange.Listener.NONE);
+        }
+      }
+      return Optional.empty();
+    } catch (IOException | InterruptedException failed) {
+      return Optional.of("It cannot fetch the files: " + failed.getMessage() + ".");
+    } finally {
+      exchange.release(owner);
+    }
+  }
+
+  /** The job is over, or was not accepted. Its files stay until the store needs their space. */
+  void release(JobId job) {
+    if (payloads.remove(job)) {
+      exchange.release(job);
+    }
+  }
+
+  /** The transfer of the trees that a result names; empty if it names none. */
+  Optional<NetworkEvents.Fetch> ofResult(WorkType type, Content result, PeerId worker) {
+    Set<BlobId> trees = trees(type, result).keySet();
+    return trees.isEmpty() ? Optional.empty() : Optional.of(() -> fetch(trees, worker));
+  }
+
+  /** Fetches the trees of a result, and keeps them as long as their job. */
+  private void fetch(Set<BlobId> trees, PeerId worker) throws IOException, InterruptedException {
+    Object owner = new Object();
+    try {
+      for (BlobId tree : trees) {
+        exchange.fetch(owner, Root.tree(tree), List.of(worker), FileExchange.Listener.NONE);
+        exchange.store().keep(Root.tree(tree), Instant.now().plus(keptFor));
+      }
+    } finally {
+      exchange.release(owner);
+    }
+  }
+
+  // The worker
+
+  /**
+   * Shares the trees of a result until {@link #release(Assignment)}, and keeps them through a
+   * restart. Waits for the disk.
+   *
+   * @param type absent for a result that was read from the disk
+   */
+  void offer(Assignment attempt, @Nullable WorkType type, Content result) {
+    Set<String> members =
+        type != null
+            ? catalog.files(type)
+            : catalog.all().stream()
+                .flatMap(each -> catalog.files(each.type()).stream())
+                .collect(Collectors.toSet());
+    Set<BlobId> trees = TreeNames.in(result, members).keySet();
+    if (!trees.isEmpty()) {
+      results.put(attempt, trees);
+      trees.forEach(tree -> exchange.shareTree(attempt, tree));
+      if (type != null) {
+        keep(trees, Instant.now().plus(KEPT_MAX));
+      }
+    }
+  }
+
+  /** The requester has the result, or will not ask for it. Never waits. */
+  void release(Assignment attempt) {
+    Set<BlobId> trees = results.remove(attempt);
+    if (trees != null) {
+      exchange.release(attempt);
+      // As its own requester, this peer keeps them.
+      if (!attempt.requester().equals(self)) {
+        Thread.startVirtualThread(() -> keep(trees, Instant.now()));
+      }
+    }
+  }
+
+  private void keep(Set<BlobId> trees, Instant until) {
+    try {
+      for (BlobId tree : trees) {
+        exchange.store().keep(Root.tree(tree), until);
+      }
+    } catch (IOException unwritable) {
+      LOG.warn("the files of a result cannot be marked: {}", unwritable.toString());
+    }
+  }
+}
