@@ -8,6 +8,7 @@ import io.grapevine.job.Bytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -21,6 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +47,7 @@ public final class Spool {
   /** A file counts as at least this, since a process has a limited number of mappings. */
   private static final long WEIGHT_MIN = 1 << 20;
 
+  private static final Lock TURN = new ReentrantLock(true);
   private static final Cleaner CLEANER = Cleaner.create();
   private static final AtomicLong MAPPED = new AtomicLong();
   private static final AtomicBoolean COLLECTING = new AtomicBoolean();
@@ -108,13 +112,31 @@ public final class Spool {
     return new Writer();
   }
 
+  /**
+   * Called before each piece of large bytes. Virtual threads that digest or parse would keep their
+   * processors for seconds, and a hundred that only yield would delay each heartbeat by a hundred
+   * pieces. So one of them is ready to run at a time.
+   */
+  @SuppressWarnings("ThreadPriorityCheck") // virtual threads are not preempted
+  public static void takeTurn() throws InterruptedIOException {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new InterruptedIOException("interrupted while a large content was read");
+    }
+    if (Thread.currentThread().isVirtual()) {
+      TURN.lock();
+      try {
+        Thread.yield();
+      } finally {
+        TURN.unlock();
+      }
+    }
+  }
+
   private static Bytes map(FileChannel file, long size) throws IOException {
     MemorySegment all = file.map(FileChannel.MapMode.READ_ONLY, 0, size, Arena.ofAuto());
     Bytes.Source source =
         position -> {
-          // A virtual thread that digests or parses a large file would keep its processor for
-          // seconds.
-          Thread.yield();
+          takeTurn();
           return all.asSlice(position, Math.min(Bytes.PIECE_MAX, size - position))
               .toArray(ValueLayout.JAVA_BYTE);
         };

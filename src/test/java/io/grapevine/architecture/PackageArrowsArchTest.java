@@ -72,7 +72,8 @@ class PackageArrowsArchTest {
   @ArchTest static final ArchRule multistreamSeesValues = only("libp2p.multistream", VALUES);
 
   @ArchTest
-  static final ArchRule noiseSeesValues = only("libp2p.noise", with(VALUES, "libp2p.openssl", "org.bouncycastle"));
+  static final ArchRule noiseSeesValues =
+      only("libp2p.noise", with(VALUES, "libp2p.openssl", "org.bouncycastle"));
 
   @ArchTest
   static final ArchRule pnetSeesValues = only("libp2p.pnet", with(VALUES, "org.bouncycastle"));
@@ -102,7 +103,9 @@ class PackageArrowsArchTest {
 
   @ArchTest static final ArchRule limitsStandOnTheJdkAlone = only("limits");
 
-  @ArchTest static final ArchRule jobSeesPeer = only("job", "libp2p.peer", "libp2p.openssl", "tools.jackson.core");
+  @ArchTest
+  static final ArchRule jobSeesPeer =
+      only("job", "libp2p.peer", "libp2p.openssl", "tools.jackson.core");
 
   @ArchTest static final ArchRule filesSeeJob = only("files", "job", "libp2p.peer");
   @ArchTest static final ArchRule ledgerSeesJob = only("ledger", "job", "libp2p.peer");

@@ -6,7 +6,6 @@ import io.grapevine.job.BlobId;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
-import io.grapevine.rest.model.ResultView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.work.run.Lending;
@@ -68,7 +67,8 @@ final class JobWatch implements AutoCloseable {
   Optional<BlobId> outputs(Job job) {
     try {
       return service
-          .result(id, 0, ResultView.JSON_SIZE_MAX)
+          .result(id)
+          .filter(result -> !result.bytes().isLarge())
           .filter(_ -> job.spec().type().equals(Lending.TYPE))
           .map(result -> JsonMapper.shared().readTree(result.bytes().array()))
           .flatMap(result -> Trees.parse(result.path("outputs").asString("")));

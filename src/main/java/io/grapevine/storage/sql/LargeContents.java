@@ -1,5 +1,6 @@
 package io.grapevine.storage.sql;
 
+import io.grapevine.coordination.Spool;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
@@ -242,8 +243,7 @@ public final class LargeContents {
       if (other != null) {
         return other.read(position);
       }
-      // The driver of SQLite does not let other virtual threads run.
-      Thread.yield();
+      Spool.takeTurn();
       try {
         return owner
             .database

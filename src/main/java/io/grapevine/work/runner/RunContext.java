@@ -9,8 +9,8 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.work.Console;
 import io.grapevine.limits.HeapBudget;
+import io.grapevine.work.Console;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import java.io.IOException;
@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -30,6 +31,10 @@ import tools.jackson.databind.JsonNode;
 final class RunContext implements JobContext, AutoCloseable {
   /** Spreads numbers over 64 bits: 2^64 divided by the golden ratio. */
   private static final long SPREAD = 0x9E3779B97F4A7C15L;
+
+  /** Handlers that wait for endpoints have many slots, which must not all compute at once. */
+  private static final Semaphore DIGESTS =
+      new Semaphore(Runtime.getRuntime().availableProcessors(), true);
 
   private final HandlerRun run;
   private final @Nullable BatchItem item;
@@ -198,13 +203,26 @@ final class RunContext implements JobContext, AutoCloseable {
    * The result of the run, off the heap if it is large: the output that has not left yet, unless
    * the handler has returned something in its place.
    */
-  Content result(Content returned) throws IOException {
+  Content result(Content returned) throws IOException, InterruptedException {
     if (output != null && (returned.size() == 0 || run.sent() > 0)) {
-      return Content.of(output.mediaType, output.kept.finish(), () -> {});
+      return digested(output.mediaType, output.kept.finish());
     }
     return returned.bytes().heapSize() > Bytes.PIECE_MAX
         ? returned.from(spool.read(returned.bytes().stream(), returned.size()))
         : returned;
+  }
+
+  private static Content digested(String mediaType, Bytes bytes)
+      throws IOException, InterruptedException {
+    if (!bytes.isLarge()) {
+      return Content.of(mediaType, bytes.array());
+    }
+    DIGESTS.acquire();
+    try {
+      return Content.of(mediaType, bytes, () -> {});
+    } finally {
+      DIGESTS.release();
+    }
   }
 
   /** Frees the memory of the payload, and the output if it is not finished. */
