@@ -165,6 +165,7 @@ final class PeerFactory {
     WorkerConfig work =
         worker.toConfig(names.own(), workTypes(roles, location), catalog.longRunning());
     SqlJobJournal journal = store.journal(identity.peerId());
+    journal.eraseSecrets(catalog);
     OutcomeLedger ledger = store.ledger(identity.peerId());
 
     Host host = listen(identity, location, observers);

@@ -25,6 +25,16 @@ public interface WorkCatalog {
     return Set.of();
   }
 
+  /** Whether payloads of a type may have secrets. */
+  default boolean hasSecrets(WorkType type) {
+    return false;
+  }
+
+  /** A payload, batch or share with its secrets hidden; the same object if it has none. */
+  default Content withoutSecrets(WorkType type, Content payload) {
+    return payload;
+  }
+
   /** The plan for a batch with these items. Its methods do not throw. */
   default BatchPlan plan(WorkType type, Content items) {
     return BatchPlan.FIXED;

@@ -98,6 +98,14 @@ public interface WorkHandler {
     return Set.of();
   }
 
+  /**
+   * The members of a payload or an item whose values are secret. Clients get {@code ***} in their
+   * place, for an object in place of each of its values. When the job is over, so does the journal.
+   */
+  default Set<String> secrets() {
+    return Set.of();
+  }
+
   /** The variants that this handler offers at the moment; called once a second. */
   default List<Variant> variants() {
     return List.of();

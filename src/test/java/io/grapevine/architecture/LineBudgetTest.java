@@ -41,6 +41,8 @@ class LineBudgetTest {
       worker          2550  bids, slots, kept results
       work            2550  commands of other machines run here, in a sandbox
       rest             150  the owner lends the machine, and commands need a right
+      storage          150  secrets leave the database when their job is over
+      work             100  secrets in payloads are hidden
       network          200  checkpoints of commands go to their requesters
       files             50  checkpoints of commands
       config           100  the work type for commands

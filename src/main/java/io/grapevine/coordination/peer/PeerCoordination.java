@@ -267,7 +267,15 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   @Override
   public Optional<Content> payload(JobId id) {
-    return components.journal().payload(id);
+    return find(id)
+        .flatMap(
+            job ->
+                components
+                    .journal()
+                    .payload(id)
+                    .map(
+                        payload ->
+                            components.catalog().withoutSecrets(job.spec().type(), payload)));
   }
 
   @Override

@@ -183,8 +183,11 @@ public final class RequesterCodec {
         "a history has entries of another job");
     Content payload =
         Content.of(first.spec().payload().mediaType(), job.getPayload().toByteArray());
+    // A finished job has lost its secrets.
     require(
-        payload.digest().equals(first.spec().payload().digest()), "a payload has another digest");
+        payload.digest().equals(first.spec().payload().digest())
+            || history.getLast() instanceof JobEvent.Concluded,
+        "a payload has another digest");
     history.set(
         0,
         new JobEvent.Submitted(

@@ -158,6 +158,16 @@ final class JobTables {
         row.toArray());
   }
 
+  /** Replaces the payload of a finished job, unless the job was deleted meanwhile. */
+  void replacePayload(WriteBatch batch, JobId job, Content content) throws SQLException {
+    List<@Nullable Object> row = new ArrayList<>(contents.attach(batch, content));
+    Collections.addAll(row, Columns.id(job), PAYLOAD);
+    batch.add(
+        "UPDATE job_contents SET media_type = ?, digest = ?, content = ?, large = ?"
+            + " WHERE job = ? AND kind = ?",
+        row.toArray());
+  }
+
   /** Updates the columns that queries use, if an event changed them. */
   void update(WriteBatch batch, Job before, Job after, long contentSize) throws SQLException {
     PeerId worker = after.worker();

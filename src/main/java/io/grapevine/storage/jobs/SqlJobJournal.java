@@ -6,6 +6,7 @@ import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -42,6 +43,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.health.contributor.Health;
 import org.springframework.dao.DataAccessException;
 
 /**
@@ -55,6 +57,7 @@ public final class SqlJobJournal implements JobJournal {
   /** More than most entries take; they are encoded on the writer's thread. */
   private static final int ENTRY_BYTES = 512;
 
+  private final Database database;
   private final GroupWriter writer;
   private final JobTables tables;
   private final LargeContents contents;
@@ -77,7 +80,10 @@ public final class SqlJobJournal implements JobJournal {
   /** Whether an admission failed since {@link #settle}, so that its job may be in the database. */
   private volatile boolean inDoubt;
 
+  private volatile @Nullable SecretEraser eraser;
+
   private SqlJobJournal(PeerId self, Database database, JournalConfig config, InstantSource clock) {
+    this.database = database;
     this.writer = database.writer();
     this.tables = new JobTables(self, database);
     this.contents = database.contents();
@@ -99,6 +105,11 @@ public final class SqlJobJournal implements JobJournal {
     journal.lease.register();
     journal.retention.start();
     return journal;
+  }
+
+  /** From now on, jobs that finish lose the secrets that the catalog finds in their payloads. */
+  public void eraseSecrets(WorkCatalog catalog) {
+    eraser = new SecretEraser(database, tables, catalog);
   }
 
   @Override
@@ -263,6 +274,7 @@ public final class SqlJobJournal implements JobJournal {
     if (entry.after().status().isFinal()) {
       finished.add(job.withoutPayload(), result);
       unfinished.remove(entry.after().id());
+      Optional.ofNullable(eraser).ifPresent(it -> it.finished(entry.after().spec()));
     }
   }
 

@@ -194,7 +194,10 @@ public final class SqlResultStore implements ResultStore {
   @Override
   public void forgetAttempt(Assignment assignment) {
     Object[] key = key(assignment).toArray();
-    var _ = database.writer().submit(rows -> rows.add("DELETE FROM worker_attempts" + BY_KEY, key));
+    var _ =
+        database
+            .writer()
+            .submitErasure(rows -> rows.add("DELETE FROM worker_attempts" + BY_KEY, key), 0);
   }
 
   private static Assignment assignment(ResultSet row) throws SQLException {

@@ -4,10 +4,12 @@ import io.grapevine.storage.sql.Dialect.Trouble;
 import io.grapevine.storage.sql.WriteQueue.Waiting;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,7 @@ import org.slf4j.LoggerFactory;
 public final class GroupWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupWriter.class);
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
+  private static final Duration ERASURE_DELAY = Duration.ofSeconds(3);
   private static final long FIRST_PAUSE_MILLIS = 20;
   private static final long LONGEST_PAUSE_MILLIS = 500;
 
@@ -41,6 +44,7 @@ public final class GroupWriter implements AutoCloseable {
   private final Duration patience;
   private final WriteQueue queue;
   private final Thread thread;
+  private final AtomicBoolean isErasing = new AtomicBoolean();
   private final LongAdder groups = new LongAdder();
   private final LongAdder writes = new LongAdder();
   private final LongAdder commitNanos = new LongAdder();
@@ -120,6 +124,38 @@ public final class GroupWriter implements AutoCloseable {
                   : "the store cannot keep up: too many writes wait for it"));
     }
     return done;
+  }
+
+  /**
+   * Submits a write that removes a secret. Some seconds later SQLite empties its write-ahead log,
+   * which has the earlier pages.
+   */
+  public CompletableFuture<Void> submitErasure(Write write, long bytes) {
+    return submitLazily(write, bytes)
+        .thenRun(
+            () -> {
+              if (dialect == Dialect.SQLITE && isErasing.compareAndSet(false, true)) {
+                CompletableFuture.delayedExecutor(ERASURE_DELAY.toSeconds(), TimeUnit.SECONDS)
+                    .execute(
+                        () -> {
+                          isErasing.set(false);
+                          var _ = submit(GroupWriter::emptyLog);
+                        });
+              }
+            });
+  }
+
+  /**
+   * It needs a moment without a transaction. Writes can be repeated, so the early commit is safe.
+   */
+  private static void emptyLog(WriteBatch batch) throws SQLException {
+    batch.send();
+    batch.connection().setAutoCommit(true);
+    try (Statement statement = batch.connection().createStatement()) {
+      statement.execute("PRAGMA wal_checkpoint(TRUNCATE)");
+    } finally {
+      batch.connection().setAutoCommit(false);
+    }
   }
 
   /** Statistics since the start. */

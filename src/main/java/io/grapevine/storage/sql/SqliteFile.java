@@ -2,6 +2,7 @@ package io.grapevine.storage.sql;
 
 import io.grapevine.coordination.PrivateFiles;
 import java.io.IOException;
+import java.net.URL;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
@@ -140,6 +141,8 @@ final class SqliteFile {
     config.setBusyTimeout(BUSY_MILLIS);
     config.setJournalSizeLimit(WAL_BYTES_KEPT);
     config.setPragma(SQLiteConfig.Pragma.WAL_AUTOCHECKPOINT, String.valueOf(WAL_PAGES_MAX));
+    // Deleted rows are overwritten where that costs no further write.
+    config.setPragma(SQLiteConfig.Pragma.SECURE_DELETE, "FAST");
     config.setCacheSize(-CACHE_KIBIBYTES);
     config.setTempStore(SQLiteConfig.TempStore.MEMORY);
     return config;

@@ -41,6 +41,7 @@ final class Execution {
   private static final String STATE = "state.json";
   private static final int KILLED = 137;
   private static final String DISK_FULL = "The disk of this machine is full.";
+  private static final String TAKEN_BACK = "The owner has taken this machine back.";
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
   private final Path folder;
@@ -126,9 +127,14 @@ final class Execution {
     }
   }
 
-  /** Whether the machine has not restarted since the command began. */
-  boolean isOfThisBoot() {
-    return state.boot().equals(Processes.boot());
+  /**
+   * Whether an adopted command runs or has ended by itself. A signal while no peer watched came
+   * most likely from a service manager, which ends all processes of a service.
+   */
+  boolean hasSurvived() throws IOException {
+    boolean isAlive = processes().contains(state.process());
+    return state.boot().equals(Processes.boot())
+        && supervisor.status().orElse(isAlive ? 0 : KILLED) <= 128;
   }
 
   /** Ends the command within a time, so that another machine goes on. The future ends then. */
@@ -158,6 +164,9 @@ final class Execution {
           payload.keep().isEmpty()
               ? Optional.empty()
               : peer.checkpoints().load(job.requester(), awarded, pin));
+      if (!machine.lending().allows(job)) {
+        throw WorkException.retryable(TAKEN_BACK);
+      }
       start(payload, space);
     }
     Runnable checkpoint = () -> checkpoint(payload, space, peer, job.requester(), awarded);
@@ -264,8 +273,7 @@ final class Execution {
     if (grace != null || !machine.lending().allows(job)) {
       endProcesses(Objects.requireNonNullElse(grace, machine.times().grace()));
       checkpoint.run();
-      throw WorkException.retryable(
-          grace == null ? "The owner has taken this machine back." : "This machine shuts down.");
+      throw WorkException.retryable(grace == null ? TAKEN_BACK : "This machine shuts down.");
     }
   }
 

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
 record Processes(long mark) {
   static final int RLIMIT_LOCKS = 10;
 
-  private static final int SIGKILL = 9;
+  static final int SIGKILL = 9;
   private static final int SIGTERM = 15;
   private static final Pattern MARK = Pattern.compile("Max file locks +\\w+ +(\\d{1,18}) ");
   private static final Path PROC = Path.of("/proc");

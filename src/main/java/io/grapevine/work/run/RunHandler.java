@@ -170,6 +170,11 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     return Set.of("files", "with", "own", "outputs");
   }
 
+  @Override
+  public Set<String> secrets() {
+    return Set.of("env");
+  }
+
   /** A payload that cannot run has none; its worker says why. */
   @Override
   public Requirements requirements(Content payload) {
@@ -255,7 +260,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     RunPeer own = peer.join();
     Object pin = new Object();
     try {
-      if (job.isResumed() && (execution == null || !execution.isOfThisBoot())) {
+      if (job.isResumed() && (execution == null || !execution.hasSurvived())) {
         throw WorkException.retryable("The command did not survive a restart of this machine.");
       }
       if (execution == null) {

@@ -127,16 +127,26 @@ final class Supervisor {
       files.addFirst(open("stdout", O_APPEND));
       files.addFirst(open("stdin", O_RDONLY));
       int process = onOwnThread(() -> spawn(launch, files, memory));
-      processes.add(process);
-      if (launch.sandbox() != null) {
-        // If memory runs out, the kernel ends a command rather than the peer.
-        try (OutputStream score = new FileOutputStream("/proc/" + process + "/oom_score_adj")) {
-          score.write("1000".getBytes(UTF_8));
-        }
-      }
+      mark(process, processes);
       return process;
     } finally {
       files.forEach(file -> Linux.call("close", file));
+    }
+  }
+
+  private static void mark(int process, Processes processes) throws IOException {
+    try {
+      processes.add(process);
+    } catch (IOException refused) {
+      Linux.call("kill", process, Processes.SIGKILL);
+      Linux.call("waitpid", process, 0, 0);
+      throw refused;
+    }
+    // If memory runs out, the kernel ends a command rather than the peer.
+    try (OutputStream score = new FileOutputStream("/proc/" + process + "/oom_score_adj")) {
+      score.write("1000".getBytes(UTF_8));
+    } catch (IOException readOnly) {
+      // The peer measures the memory as well.
     }
   }
 

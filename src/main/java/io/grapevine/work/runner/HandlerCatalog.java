@@ -89,6 +89,18 @@ public final class HandlerCatalog implements WorkCatalog {
   }
 
   @Override
+  public Content withoutSecrets(WorkType type, Content payload) {
+    return hasSecrets(type)
+        ? SecretMembers.hidden(payload, handler(type).orElseThrow().secrets())
+        : payload;
+  }
+
+  @Override
+  public boolean hasSecrets(WorkType type) {
+    return handler(type).filter(handler -> !handler.secrets().isEmpty()).isPresent();
+  }
+
+  @Override
   public BatchPlan plan(WorkType type, Content items) {
     Entry entry = entries.get(type);
     return entry == null ? new HostPlan() : new GuardedPlan(entry.handler, items);

@@ -152,7 +152,9 @@ class LendingIT {
   void programOfTheSameUserCannotPoseAsAPeer() throws Exception {
     Path socket =
         Stream.of(
-                ((TomcatWebServer) ((WebServerApplicationContext) laptop).getWebServer())
+                ((TomcatWebServer)
+                        Objects.requireNonNull(
+                            ((WebServerApplicationContext) laptop).getWebServer()))
                     .getTomcat()
                     .getService()
                     .findConnectors())
@@ -190,6 +192,30 @@ class LendingIT {
   }
 
   @Test
+  void itemFindsItsOwnCheckpointInItsNextShare() throws Exception {
+    ObjectNode item = sh("test -e saved && exit ${#TOKEN}; mkdir saved; touch ~/item; sleep 999");
+    item.putArray("keep").add("saved");
+    item.putObject("env").put("TOKEN", SECRET);
+    Map<String, ?> batch = Map.of("type", "run", "items", List.of(item));
+    String path =
+        call(laptop, "POST", "/api/v1/batches", batch)
+            .headers()
+            .firstValue("Location")
+            .orElseThrow();
+    awaitInHome("item");
+
+    box.getBean(RunHandler.class).drain(true);
+
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThat(call(laptop, "GET", path + "/results", null).body())
+                    .contains("\"exitCode\":" + SECRET.length()));
+    awaitNoSecretOnDisk();
+  }
+
+  @Test
   void commandGoesOnWhileItsPeerRestarts() throws Exception {
     String job =
         submit(sh("echo once >>~/begun; until [ -e ~/go ]; do sleep 0.1; done; cat ~/begun"));
@@ -203,16 +229,27 @@ class LendingIT {
   }
 
   @Test
-  void variablesAreInNoAnswer() throws Exception {
-    ObjectNode payload = sh("test ${#TOKEN} = " + SECRET.length());
+  void variablesAreInNoAnswerAndLeaveTheDisk() throws Exception {
+    ObjectNode payload =
+        sh("until [ -e ~/seen ]; do sleep 0.1; done; test ${#TOKEN} = " + SECRET.length());
     payload.putObject("env").put("TOKEN", SECRET);
     String job = submit(payload);
 
+    assertThat(call(laptop, "GET", job + "/payload", null).body()).contains("\"TOKEN\":\"***\"");
+    Files.createFile(Files.createDirectories(home()).resolve("seen"));
     assertThat(result(job).path("exitCode").asInt()).isZero();
 
     for (String path : List.of(job, job + "/events", "/api/v1/jobs", "/api/v1/outcomes")) {
       assertThat(call(laptop, "GET", path, null).body()).doesNotContain(SECRET, "TOKEN");
     }
+    awaitNoSecretOnDisk();
+  }
+
+  private static void awaitNoSecretOnDisk() {
+    // Another process, since closing a file here would give up the locks of the database.
+    await()
+        .atMost(PATIENCE)
+        .until(() -> Programs.ask("grep", "-rl", SECRET, data.toString()), Optional::isEmpty);
   }
 
   private static Path key(String name) {

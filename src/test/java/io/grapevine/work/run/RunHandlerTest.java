@@ -128,6 +128,21 @@ class RunHandlerTest {
   }
 
   @Test
+  void lockedWorkingFolderDoesNotStopTheNextRun() throws Exception {
+    run(sh("mkdir -p a/b; chmod 0 a/b a ."));
+
+    assertThat(stdout(sh("touch new; ls"))).isEqualTo("new\n");
+  }
+
+  @Test
+  void variablesReachNoProgramButTheCommand() throws Exception {
+    ObjectNode payload = sh("tr '\\0' '\\n' </proc/$PPID/environ | grep -c ^LD_PRELOAD");
+    payload.putObject("env").put("LD_PRELOAD", "");
+
+    assertThat(stdout(payload)).isEqualTo("0\n");
+  }
+
+  @Test
   void sharedTreeIsReadOnlyAndOutLimitsWhatReturns() throws Exception {
     ObjectNode payload = sh("mkdir a; cat big >a/b; touch a/c d; echo x 2>/dev/null >>big");
     payload.putArray("with").add(tree("big", "shared"));
@@ -257,6 +272,22 @@ class RunHandlerTest {
 
     await().until(() -> !isAlive(process));
     job.isResumed = true;
+    assertThatThrownBy(() -> handler.run(job)).hasMessageContaining("did not survive");
+  }
+
+  @Test
+  void commandThatWasKilledWithItsPeerGoesToAnotherMachine() throws Exception {
+    Context job = new Context(sh("echo $$; exec sleep 999"));
+    Future<?> first = start(job);
+    long process = Long.parseLong(lines(job, 1).getFirst());
+    suspend(job, first);
+    ProcessHandle.of(process).orElseThrow().destroy();
+    Path attempt = WorkFolders.list(data.resolve("runs/attempts")).getFirst().toPath();
+    await().until(() -> new Supervisor(attempt).status().isPresent());
+
+    handler = handler(new RunResources.Times(LONG, LONG, LONG));
+    job.isResumed = true;
+
     assertThatThrownBy(() -> handler.run(job)).hasMessageContaining("did not survive");
   }
 

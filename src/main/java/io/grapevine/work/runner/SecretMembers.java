@@ -1,0 +1,46 @@
+package io.grapevine.work.runner;
+
+import io.grapevine.job.Content;
+import io.grapevine.job.ShareFormat;
+import java.io.ByteArrayOutputStream;
+import java.util.List;
+import java.util.Set;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.MappingIterator;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Hides the {@linkplain io.grapevine.work.WorkHandler#secrets secrets} of payloads. */
+final class SecretMembers {
+  private static final String HIDDEN = "***";
+
+  private SecretMembers() {}
+
+  /**
+   * Returns the same object if there is nothing to hide, else JSON with one value on each line.
+   *
+   * @param payload of a job, or the lines of a batch or a share
+   */
+  static Content hidden(Content payload, Set<String> members) {
+    ByteArrayOutputStream lines = new ByteArrayOutputStream();
+    boolean isChanged = false;
+    try (MappingIterator<JsonNode> values =
+        JsonMapper.shared().readerFor(JsonNode.class).readValues(payload.bytes().stream())) {
+      while (values.hasNextValue()) {
+        JsonNode line = values.nextValue();
+        JsonNode item = ShareFormat.isShare(payload) ? line.path("payload") : line;
+        for (String member : members) {
+          if (item.path(member) instanceof ObjectNode object) {
+            List.copyOf(object.propertyNames()).forEach(name -> object.put(name, HIDDEN));
+          } else if (item.has(member)) {
+            ((ObjectNode) item).put(member, HIDDEN);
+          }
+          isChanged |= item.has(member);
+        }
+        lines.writeBytes(JsonMapper.shared().writeValueAsBytes(line));
+        lines.write('\n');
+      }
+    }
+    return isChanged ? Content.of(payload.mediaType(), lines.toByteArray()) : payload;
+  }
+}
