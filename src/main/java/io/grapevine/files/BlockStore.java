@@ -24,12 +24,12 @@ import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -52,7 +52,13 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   static final long RESERVE = 256 << 20;
 
   static final Duration GRACE = Duration.ofHours(1);
-  private static final Duration TRIM_INTERVAL = Duration.ofMinutes(1);
+  private static final Duration TRIM_INTERVAL = Duration.ofMinutes(10);
+
+  /** The least room that a file takes on a disk, in bytes. */
+  static final int PAGE = 4096;
+
+  /** Most blocks that a trim has on the heap. */
+  private static final int SCAN_MAX = 20_000;
 
   private final Path folder;
   private final long sizeMax;
@@ -167,7 +173,7 @@ public final class BlockStore implements Blocks, Blocks.Sink {
       throws IOException {
     Objects.checkIndex(length, BlobId.BLOCK_SIZE + 1);
     makeRoom(length);
-    File part = folder.resolve("parts").resolve(Long.toString(parts.incrementAndGet())).toFile();
+    File part = newPart();
     try {
       try (OutputStream out = new FileOutputStream(part)) {
         byte[] buffer = new byte[Math.min(length, 64 << 10)];
@@ -185,7 +191,7 @@ public final class BlockStore implements Blocks, Blocks.Sink {
       File target = file(digest);
       var _ = target.getParentFile().mkdir();
       Files.move(part.toPath(), target.toPath(), ATOMIC_MOVE);
-      size.addAndGet(length);
+      size.addAndGet(Math.max(length, PAGE));
       return use(digest);
     } finally {
       var _ = part.delete();
@@ -213,8 +219,9 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   public void keep(Root root, Instant until) throws IOException {
     prepare();
     Path mark = folder.resolve("kept").resolve((root.isTree() ? "t" : "b") + root.id());
-    Files.write(mark, new byte[0]);
-    Files.setLastModifiedTime(mark, FileTime.from(until));
+    // A trim must not see the mark before it has its time.
+    Path part = Files.write(newPart().toPath(), new byte[0]);
+    Files.move(Files.setLastModifiedTime(part, FileTime.from(until)), mark, ATOMIC_MOVE);
   }
 
   /** Waits until the blocks of a root would survive a power failure. */
@@ -252,38 +259,57 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   }
 
   private synchronized void trim(long bytes) throws IOException {
-    record Stored(File file, long used, long length) {}
     trimmed = clock.instant();
-    long usedBefore = trimmed.minus(GRACE).toEpochMilli();
-    List<Stored> unused = new ArrayList<>();
+    Instant usedBefore = trimmed.minus(GRACE);
+    List<Stored> unused = scan(usedBefore);
+    long excess = excess(bytes);
+    if (excess <= 0 || unused.isEmpty()) {
+      return;
+    }
+    // Blocks that are held count as used, so no list of them is needed.
+    for (Root root : held()) {
+      Manifest.known(this, root).blocks().forEach(block -> use(block.digest()));
+    }
+    while (true) {
+      for (Stored stored : unused) {
+        File file = stored.file();
+        if (excess > 0 && file.lastModified() == stored.used() && Files.deleteIfExists(file.toPath())) {
+          excess -= stored.length();
+          size.addAndGet(-stored.length());
+        }
+      }
+      if (excess <= 0 || unused.size() < SCAN_MAX) {
+        return;
+      }
+      unused = scan(usedBefore);
+    }
+  }
+
+  private record Stored(File file, long used, long length) {}
+
+  /** Counts the bytes of the store, and returns its oldest unused blocks, oldest first. */
+  private List<Stored> scan(Instant usedBefore) {
+    Comparator<Stored> byUse = Comparator.comparingLong(Stored::used);
+    PriorityQueue<Stored> oldest = new PriorityQueue<>(byUse.reversed());
     long total = 0;
     for (File shard : list(folder)) {
       for (File file : shard.getName().length() == 2 ? list(shard.toPath()) : new File[0]) {
-        Stored stored = new Stored(file, file.lastModified(), file.length());
+        Stored stored = new Stored(file, file.lastModified(), Math.max(file.length(), PAGE));
         total += stored.length();
-        if (stored.used() < usedBefore) {
-          unused.add(stored);
+        if (stored.used() < usedBefore.toEpochMilli()) {
+          oldest.add(stored);
+        }
+        if (oldest.size() > SCAN_MAX) {
+          oldest.remove();
         }
       }
     }
     size.set(total);
-    long excess = excess(bytes);
-    Set<String> held = excess > 0 && !unused.isEmpty() ? held() : Set.of();
-    unused.sort(Comparator.comparingLong(Stored::used));
-    for (Stored stored : unused) {
-      File file = stored.file();
-      if (excess > 0
-          && !held.contains(file.getName())
-          && file.lastModified() == stored.used()
-          && file.delete()) {
-        excess -= stored.length();
-        size.addAndGet(-stored.length());
-      }
-    }
+    return oldest.stream().sorted(byUse).toList();
   }
 
-  /** The digests of all blocks that are pinned or kept. */
-  private Set<String> held() throws IOException {
+  /** What is pinned or kept. Marks whose time has passed are removed. */
+  private Set<Root> held() throws IOException {
     Set<Root> roots = new HashSet<>();
     pins.values().forEach(roots::addAll);
     for (File mark : list(folder.resolve("kept"))) {
@@ -294,11 +320,7 @@ public final class BlockStore implements Blocks, Blocks.Sink {
         roots.add(new Root(BlobId.parse(name.substring(1)), name.startsWith("t")));
       }
     }
-    Set<String> held = new HashSet<>();
-    for (Root root : roots) {
-      Manifest.known(this, root).blocks().forEach(block -> held.add(block.digest().hex()));
-    }
-    return held;
+    return roots;
   }
 
   private void prepare() throws IOException {
@@ -317,6 +339,10 @@ public final class BlockStore implements Blocks, Blocks.Sink {
         prepared = true;
       }
     }
+  }
+
+  private File newPart() {
+    return folder.resolve("parts").resolve(Long.toString(parts.incrementAndGet())).toFile();
   }
 
   private boolean use(Digest digest) {

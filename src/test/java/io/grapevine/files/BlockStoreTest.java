@@ -76,7 +76,7 @@ class BlockStoreTest {
 
   @Test
   void leastRecentlyUsedBlocksGoAboveTheSize() throws IOException {
-    BlockStore store = store(300);
+    BlockStore store = store(3L * BlockStore.PAGE);
     Digest first = writeLater(store, 1);
     Digest second = writeLater(store, 2);
     Digest third = writeLater(store, 3);

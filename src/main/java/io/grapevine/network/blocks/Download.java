@@ -333,18 +333,18 @@ final class Download {
       converse();
     }
 
-    /** Returns if a partner has nothing to give. */
+    /** Returns if a partner has nothing to give, or if a better connection replaces this one. */
     private void converse() throws IOException, InterruptedException {
       Stream stream = host.open(peer, List.of(Topics.BLOCKS_PROTOCOL), DIAL_LIMIT);
       try {
         long useful = System.nanoTime();
-        while (isSource || !hasPassed(IDLE_MAX, useful)) {
+        do {
           if (round(stream)) {
             useful = System.nanoTime();
           } else if (!wants(available)) {
             Thread.sleep(POLL_INTERVAL);
           }
-        }
+        } while (!stream.goingAway() && (isSource || !hasPassed(IDLE_MAX, useful)));
       } finally {
         stream.reset();
       }
