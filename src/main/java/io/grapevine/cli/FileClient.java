@@ -6,7 +6,6 @@ import io.grapevine.files.Blobs;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.Manifest;
 import io.grapevine.files.Parallel;
-import io.grapevine.files.Root;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
@@ -61,7 +60,7 @@ final class FileClient {
     Set<BlobId> blocks = new LinkedHashSet<>();
     for (Tree tree : trees) {
       ids.add(tree.write(block -> keep(block, lists)));
-      blocks.addAll(Manifest.of(source, Root.tree(ids.getLast())).blocks().toList());
+      blocks.addAll(Manifest.of(source, ids.getLast()).blocks().toList());
     }
     List<BlobId> missing = new ArrayList<>();
     for (List<BlobId> asked : groups(blocks, Long.MAX_VALUE)) {

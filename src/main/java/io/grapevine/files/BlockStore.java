@@ -41,7 +41,7 @@ import java.util.function.LongSupplier;
  * many threads of one process.
  *
  * <p>The store is a cache. Above its size, or when the disk runs low, the blocks that were used
- * least recently go. A block stays while a root with it is pinned or kept, and for an hour after
+ * least recently go. A block stays while a tree with it is pinned or kept, and for an hour after
  * its last use, so that an upload can end before a job pins it. The time of a block's file is its
  * last use, and the store has no index on the heap.
  */
@@ -64,7 +64,7 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   private final long sizeMax;
   private final LongSupplier freeBytes;
   private final InstantSource clock;
-  private final Map<Object, Set<Root>> pins = new ConcurrentHashMap<>();
+  private final Map<Object, Set<BlobId>> pins = new ConcurrentHashMap<>();
   private final AtomicLong parts = new AtomicLong();
 
   /** Bytes in the store; too high until the first trim has counted them. */
@@ -95,10 +95,10 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     return use(digest) && (file(digest).length() > 0 || digest.equals(Digest.of(new byte[0])));
   }
 
-  /** Whether all blocks of a root are here. Asking counts as a use. */
-  public boolean has(Root root) {
+  /** Whether all blocks of a tree and its files are here. Asking counts as a use. */
+  public boolean hasTree(BlobId tree) {
     try {
-      return Manifest.of(this, root).blocks().allMatch(this::has);
+      return Manifest.of(this, tree).blocks().allMatch(this::has);
     } catch (IOException incomplete) {
       return false;
     }
@@ -199,13 +199,13 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   }
 
   /**
-   * Keeps the blocks of a root, also those that come later, until {@link #unpin} or the end of the
+   * Keeps the blocks of a tree, also those that come later, until {@link #unpin} or the end of the
    * process. It does not block.
    *
    * @param owner any value with {@code equals}
    */
-  public void pin(Object owner, Root root) {
-    pins.computeIfAbsent(owner, _ -> ConcurrentHashMap.newKeySet()).add(root);
+  public void pin(Object owner, BlobId tree) {
+    pins.computeIfAbsent(owner, _ -> ConcurrentHashMap.newKeySet()).add(tree);
   }
 
   /** Ends all pins of an owner. */
@@ -214,19 +214,19 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   }
 
   /**
-   * Keeps the blocks of a root until a time, also across restarts. The last call for a root counts.
+   * Keeps the blocks of a tree until a time, also across restarts. The last call for a tree counts.
    */
-  public void keep(Root root, Instant until) throws IOException {
+  public void keep(BlobId tree, Instant until) throws IOException {
     prepare();
-    Path mark = folder.resolve("kept").resolve((root.isTree() ? "t" : "b") + root.id());
+    Path mark = folder.resolve("kept").resolve(tree.toString());
     // A trim must not see the mark before it has its time.
     Path part = Files.write(newPart().toPath(), new byte[0]);
     Files.move(Files.setLastModifiedTime(part, FileTime.from(until)), mark, ATOMIC_MOVE);
   }
 
-  /** Waits until the blocks of a root would survive a power failure. */
-  public void force(Root root) throws IOException {
-    for (BlobId block : Manifest.of(this, root).blocks().toList()) {
+  /** Waits until the blocks of a tree would survive a power failure. */
+  public void force(BlobId tree) throws IOException {
+    for (BlobId block : Manifest.of(this, tree).blocks().toList()) {
       try (FileChannel channel =
           FileChannel.open(file(block.digest()).toPath(), StandardOpenOption.WRITE)) {
         channel.force(true);
@@ -267,13 +267,15 @@ public final class BlockStore implements Blocks, Blocks.Sink {
       return;
     }
     // Blocks that are held count as used, so no list of them is needed.
-    for (Root root : held()) {
-      Manifest.known(this, root).blocks().forEach(block -> use(block.digest()));
+    for (BlobId tree : held()) {
+      Manifest.known(this, tree).blocks().forEach(block -> use(block.digest()));
     }
     while (true) {
       for (Stored stored : unused) {
         File file = stored.file();
-        if (excess > 0 && file.lastModified() == stored.used() && Files.deleteIfExists(file.toPath())) {
+        if (excess > 0
+            && file.lastModified() == stored.used()
+            && Files.deleteIfExists(file.toPath())) {
           excess -= stored.length();
           size.addAndGet(-stored.length());
         }
@@ -309,18 +311,17 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   }
 
   /** What is pinned or kept. Marks whose time has passed are removed. */
-  private Set<Root> held() throws IOException {
-    Set<Root> roots = new HashSet<>();
-    pins.values().forEach(roots::addAll);
+  private Set<BlobId> held() throws IOException {
+    Set<BlobId> trees = new HashSet<>();
+    pins.values().forEach(trees::addAll);
     for (File mark : list(folder.resolve("kept"))) {
       if (mark.lastModified() < clock.millis()) {
         Files.deleteIfExists(mark.toPath());
       } else {
-        String name = mark.getName();
-        roots.add(new Root(BlobId.parse(name.substring(1)), name.startsWith("t")));
+        trees.add(BlobId.parse(mark.getName()));
       }
     }
-    return roots;
+    return trees;
   }
 
   private void prepare() throws IOException {

@@ -8,8 +8,8 @@ import java.util.List;
 /**
  * Port: moves trees between the block stores of peers. Safe for use by many threads.
  *
- * <p>An owner is any value with {@code equals}, such as the id of a job. It may have several roots,
- * and a root may have several owners. Each call pins its root for the owner until {@link #release},
+ * <p>An owner is any value with {@code equals}, such as the id of a job. It may have several trees,
+ * and a tree may have several owners. Each call pins its tree for the owner until {@link #release},
  * or until the peer stops.
  */
 public interface FileExchange {
@@ -21,17 +21,17 @@ public interface FileExchange {
   void shareTree(Object owner, BlobId tree);
 
   /**
-   * Brings all blocks of a root into the store, and blocks until they are there. It continues after
-   * a break. Calls for the same root run one after the other, so only the first moves bytes. The
-   * root stays pinned after a failure, too.
+   * Brings all blocks of a tree into the store, and blocks until they are there. It continues after
+   * a break. Calls for the same tree run one after the other, so only the first moves bytes. The
+   * tree stays pinned after a failure, too.
    *
-   * @param sources peers that share the root; this peer is ignored among them
+   * @param sources peers that share the tree; this peer is ignored among them
    * @return the bytes that came over the network
-   * @throws DiskFullException if the root does not fit
+   * @throws DiskFullException if the tree does not fit
    * @throws java.nio.file.NoSuchFileException if all sources answer that they do not share it
-   * @throws IOException if the root is malformed, or if no block has come for two minutes
+   * @throws IOException if the tree is malformed, or if no block has come for two minutes
    */
-  long fetch(Object owner, Root root, List<PeerId> sources, Listener listener)
+  long fetch(Object owner, BlobId tree, List<PeerId> sources, Listener listener)
       throws IOException, InterruptedException;
 
   /** Ends the shares and pins of an owner. It does not block. */
@@ -45,9 +45,9 @@ public interface FileExchange {
     /**
      * Called before the first block of the content, and then a few times a second.
      *
-     * @param presentBytes that the store has of the root
-     * @param totalBytes of the root's different blocks; for a tree, it grows once the tree is read
-     * @throws IOException to end the fetch, for example because the root is too large
+     * @param presentBytes that the store has of the tree
+     * @param totalBytes of the tree's different blocks; it grows once the tree is read
+     * @throws IOException to end the fetch, for example because the tree is too large
      */
     void progressed(long presentBytes, long totalBytes) throws IOException;
   }

@@ -13,20 +13,20 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The different blocks of a root, each with its size, in an order on which all peers agree: the
- * root's index, its content, the indexes of a tree's files, and their content. Each of these levels
+ * The different blocks of a tree, each with its size, in an order on which all peers agree: the
+ * tree's index, its content, the indexes of its files, and their content. Each of these levels
  * names the next one. So a peer that lacks blocks knows a beginning of the list.
  */
 public final class Manifest {
-  /** Most blocks of a root. */
+  /** Most blocks of a tree. */
   public static final int BLOCKS_MAX = 1 << 18;
 
-  /** Of a root of which nothing is known. */
+  /** Of a tree of which nothing is known. */
   public static final Manifest EMPTY = new Manifest(Set.of(), false);
 
   private static final int ENTRY_SIZE = Digest.SIZE_BYTES + Integer.BYTES;
 
-  /** Packed, since a manifest stays on the heap while its root is shared. */
+  /** Packed, since a manifest stays on the heap while its tree is shared. */
   private final ByteBuffer entries;
 
   private final boolean isWhole;
@@ -40,23 +40,23 @@ public final class Manifest {
   /**
    * The list as far as the blocks that are here name it.
    *
-   * @throws IOException if the root is malformed or has too many blocks
+   * @throws IOException if the tree is malformed or has too many blocks
    */
-  public static Manifest of(Blocks blocks, Root root) throws IOException {
+  public static Manifest of(Blocks blocks, BlobId tree) throws IOException {
     Set<BlobId> found = new LinkedHashSet<>();
     try {
-      add(blocks, List.of(root.id()), found);
-      add(blocks, root.files(blocks), found);
+      add(blocks, List.of(tree), found);
+      add(blocks, Tree.read(blocks, tree).blobs(), found);
       return new Manifest(found, true);
     } catch (NoSuchFileException missing) {
       return new Manifest(found, false);
     }
   }
 
-  /** Like {@link #of}, but a malformed root has no blocks. */
-  static Manifest known(Blocks blocks, Root root) {
+  /** Like {@link #of}, but a malformed tree has no blocks. */
+  static Manifest known(Blocks blocks, BlobId tree) {
     try {
-      return of(blocks, root);
+      return of(blocks, tree);
     } catch (IOException malformed) {
       return EMPTY;
     }

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.files.Checkpoints;
 import io.grapevine.files.FileExchange;
-import io.grapevine.files.Root;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -95,7 +94,7 @@ public final class CheckpointExchange implements Checkpoints, AutoCloseable {
       return Optional.empty();
     }
     BlobId tree = tree(answer);
-    files.fetch(owner, Root.tree(tree), List.of(requester), FileExchange.Listener.NONE);
+    files.fetch(owner, tree, List.of(requester), FileExchange.Listener.NONE);
     return Optional.of(tree);
   }
 
@@ -140,10 +139,9 @@ public final class CheckpointExchange implements Checkpoints, AutoCloseable {
     String name = nameOf(words[0], worker);
     if (words.length == 2) {
       Kept next = new Kept(tree(words[1]), new Object());
-      Root root = Root.tree(next.tree());
       try {
-        files.fetch(next, root, List.of(worker), FileExchange.Listener.NONE);
-        files.store().force(root);
+        files.fetch(next, next.tree(), List.of(worker), FileExchange.Listener.NONE);
+        files.store().force(next.tree());
         // The job may have gone to another worker meanwhile.
         SecretFile.replace(folder.resolve(nameOf(words[0], worker)), words[1].getBytes(UTF_8));
         keep(name, next);

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
-import io.grapevine.files.Root;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.host.Host;
@@ -100,7 +99,7 @@ final class TransferPeer implements NetworkObserver {
     PeerId source = host.connect(address, SOON);
     AtomicLong longest = new AtomicLong();
     Thread prober = Thread.ofVirtual().start(() -> probe(host, source, longest));
-    files.fetch(tree, Root.tree(tree), List.of(source), FileExchange.Listener.NONE);
+    files.fetch(tree, tree, List.of(source), FileExchange.Listener.NONE);
     prober.interrupt();
     return Duration.ofNanos(longest.get()).toMillis();
   }

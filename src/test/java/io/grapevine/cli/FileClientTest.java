@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.files.Blobs;
 import io.grapevine.files.Folder;
-import io.grapevine.files.Root;
 import io.grapevine.files.Tree;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
@@ -56,7 +55,7 @@ class FileClientTest extends RestTest {
     FileClient.Upload second = upload(client, here);
 
     assertThat(second.sentBytes()).isBetween(100L, 1000L);
-    assertThat(files.store().has(Root.tree(second.ids().getFirst()))).isTrue();
+    assertThat(files.store().hasTree(second.ids().getFirst())).isTrue();
     Tree tree = client.tree(second.ids().getFirst());
     new Folder(top.resolve("back"), null).sync(tree, client.blocks(tree));
     assertThat(Files.mismatch(top.resolve("back/large"), here.resolve("large"))).isEqualTo(-1);

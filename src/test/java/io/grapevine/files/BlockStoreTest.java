@@ -104,30 +104,30 @@ class BlockStoreTest {
   @Test
   void pinnedTreeStaysUntilItsLastOwnerUnpinsIt() throws IOException {
     BlockStore store = store(0);
-    Root tree = tree(store);
+    BlobId tree = tree(store);
     store.pin("one", tree);
     store.pin("two", tree);
 
     store.unpin("one");
     writeLater(store, 2);
-    assertThat(store.has(tree)).isTrue();
+    assertThat(store.hasTree(tree)).isTrue();
 
     store.unpin("two");
     writeLater(store, 3);
-    assertThat(store.has(tree)).isFalse();
+    assertThat(store.hasTree(tree)).isFalse();
   }
 
   @Test
   void keptTreeStaysAcrossARestartUntilItsTime() throws IOException {
-    Root tree = tree(store(0));
+    BlobId tree = tree(store(0));
     store(0).keep(tree, now.plus(Duration.ofHours(3)));
     BlockStore restarted = store(0);
 
     writeLater(restarted, 2);
-    assertThat(restarted.has(tree)).isTrue();
+    assertThat(restarted.hasTree(tree)).isTrue();
 
     writeLater(restarted, 3);
-    assertThat(restarted.has(tree)).isFalse();
+    assertThat(restarted.hasTree(tree)).isFalse();
   }
 
   @Test
@@ -152,9 +152,9 @@ class BlockStoreTest {
     return store.write(bytes(100, seed));
   }
 
-  private static Root tree(BlockStore store) throws IOException {
+  private static BlobId tree(BlockStore store) throws IOException {
     BlobId file = new BlobId(store.write(bytes(100, 1)), 100);
-    return Root.tree(Tree.of(List.of(Tree.Entry.file("a", file, 0))).write(store));
+    return Tree.of(List.of(Tree.Entry.file("a", file, 0))).write(store);
   }
 
   private static byte[] bytes(int size, int seed) {

@@ -6,7 +6,6 @@ import io.grapevine.coordination.Consoles;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.Manifest;
-import io.grapevine.files.Root;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
@@ -47,12 +46,12 @@ public final class FakeFiles implements FileExchange, Consoles {
   public void release(Object owner) {}
 
   @Override
-  public long fetch(Object owner, Root root, List<PeerId> sources, Listener listener)
+  public long fetch(Object owner, BlobId tree, List<PeerId> sources, Listener listener)
       throws IOException {
-    if (!store.has(root) && !remote.has(root)) {
-      throw new NoSuchFileException(root.id().toString());
+    if (!store.hasTree(tree) && !remote.hasTree(tree)) {
+      throw new NoSuchFileException(tree.toString());
     }
-    for (BlobId block : Manifest.of(remote, root).blocks().toList()) {
+    for (BlobId block : Manifest.of(remote, tree).blocks().toList()) {
       if (remote.has(block)) {
         store.write(remote.read(block.digest()));
       }

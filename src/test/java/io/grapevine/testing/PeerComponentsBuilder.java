@@ -15,7 +15,6 @@ import io.grapevine.coordination.peer.JobFiles;
 import io.grapevine.coordination.peer.PeerComponents;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
-import io.grapevine.files.Root;
 import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.runner.HandlerCatalog;
@@ -133,7 +132,7 @@ public final class PeerComponentsBuilder {
     }
 
     @Override
-    public long fetch(Object owner, Root root, List<PeerId> sources, Listener listener) {
+    public long fetch(Object owner, BlobId tree, List<PeerId> sources, Listener listener) {
       throw new UnsupportedOperationException();
     }
 

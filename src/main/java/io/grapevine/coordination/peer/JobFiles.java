@@ -9,7 +9,6 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.files.FileExchange;
-import io.grapevine.files.Root;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -87,7 +86,7 @@ public final class JobFiles {
   Optional<Submission> refusal(JobRequest request) {
     List<PayloadError> errors =
         trees(request.type(), request.payload()).entrySet().stream()
-            .filter(tree -> !exchange.store().has(Root.tree(tree.getKey())))
+            .filter(tree -> !exchange.store().hasTree(tree.getKey()))
             .limit(ERRORS_MAX)
             .map(
                 tree ->
@@ -162,7 +161,7 @@ public final class JobFiles {
     try {
       for (JobSpec job : jobs) {
         for (BlobId tree : trees(job.type(), job.payload()).keySet()) {
-          exchange.fetch(owner, Root.tree(tree), sources, FileExchange.Listener.NONE);
+          exchange.fetch(owner, tree, sources, FileExchange.Listener.NONE);
         }
       }
       return Optional.empty();
@@ -191,8 +190,8 @@ public final class JobFiles {
     Object owner = new Object();
     try {
       for (BlobId tree : trees) {
-        exchange.fetch(owner, Root.tree(tree), List.of(worker), FileExchange.Listener.NONE);
-        exchange.store().keep(Root.tree(tree), Instant.now().plus(keptFor));
+        exchange.fetch(owner, tree, List.of(worker), FileExchange.Listener.NONE);
+        exchange.store().keep(tree, Instant.now().plus(keptFor));
       }
     } finally {
       exchange.release(owner);
@@ -239,7 +238,7 @@ public final class JobFiles {
   private void keep(Set<BlobId> trees, Instant until) {
     try {
       for (BlobId tree : trees) {
-        exchange.store().keep(Root.tree(tree), until);
+        exchange.store().keep(tree, until);
       }
     } catch (IOException unwritable) {
       LOG.warn("the files of a result cannot be marked: {}", unwritable.toString());

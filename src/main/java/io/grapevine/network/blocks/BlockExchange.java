@@ -2,7 +2,6 @@ package io.grapevine.network.blocks;
 
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
-import io.grapevine.files.Root;
 import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.peer.PeerId;
@@ -64,13 +63,13 @@ public final class BlockExchange implements FileExchange {
 
   @Override
   public void shareTree(Object owner, BlobId tree) {
-    own(owner, Root.tree(tree), true);
+    own(owner, tree, true);
   }
 
   @Override
-  public long fetch(Object owner, Root root, List<PeerId> sources, Listener listener)
+  public long fetch(Object owner, BlobId id, List<PeerId> sources, Listener listener)
       throws IOException, InterruptedException {
-    ServedTree tree = own(owner, root, false);
+    ServedTree tree = own(owner, id, false);
     List<PeerId> others = sources.stream().filter(it -> !it.equals(host.peerId())).toList();
     tree.fetching.lockInterruptibly();
     try {
@@ -93,14 +92,13 @@ public final class BlockExchange implements FileExchange {
     }
   }
 
-  private synchronized ServedTree own(Object owner, Root root, boolean shares) {
+  private synchronized ServedTree own(Object owner, BlobId id, boolean shares) {
     ServedTree tree =
         trees.computeIfAbsent(
-            root.id(),
-            id -> Objects.requireNonNullElse(released.remove(id), new ServedTree(store, id)));
+            id, _ -> Objects.requireNonNullElse(released.remove(id), new ServedTree(store, id)));
     tree.addOwner(owner, shares);
     owned.computeIfAbsent(owner, _ -> new HashSet<>()).add(tree);
-    store.pin(tree, root);
+    store.pin(tree, id);
     return tree;
   }
 

@@ -3,7 +3,6 @@ package io.grapevine.network.blocks;
 import com.google.protobuf.ByteString;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Manifest;
-import io.grapevine.files.Root;
 import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
@@ -94,7 +93,7 @@ final class ServedTree {
     synchronized (READING) {
       known = manifest.get();
       if (known == null || !known.isWhole()) {
-        known = Manifest.of(store, Root.tree(id));
+        known = Manifest.of(store, id);
         manifest = new SoftReference<>(known);
       }
       return known;

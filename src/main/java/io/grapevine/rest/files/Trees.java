@@ -4,7 +4,6 @@ import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileExchange;
-import io.grapevine.files.Root;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
@@ -176,7 +175,7 @@ final class Trees {
                 try {
                   return exchange.fetch(
                       this,
-                      Root.tree(id),
+                      id,
                       sources,
                       (present, total) -> state = new Fetched(false, present, total));
                 } finally {

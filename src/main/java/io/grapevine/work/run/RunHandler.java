@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileExchange;
-import io.grapevine.files.Root;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.BlobId;
@@ -317,7 +316,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
       bytes +=
           files.fetch(
               pin,
-              Root.tree(tree),
+              tree,
               List.of(job.requester()),
               (present, total) ->
                   job.progress((int) (100 * present / Math.max(1, total)), "fetching files"));

@@ -10,7 +10,6 @@ import io.grapevine.files.BlockStore;
 import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileExchange.Listener;
 import io.grapevine.files.Manifest;
-import io.grapevine.files.Root;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.host.Host;
@@ -65,7 +64,7 @@ class BlockExchangeTest {
 
     long fetch(BlobId tree, Host source) throws IOException, InterruptedException {
       host.connect(source.peerId(), source.addresses(), SOON);
-      return files.fetch(JOB, Root.tree(tree), List.of(source.peerId()), Listener.NONE);
+      return files.fetch(JOB, tree, List.of(source.peerId()), Listener.NONE);
     }
   }
 
@@ -82,7 +81,7 @@ class BlockExchangeTest {
     BlobId tree = share(source, large, bytes(10), new byte[0]);
 
     assertThat(worker.fetch(tree, source.host)).isEqualTo(tree.size() + 64 + large.length + 10);
-    assertThat(worker.store().has(Root.tree(tree))).isTrue();
+    assertThat(worker.store().hasTree(tree)).isTrue();
     assertThat(worker.fetch(tree, source.host)).isZero();
 
     large[BLOCK_SIZE]++;
@@ -125,7 +124,7 @@ class BlockExchangeTest {
 
     second.fetch(tree, slow);
 
-    assertThat(second.store().has(Root.tree(tree))).isTrue();
+    assertThat(second.store().hasTree(tree)).isTrue();
   }
 
   @Test
@@ -177,7 +176,7 @@ class BlockExchangeTest {
     Peer source = peer();
     Peer worker = peer();
     BlobId tree = share(source, bytes(10));
-    BlobId block = Manifest.of(source.store(), Root.tree(tree)).block(1);
+    BlobId block = Manifest.of(source.store(), tree).block(1);
     String name = block.digest().hex();
     Files.write(source.folder.resolve(name.substring(0, 2), name), bytes(10));
 
@@ -300,7 +299,7 @@ class BlockExchangeTest {
 
   private static void send(Stream stream, Peer source, BlobId tree, BlockAnswer.Builder answer)
       throws IOException {
-    BlobId block = Manifest.of(source.store(), Root.tree(tree)).block(answer.getBlocks(0));
+    BlobId block = Manifest.of(source.store(), tree).block(answer.getBlocks(0));
     stream.output().write(LengthPrefixed.frame(answer.build().toByteArray()));
     stream.output().write(source.store().read(block.digest()));
   }

@@ -322,7 +322,6 @@ class LendingIT {
   private String output(JsonNode result, String name) throws Exception {
     BlobId outputs = BlobId.parse(result.path("outputs").asString());
     FileExchange files = peer(laptop).files();
-
     BlobId content =
         Tree.read(files.store(), outputs).find(name).map(Tree.Entry::content).orElseThrow();
     return new String(Blobs.read(files.store(), content).readAllBytes(), UTF_8);

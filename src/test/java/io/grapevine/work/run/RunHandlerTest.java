@@ -10,7 +10,6 @@ import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Checkpoints;
 import io.grapevine.files.FileExchange;
-import io.grapevine.files.Root;
 import io.grapevine.files.Tree;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
@@ -540,7 +539,7 @@ class RunHandlerTest {
     public void shareTree(Object owner, BlobId tree) {}
 
     @Override
-    public long fetch(Object owner, Root root, List<PeerId> sources, Listener listener) {
+    public long fetch(Object owner, BlobId tree, List<PeerId> sources, Listener listener) {
       return 0;
     }
 
