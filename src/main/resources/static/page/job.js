@@ -9,6 +9,7 @@ import { every, paced } from './live.js';
 import { action, age, duration, errorText, facts, heading, isOpen, labels, machine, problem, status, STATUS_TEXT } from './parts.js';
 import { curlButton, optionsOf, requestBody } from './request.js';
 import { link } from './router.js';
+import { runSections } from './run.js';
 import { checkedJson } from './schema-form.js';
 import { lanes, steps } from './timeline.js';
 
@@ -56,6 +57,10 @@ export async function show({ element, id, signal, may }) {
     }
     if (job && job.status !== next.status) {
       announce(`The job is now: ${STATUS_TEXT[next.status]}`);
+    }
+    if (!job && next.type === 'run' && !next.outcomeOnly) {
+      job = next;
+      result.before(...runSections(() => job, signal));
     }
     job = next;
     draw();
