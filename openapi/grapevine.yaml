@@ -2437,7 +2437,7 @@ components:
           items: {$ref: "#/components/schemas/Bid"}
         refusals:
           type: array
-          description: Workers that know the type and would not do a job that none did.
+          description: Workers that know the type and do not take a job that waits, or did not take one that none did.
           items: {$ref: "#/components/schemas/Refusal"}
         failure:
           anyOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]

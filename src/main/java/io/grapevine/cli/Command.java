@@ -6,6 +6,38 @@ import java.util.Optional;
 
 /** The table of commands. Parsing, help and completion read it. */
 enum Command {
+  RUN(
+      "[--] PROGRAM [ARGUMENT ...]",
+      "Runs a command on a free machine, as if it ran here",
+      Option.DETACH,
+      Option.EACH,
+      Option.CPUS,
+      Option.MEMORY,
+      Option.GPU,
+      Option.ON,
+      Option.OS,
+      Option.IMAGE,
+      Option.WITH,
+      Option.OUT,
+      Option.KEEP,
+      Option.ENV,
+      Option.RETRIES,
+      Option.TIMEOUT,
+      Option.AFTER,
+      Option.ONCE,
+      Option.HOME,
+      Option.YES),
+  JOBS("", "Lists your runs", Option.ALL),
+  LOGS("[RUN]", "Prints the output of a run, by default the latest", Option.FOLLOW),
+  FETCH("[RUN]", "Waits for the end of a run, and brings its files back"),
+  CANCEL("RUN ...", "Ends runs"),
+  RETRY("[RUN]", "Runs again what has failed, with the files as they are now", Option.DETACH),
+  LEND(
+      "",
+      "Lets other machines run commands here, or shows which may",
+      Option.TO,
+      Option.READ,
+      Option.OFF),
   START("", "Starts a peer"),
   INVITE("", "Prints the line that lets one new machine join"),
   JOIN("", "Reads that line from standard input, joins its network and starts a peer"),
@@ -21,6 +53,8 @@ enum Command {
 
   private final String operands;
   private final String summary;
+
+  @SuppressWarnings("ImmutableEnumChecker") // List.of
   private final List<Option> options;
 
   Command(String operands, String summary, Option... options) {

@@ -36,16 +36,33 @@ public final class CommandLine {
     if (startsPeer(words)) {
       JavaOptions.apply();
     }
+    String first = words.length == 0 ? "" : words[0];
+    if (first.equals(Collector.WORD)) {
+      Signals.ignore("HUP", "INT", "TSTP");
+    } else if (isRun(first)) {
+      // A closed terminal ends no run, and one in the shell's background is not stopped for input.
+      Signals.ignore("HUP", "TTIN");
+    }
     Terminal terminal = Terminal.ofProcess();
     int status = new CommandLine(terminal).run(words);
     if (status != START) {
       ClassArchive.update(status == DONE && PeerClient.hasCalled());
       System.exit(status);
     }
+    List<String> settings = List.of(words).stream().filter(word -> word.startsWith("-")).toList();
     if (Installer.jar().isPresent()) {
       new PeerFolders(terminal).remember();
+      try {
+        new Collector(terminal, new PeerClient(new Settings(settings, System.getenv()))).ensure();
+      } catch (IOException unreadable) {
+        terminal.say("The files of open runs come with grapevine fetch: " + explain(unreadable));
+      }
     }
-    return List.of(words).stream().filter(word -> word.startsWith("-")).toArray(String[]::new);
+    return settings.toArray(String[]::new);
+  }
+
+  private static boolean isRun(String word) {
+    return word.equals(Command.RUN.word()) || word.equals(Command.RETRY.word());
   }
 
   /** Whether a peer is to be started, maybe after a command. */
@@ -70,9 +87,17 @@ public final class CommandLine {
         new Completion(terminal).complete(all.subList(1, all.size())).forEach(this::print);
         return DONE;
       }
-      return run(Arguments.parse(all));
+      if (!all.isEmpty() && all.getFirst().equals(Collector.WORD)) {
+        new Collector(terminal, terminal.peer(all)).run();
+        return DONE;
+      }
+      return run(all, Arguments.parse(all));
     } catch (IOException failed) {
       terminal.say(explain(failed));
+      if (!all.isEmpty() && isRun(all.getFirst())) {
+        // The low codes are those of the command that runs.
+        return RunRecord.FAILED;
+      }
       return failed instanceof UsageException ? UNKNOWN : FAILED;
     }
   }
@@ -85,7 +110,7 @@ public final class CommandLine {
         : String.valueOf(failure.getMessage());
   }
 
-  private int run(Arguments arguments) throws IOException {
+  private int run(List<String> words, Arguments arguments) throws IOException {
     Command command = arguments.command();
     List<String> operands = arguments.operands();
     if (command.operands().isEmpty() && !operands.isEmpty() && command != Command.JOIN) {
@@ -95,7 +120,16 @@ public final class CommandLine {
     Settings settings = new Settings(arguments.settings(), terminal.environment());
     PeerClient peer = terminal.peer(arguments.settings());
     MemberCommands members = new MemberCommands(peer, terminal.out());
+    RunCommands runs = new RunCommands(terminal, peer);
+    int status = command == Command.START || command == Command.JOIN ? START : DONE;
     switch (command) {
+      case RUN -> status = runs.run(words, arguments);
+      case JOBS -> status = runs.jobs(arguments);
+      case LOGS -> status = runs.logs(arguments);
+      case FETCH -> status = runs.fetch(arguments);
+      case CANCEL -> status = runs.cancel(arguments);
+      case RETRY -> status = runs.retry(arguments);
+      case LEND -> new LendCommand(terminal, peer).run(arguments);
       case START -> {}
       case INVITE -> members.invite();
       case JOIN -> Joining.join(operands, settings, terminal);
@@ -109,7 +143,7 @@ public final class CommandLine {
       case VERSION -> print("Grapevine " + version());
       case HELP -> Help.print(operands, terminal.out());
     }
-    return command == Command.START || command == Command.JOIN ? START : DONE;
+    return status;
   }
 
   private void print(String line) {

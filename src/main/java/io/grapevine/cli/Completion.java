@@ -17,6 +17,8 @@ final class Completion {
   /** The answer that lets the shell offer the names of files. */
   private static final List<String> FILES = List.of(":files");
 
+  private static final int RUNS_OFFERED = 10;
+
   private final Terminal terminal;
 
   Completion(Terminal terminal) {
@@ -76,7 +78,13 @@ final class Completion {
           }
         }
       }
-      case "SYSTEM" -> values.addAll(List.of("any", "linux", "macos"));
+      case "RUN", "[RUN]", "RUN ..." -> {
+        for (RunRecord run : new Runs(terminal).list(RUNS_OFFERED)) {
+          String command = String.join(" ", run.arguments().operands());
+          values.add(run.number + "\t" + Terminal.printable(command.replace('\n', ' ')));
+        }
+      }
+      case "SYSTEM" -> values.addAll(List.of("any", "linux"));
       case "PATH" -> values.addAll(FILES);
       default -> {}
     }

@@ -26,10 +26,13 @@ final class Help {
   private static void printCommands(PrintStream out) {
     out.printf("Usage: grapevine COMMAND [OPTION ...]%n%n");
     for (Command command : Command.values()) {
-      out.printf("  %-16s %s%n", command.word() + " " + command.operands(), command.summary());
+      out.printf("  %-8s %s%n", command.word(), command.summary());
     }
     out.print(
         """
+
+        Begin on one machine with: grapevine lend --to NAME
+        Then, on the machine NAME: grapevine run -- python train.py
 
         java -jar grapevine.jar takes the same commands; without one, it starts a peer here.
         start and join take settings: --grapevine.name=gpu-box, --spring.config.import=FILE

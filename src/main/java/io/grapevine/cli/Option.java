@@ -10,7 +10,7 @@ enum Option {
   MEMORY("--memory", "SIZE", "Memory that it needs, such as 16G; default: its processors' share"),
   GPU("--gpu", "N", "GPUs that it needs; default 0"),
   ON("--on", "MACHINE", "Runs only there"),
-  OS("--os", "SYSTEM", "linux, macos or any; default: the system and processor type of this one"),
+  OS("--os", "SYSTEM", "linux or any; default: the system and processor type of this machine"),
   IMAGE("--image", "NAME", "Runs in a container of this image"),
   WITH("--with", "PATH", "Sends a file or folder from elsewhere, read-only, under its own name"),
   OUT("--out", "PATH", "Brings back only this file or folder"),
@@ -21,30 +21,30 @@ enum Option {
   AFTER("--after", "RUN", "Starts when that run has succeeded and its files are here"),
   ONCE("--once", "NAME", "Starts no second run of this name"),
   HOME("--home", "MACHINE", "Puts the run in the care of a machine that stays on"),
-  YES("-y --yes", "", "Sends a large folder without asking"),
+  YES("-y --yes", "", "Sends a large folder without asking, and accepts paths outside it"),
   FOLLOW("-f --follow", "", "Goes on until the run ends"),
   ALL("-a --all", "", "Lists all runs, not only the open and the latest ones"),
   TO("--to", "MACHINE", "Lends to this machine, too"),
   READ("--read", "PATH", "Lets commands read this file or folder, too"),
   OFF("--off", "", "Takes everything back; or only what --to and --read name");
 
-  private final List<String> spellings;
+  private final String spellings;
   private final String value;
   private final String summary;
 
   Option(String spellings, String value, String summary) {
-    this.spellings = List.of(spellings.split(" "));
+    this.spellings = spellings;
     this.value = value;
     this.summary = summary;
   }
 
   /** The short spelling, if there is one, and the long one. */
   List<String> spellings() {
-    return spellings;
+    return List.of(spellings.split(" "));
   }
 
   String word() {
-    return spellings.getLast();
+    return spellings().getLast();
   }
 
   /** The kind of its value, as the help shows it; empty for a switch. */

@@ -92,6 +92,11 @@ final class PeerClient {
     return address().isPresent();
   }
 
+  /** Fails at once if the local peer does not run. */
+  void requireRunning() throws CommandException {
+    service();
+  }
+
   private Optional<String> address() throws CommandException {
     try {
       return AddressFile.find(keyFile);

@@ -1,7 +1,11 @@
 package io.grapevine.cli;
 
+import java.io.BufferedReader;
+import java.io.Console;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +18,7 @@ import java.util.Optional;
  * @param folder the current folder; absolute
  * @param out gets the answers, and the output of runs
  * @param errors gets the lines of Grapevine itself
- * @param isInteractive whether a person reads and types
+ * @param isInteractive whether a person reads what goes to {@code errors}
  */
 public record Terminal(
     Map<String, String> environment,
@@ -23,6 +27,8 @@ public record Terminal(
     PrintStream out,
     PrintStream errors,
     boolean isInteractive) {
+
+  private static final String DEVICE = "/dev/tty";
 
   /** That of this process. */
   public static Terminal ofProcess() {
@@ -34,13 +40,34 @@ public record Terminal(
         System.err,
         // The script knows, and the console takes long to start.
         System.getProperty("grapevine.terminal") == null
-            ? System.console() != null
+            ? Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent()
             : Boolean.getBoolean("grapevine.terminal"));
   }
 
   /** Prints a line of Grapevine itself. */
   void say(String line) {
     errors.println("grapevine: " + printable(line));
+  }
+
+  /** Asks the person at the terminal, since the input may be meant for a command. */
+  boolean agrees(String question) throws IOException {
+    if (!isInteractive || !isOpen()) {
+      return false;
+    }
+    errors.print("grapevine: " + question + " [y/N] ");
+    errors.flush();
+    try (BufferedReader answers = Files.newBufferedReader(Path.of(DEVICE))) {
+      return String.valueOf(answers.readLine()).strip().matches("(?i)y|yes");
+    }
+  }
+
+  /** Whether this process has a terminal, and still has it. */
+  static boolean isOpen() {
+    try (var _ = Files.newInputStream(Path.of(DEVICE))) {
+      return true;
+    } catch (IOException none) {
+      return false;
+    }
   }
 
   /** Other machines choose names and texts, and a terminal obeys control characters. */

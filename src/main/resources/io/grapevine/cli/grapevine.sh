@@ -25,6 +25,6 @@ else
   set -- -jar "$jar" "$@"
 fi
 terminal=false
-[ -t 0 ] && [ -t 2 ] && terminal=true
+[ -t 2 ] && [ "${TERM:-dumb}" != dumb ] && terminal=true
 exec "$java" -XX:+UseSerialGC -XX:-UsePerfData -Xlog:disable -Dgrapevine.archive="$archive" \
   -Dgrapevine.terminal=$terminal "$@"

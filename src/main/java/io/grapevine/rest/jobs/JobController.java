@@ -8,6 +8,7 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.Refusal;
 import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.rest.Parameters;
@@ -18,6 +19,7 @@ import io.grapevine.rest.model.Views;
 import io.grapevine.rest.model.WaitText;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
@@ -70,11 +72,7 @@ final class JobController {
     String key = Parameters.idempotencyKey(idempotencyKey);
     JobRequest job = reader.job(reader.body(request), client, key);
     return submissions.submit(
-        job,
-        request,
-        prefer,
-        this::view,
-        accepted -> JobView.of(accepted, null, null, service.names()));
+        job, request, prefer, this::view, accepted -> JobView.summary(accepted, service.names()));
   }
 
   @GetMapping
@@ -140,7 +138,8 @@ final class JobController {
     boolean isWaiting = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;
     Optional<WaitReason> reason = isWaiting ? service.waitReason(job.id()) : Optional.empty();
     String waitsFor = reason.map(one -> WaitText.of(job.spec(), one, service)).orElse(null);
-    return JobView.of(job, result, waitsFor, service.names());
+    List<Refusal> refusals = reason.map(WaitReason::refusals).orElse(job.refusals());
+    return JobView.of(job, result, waitsFor, refusals, service.names());
   }
 
   /** The outcome that the requester of the job has broadcast. */

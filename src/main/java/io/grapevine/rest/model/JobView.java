@@ -58,12 +58,20 @@ public record JobView(
 
   /** The view of a job in a list, which does not load its result. */
   public static JobView summary(Job job, PeerNames names) {
-    return of(job, ResultView.summary(job), null, names);
+    return of(job, ResultView.summary(job), null, job.refusals(), names);
   }
 
-  /** The view of a job with its result, or with a sentence on what it waits for. */
+  /**
+   * The view of a job with its result, or with a sentence on what it waits for.
+   *
+   * @param refusals of the workers that do not take the job, or did not
+   */
   public static JobView of(
-      Job job, @Nullable ResultView result, @Nullable String waitsFor, PeerNames names) {
+      Job job,
+      @Nullable ResultView result,
+      @Nullable String waitsFor,
+      List<Refusal> refusals,
+      PeerNames names) {
     JobSpec spec = job.spec();
     Outcome outcome = job.outcome();
     return new JobView(
@@ -83,7 +91,7 @@ public record JobView(
         job.liveAttempt().map(ProgressView::of).orElse(null),
         job.attempts().stream().map(attempt -> AttemptView.of(attempt, names)).toList(),
         job.attempts().stream().flatMap(attempt -> BidView.of(attempt, names)).toList(),
-        job.refusals().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
+        refusals.stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
         outcome == null ? null : FailureView.of(outcome.failure()),
         result,
         false);

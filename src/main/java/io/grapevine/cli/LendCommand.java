@@ -1,0 +1,78 @@
+package io.grapevine.cli;
+
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import tools.jackson.databind.JsonNode;
+
+/** The command {@code lend}: who may run commands on this machine, and what they may read. */
+record LendCommand(Terminal terminal, PeerClient peer) {
+  private static final String LENDING = "/api/v1/lending";
+
+  void run(Arguments arguments) throws IOException {
+    JsonNode lending = peer.call("GET", LENDING);
+    Set<String> to = new LinkedHashSet<>(Json.strings(lending.path("to")));
+    Set<String> read = new LinkedHashSet<>(Json.strings(lending.path("read")));
+    boolean isOff = arguments.has(Option.OFF);
+    boolean isChange = arguments.has(Option.TO) || arguments.has(Option.READ);
+    for (String names : arguments.all(Option.TO)) {
+      for (String name : names.split(",", -1)) {
+        // A machine that was removed is no member, and can still be taken off the list.
+        change(to, to.contains(name) ? name : MemberCommands.peerId(name, peer), isOff);
+      }
+    }
+    for (String path : arguments.all(Option.READ)) {
+      change(read, terminal.folder().resolve(path).normalize().toString(), isOff);
+    }
+    if (isOff && (!isChange || to.isEmpty())) {
+      peer.call("DELETE", LENDING);
+      terminal.out().println("No machine may run commands here now.");
+    } else if (to.isEmpty()) {
+      if (isChange) {
+        throw new UsageException("This machine is lent to no other one. Add --to MACHINE.");
+      }
+      terminal
+          .out()
+          .println("No machine may run commands here. To let one: grapevine lend --to NAME");
+    } else {
+      print(
+          isChange ? peer.call("PUT", LENDING, Map.of("to", to, "read", read)) : lending, isChange);
+    }
+  }
+
+  private static void change(Set<String> all, String one, boolean isOff) {
+    if (isOff) {
+      all.remove(one);
+    } else {
+      all.add(one);
+    }
+  }
+
+  private void print(JsonNode lending, boolean isNew) throws IOException {
+    Map<String, String> known = new HashMap<>();
+    for (JsonNode member : MemberCommands.members(peer)) {
+      String id = MemberCommands.id(member);
+      known.put(id, Terminal.printable(member.path("name").asString(id)));
+    }
+    List<String> names =
+        Json.strings(lending.path("to")).stream().map(id -> known.getOrDefault(id, id)).toList();
+    PrintStream out = terminal.out();
+    out.printf(
+        "%s may %srun commands here %s. Take it back: grapevine lend --off%n",
+        String.join(", ", names),
+        isNew ? "now " : "",
+        lending.path("containersOnly").asBoolean(false)
+            ? "in containers (--image)"
+            : "as user " + lending.path("user").asString());
+    if (!lending.path("read").isEmpty()) {
+      out.println("They may also read " + String.join(", ", Json.strings(lending.path("read"))));
+    }
+    if (lending.hasNonNull("warning")) {
+      out.println("Warning: " + lending.path("warning").asString());
+    }
+  }
+}
