@@ -35,8 +35,8 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
   }
 
   /** The requester has the files of each result. It is another peer after {@code --home}. */
-  static List<String> sources(JsonNode job) {
-    return List.of(job.path("requester").asString(""));
+  static List<String> sources(RunRecord run, JsonNode job) throws UsageException {
+    return List.of(run.arguments().value(Option.HOME).orElse(job.path("requester").asString("")));
   }
 
   /** Safe to repeat. Returns the lines for the user. */
@@ -77,7 +77,9 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
       throws IOException {
     FileClient client = new FileClient(peer);
     client.fetch(
-        outputs, sources(job), bytes -> status.show(run + " brings back " + Words.size(bytes)));
+        outputs,
+        sources(run, job),
+        bytes -> status.show(run + " brings back " + Words.size(bytes)));
     Tree all = client.tree(outputs);
     Tree results = all.subtree("files");
     if (results.isEmpty()) {

@@ -64,6 +64,7 @@ final class RunWatch {
    */
   void look() throws IOException {
     try (Closeable lock = run.tryLock()) {
+      job = Json.read(new byte[0]);
       try {
         if (lock != null && !run.isOver() && run.id.isEmpty()) {
           startIfDue();
@@ -90,7 +91,8 @@ final class RunWatch {
 
   /** A run in the care of another machine is unknown while that one cannot be reached. */
   private boolean mayPass(PeerException lost) throws UsageException {
-    return lost.isTemporary() || (lost.status() == 404 && run.arguments().has(Option.HOME));
+    return lost.isTemporary()
+        || (lost.status() == 404 && job.isMissingNode() && run.arguments().has(Option.HOME));
   }
 
   private void startIfDue() throws IOException {
@@ -188,8 +190,14 @@ final class RunWatch {
       hopefulAt = System.nanoTime();
     } else if (System.nanoTime() - hopefulAt > HOPELESS_NANOS) {
       cancel();
+      String home =
+          run.arguments()
+              .value(Option.HOME)
+              .map("\nA machine must lend both to this one and to "::concat)
+              .orElse("");
       run.finish(
-          waiting.exitCode(), run + " cannot start: " + waiting.text() + "\n" + waiting.remedy());
+          waiting.exitCode(),
+          run + " cannot start: " + waiting.text() + "\n" + waiting.remedy() + home);
     } else {
       isWaiting = false;
     }

@@ -152,7 +152,7 @@ final class SweepResults {
     Optional<BlobId> id = JobResult.outputs(result);
     FileClient client = new FileClient(peer);
     if (id.isPresent()) {
-      client.fetch(id.get(), JobResult.sources(state), _ -> {});
+      client.fetch(id.get(), JobResult.sources(run, state), _ -> {});
     }
     Tree outputs = id.isEmpty() ? none : client.tree(id.get());
     Blocks blocks = client.blocks(outputs);

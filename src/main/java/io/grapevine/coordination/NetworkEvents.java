@@ -3,9 +3,9 @@ package io.grapevine.coordination;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.Offer;
 import io.grapevine.job.OutcomeEnvelope;
-import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.worker.WorkerEvent;
@@ -39,7 +39,7 @@ public interface NetworkEvents {
    * The work that is left before a result is complete: fetching the files that it names. Empty if
    * it names none.
    */
-  default Optional<Fetch> filesOf(WorkType type, Content result, PeerId worker) {
+  default Optional<Fetch> filesOf(JobSpec job, Content result, PeerId worker) {
     return Optional.empty();
   }
 

@@ -217,11 +217,31 @@ public final class BlockStore implements Blocks, Blocks.Sink {
    * Keeps the blocks of a tree until a time, also across restarts. The last call for a tree counts.
    */
   public void keep(BlobId tree, Instant until) throws IOException {
+    keep(tree, until, List.of());
+  }
+
+  /**
+   * Keeps a tree as above, and lets some peers fetch it meanwhile.
+   *
+   * @param readers ids of peers
+   */
+  public void keep(BlobId tree, Instant until, List<String> readers) throws IOException {
     prepare();
     Path mark = folder.resolve("kept").resolve(tree.toString());
     // A trim must not see the mark before it has its time.
-    Path part = Files.write(newPart().toPath(), new byte[0]);
+    Path part = Files.write(newPart().toPath(), readers);
     Files.move(Files.setLastModifiedTime(part, FileTime.from(until)), mark, ATOMIC_MOVE);
+  }
+
+  /** Whether a tree is kept for the peer with this id. */
+  public boolean isKeptFor(BlobId tree, String reader) {
+    Path mark = folder.resolve("kept").resolve(tree.toString());
+    try {
+      return mark.toFile().lastModified() >= clock.millis()
+          && Files.readAllLines(mark).contains(reader);
+    } catch (IOException removed) {
+      return false;
+    }
   }
 
   /** Waits until the blocks of a tree would survive a power failure. */

@@ -267,8 +267,7 @@ final class OutgoingAttempt {
       require(
           receipt.usage().resultSize() == digest.size() && receipt.result().equals(digest.finish()),
           "the result is not the one in the receipt");
-      Optional<NetworkEvents.Fetch> files =
-          context.events().filesOf(job.type(), content, award.worker());
+      Optional<NetworkEvents.Fetch> files = context.events().filesOf(job, content, award.worker());
       if (files.isPresent()) {
         await(files.get(), onProgress);
       }

@@ -10,6 +10,7 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.BlobId;
+import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -180,18 +181,25 @@ public final class JobFiles {
   }
 
   /** The transfer of the trees that a result names; empty if it names none. */
-  Optional<NetworkEvents.Fetch> ofResult(WorkType type, Content result, PeerId worker) {
-    Set<BlobId> trees = trees(type, result).keySet();
-    return trees.isEmpty() ? Optional.empty() : Optional.of(() -> fetch(trees, worker));
+  Optional<NetworkEvents.Fetch> ofResult(JobSpec job, Content result, PeerId worker) {
+    Set<BlobId> trees = trees(job.type(), result).keySet();
+    return trees.isEmpty() ? Optional.empty() : Optional.of(() -> fetch(trees, worker, job));
   }
 
   /** Fetches the trees of a result, and keeps them as long as their job. */
-  private void fetch(Set<BlobId> trees, PeerId worker) throws IOException, InterruptedException {
+  private void fetch(Set<BlobId> trees, PeerId worker, JobSpec job)
+      throws IOException, InterruptedException {
+    // The client of a job that was handed over reads the files at its own peer.
+    List<String> readers =
+        Optional.ofNullable(job.client()).flatMap(Client::handedOverBy).stream()
+            .flatMap(client -> client.peers().stream())
+            .map(PeerId::toString)
+            .toList();
     Object owner = new Object();
     try {
       for (BlobId tree : trees) {
         exchange.fetch(owner, tree, List.of(worker), FileExchange.Listener.NONE);
-        exchange.store().keep(tree, Instant.now().plus(keptFor));
+        exchange.store().keep(tree, Instant.now().plus(keptFor), readers);
       }
     } finally {
       exchange.release(owner);

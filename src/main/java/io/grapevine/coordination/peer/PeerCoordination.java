@@ -543,8 +543,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     }
 
     @Override
-    public Optional<Fetch> filesOf(WorkType type, Content result, PeerId worker) {
-      return components.files().ofResult(type, result, worker);
+    public Optional<Fetch> filesOf(JobSpec job, Content result, PeerId worker) {
+      return components.files().ofResult(job, result, worker);
     }
 
     @Override

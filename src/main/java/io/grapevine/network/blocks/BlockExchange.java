@@ -38,6 +38,7 @@ public final class BlockExchange implements FileExchange {
   // All guarded by this.
   private final Map<BlobId, ServedTree> trees = new HashMap<>();
   private final Map<BlobId, ServedTree> released = new BoundedMap<>(RELEASED_MAX);
+  private final Map<BlobId, ServedTree> kept = new BoundedMap<>(RELEASED_MAX);
   private final Map<Object, Set<ServedTree>> owned = new HashMap<>();
   private final Map<PeerId, Semaphore> rounds = new BoundedMap<>(1024);
 
@@ -99,6 +100,16 @@ public final class BlockExchange implements FileExchange {
     tree.addOwner(owner, shares);
     owned.computeIfAbsent(owner, _ -> new HashSet<>()).add(tree);
     store.pin(tree, id);
+    return tree;
+  }
+
+  private Optional<ServedTree> find(BlobId id, PeerId asker) {
+    return store.isKeptFor(id, asker.toString()) ? Optional.of(kept(id)) : find(id);
+  }
+
+  private synchronized ServedTree kept(BlobId id) {
+    ServedTree tree = kept.computeIfAbsent(id, _ -> new ServedTree(store, id));
+    tree.addOwner(this, true);
     return tree;
   }
 

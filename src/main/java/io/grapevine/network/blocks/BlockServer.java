@@ -10,6 +10,7 @@ import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.transport.Sockets;
 import io.grapevine.network.NetworkObserver;
 import io.grapevine.network.Topics;
@@ -27,7 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /** Answers requests for blocks. A stream holds one frame and one buffer on the heap. */
 final class BlockServer {
@@ -39,12 +40,14 @@ final class BlockServer {
   private static final int THREADS_MAX = 256;
 
   private final BlockStore store;
-  private final Function<BlobId, Optional<ServedTree>> trees;
+  private final BiFunction<BlobId, PeerId, Optional<ServedTree>> trees;
   private final NetworkObserver observer;
   private final Semaphore threads = new Semaphore(THREADS_MAX);
 
   BlockServer(
-      BlockStore store, Function<BlobId, Optional<ServedTree>> trees, NetworkObserver observer) {
+      BlockStore store,
+      BiFunction<BlobId, PeerId, Optional<ServedTree>> trees,
+      NetworkObserver observer) {
     this.store = store;
     this.trees = trees;
     this.observer = observer;
@@ -80,7 +83,7 @@ final class BlockServer {
       while (true) {
         byte[] frame = LengthPrefixed.read(stream.input(), FRAME_MAX);
         BlockRequest request = WireFields.parse(BlockRequest.parser(), frame);
-        Optional<ServedTree> tree = trees.apply(treeOf(request));
+        Optional<ServedTree> tree = trees.apply(treeOf(request), stream.remotePeer());
         if (tree.isEmpty()) {
           send(BlockAnswer.newBuilder().setUnknown(true), stream);
           return true;

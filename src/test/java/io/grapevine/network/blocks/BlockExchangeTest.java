@@ -29,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -155,6 +156,21 @@ class BlockExchangeTest {
     assertThatThrownBy(() -> peer().fetch(tree, source.host))
         .isInstanceOf(NoSuchFileException.class)
         .hasMessageContaining("does not have the files");
+  }
+
+  @Test
+  void keptTreeIsServedToItsReaderOnly() throws Exception {
+    Peer source = peer();
+    Peer reader = peer();
+    BlobId tree = share(source, bytes(10));
+    source.files.release(JOB);
+    Instant until = Instant.now().plusSeconds(3600);
+    source.store().keep(tree, until, List.of(reader.host.peerId().toString()));
+
+    assertThatThrownBy(() -> peer().fetch(tree, source.host))
+        .isInstanceOf(NoSuchFileException.class);
+    reader.fetch(tree, source.host);
+    assertThat(reader.store().hasTree(tree)).isTrue();
   }
 
   @Test
