@@ -1,10 +1,8 @@
 package io.grapevine.libp2p.host;
 
-import io.grapevine.libp2p.transport.MuxConnection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +15,6 @@ import org.slf4j.LoggerFactory;
  * answer a ping. For one thread.
  */
 final class AddressWatch {
-  /** The time for an answer on a connection that a changed address has put in doubt. */
-  static final Duration ANSWER_MAX = Duration.ofSeconds(2);
-
   private static final Logger LOG = LoggerFactory.getLogger(AddressWatch.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
@@ -28,8 +23,6 @@ final class AddressWatch {
   private final Runnable changed;
   private @Nullable Set<InetAddress> known;
   private long readAt;
-  private long pingedAt;
-  private List<MuxConnection> pinged = List.of();
 
   /** Reads the addresses of the machine. */
   @FunctionalInterface
@@ -47,12 +40,6 @@ final class AddressWatch {
    * @param now the monotonic clock, in nanoseconds
    */
   void tick(long now) {
-    if (now - pingedAt > ANSWER_MAX.toNanos()) {
-      pinged.stream()
-          .filter(one -> one.silence().toNanos() > now - pingedAt)
-          .forEach(MuxConnection::abort);
-      pinged = List.of();
-    }
     if (known != null && now - readAt < INTERVAL.toNanos()) {
       return;
     }
@@ -64,7 +51,6 @@ final class AddressWatch {
       if (before != null && !before.equals(after)) {
         LOG.debug("The addresses of this machine are now {}", after);
         check(before, after);
-        pingedAt = now;
         changed.run();
       }
     } catch (IOException unknown) {
@@ -73,14 +59,12 @@ final class AddressWatch {
   }
 
   private void check(Set<InetAddress> before, Set<InetAddress> after) {
-    pinged = new ArrayList<>();
     for (PeerLink link : table.all()) {
       InetAddress local = link.connection().local().getAddress();
       if (before.contains(local) && !after.contains(local)) {
         link.connection().abort();
       } else if (!link.isRelayed() && !local.isLoopbackAddress()) {
-        link.connection().ping();
-        pinged.add(link.connection());
+        link.connection().doubt();
       }
     }
   }

@@ -62,7 +62,7 @@ record HostStream(MuxStream mux, String protocol, InputStream input) implements 
 
   @Override
   public boolean goingAway() {
-    return !mux.connection().usable();
+    return !mux.connection().usable() || mux.connection().inDoubt().isPositive();
   }
 
   /** The connection that carries the stream. */

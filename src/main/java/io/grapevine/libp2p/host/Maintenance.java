@@ -23,6 +23,9 @@ final class Maintenance implements AutoCloseable {
   /** A relayed connection drains this many times longer: it costs less than a broken transfer. */
   private static final int RELAYED_PATIENCE = 20;
 
+  /** The time for an answer on a connection that a changed address has put in doubt. */
+  private static final Duration DOUBT_MAX = Duration.ofSeconds(2);
+
   /** Streams reset in one run to free memory. */
   private static final int MAX_RESETS = 1024;
 
@@ -66,7 +69,7 @@ final class Maintenance implements AutoCloseable {
 
   private void once(long now) {
     for (PeerLink link : host.table().all()) {
-      if (!link.isAdmittedBy(network)) {
+      if (!link.isAdmittedBy(network) || link.connection().inDoubt().compareTo(DOUBT_MAX) > 0) {
         link.connection().abort();
       }
       link.connection().tick(now);
@@ -100,9 +103,12 @@ final class Maintenance implements AutoCloseable {
   private void replaceSurplus(List<PeerLink> links) {
     List<PeerLink> silent = PeerLink.silentSinceTheLatest(links);
     for (PeerLink link : silent) {
-      link.connection().ping();
-      if (isOlder(
-          links, mayHaveMoved(link, links) ? AddressWatch.ANSWER_MAX : host.times().identify())) {
+      if (mayHaveMoved(link, links)) {
+        link.connection().doubt();
+      } else {
+        link.connection().ping();
+      }
+      if (isOlder(links, host.times().identify())) {
         link.connection().abort();
       }
     }

@@ -71,8 +71,8 @@ public interface Stream extends AutoCloseable {
   void close();
 
   /**
-   * Whether the connection closes after its last stream. A long-lived protocol should move to a new
-   * stream.
+   * Whether the connection closes after its last stream, or may be broken. A long-lived protocol
+   * should move to a new stream.
    */
   default boolean goingAway() {
     return false;

@@ -58,6 +58,7 @@ public final class MuxConnection {
   private @Nullable CloseReason closeReason;
   private volatile long lastOpened = startedAt;
   private volatile long lastReceived = startedAt;
+  private volatile long doubtedAt = startedAt;
 
   /** When the current write to the socket began; 0 between writes. */
   private volatile long writingSince;
@@ -270,6 +271,21 @@ public final class MuxConnection {
   /** Asks the remote for a sign of life, unless it has been asked already. */
   public void ping() {
     change(() -> session.ping((int) TimeUnit.NANOSECONDS.toMillis(System.nanoTime())));
+  }
+
+  /** Pings, because the path to the remote may be gone. */
+  public void doubt() {
+    if (inDoubt().isZero()) {
+      doubtedAt = System.nanoTime();
+    }
+    ping();
+  }
+
+  /** Time since {@link #doubt}; zero if the remote has sent anything since. */
+  public Duration inDoubt() {
+    return lastReceived - doubtedAt >= 0
+        ? Duration.ZERO
+        : Duration.ofNanos(System.nanoTime() - doubtedAt);
   }
 
   /** Resets the stream that holds the most bytes, to free memory; false if none holds any. */
