@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -22,6 +23,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -114,13 +116,19 @@ abstract class JobNetworkContract {
   }
 
   @Test
-  void largePayloadGoesThereAndBack() throws Exception {
-    worker(payload -> payload);
-    String large = "0123456789abcdef".repeat(1 << 18);
-    Job job = requester.echo(large);
-    assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
-    assertThat(requester.coordination.result(job.id()).map(Content::size))
-        .contains((long) large.length());
+  void largePayloadsGoThereAndBackAtOnceAndOffTheHeap() throws Exception {
+    worker(
+        payload ->
+            payload.bytes().heapSize() == 0 ? payload : Content.of("text/plain", new byte[0]));
+    String large = "0123456789abcdef".repeat(1 << 16);
+    List<JobId> jobs =
+        Stream.generate(() -> requester.submit(ScriptedRunner.ECHO, large, null)).limit(4).toList();
+    for (JobId job : jobs) {
+      assertThat(requester.finished(job).status()).isEqualTo(JobStatus.SUCCEEDED);
+      Bytes result = requester.coordination.result(job).orElseThrow().bytes();
+      assertThat(result.heapSize()).isZero();
+      assertThat(result.text().equals(large)).as("the result is the payload").isTrue();
+    }
   }
 
   @Test

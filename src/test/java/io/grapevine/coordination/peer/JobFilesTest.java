@@ -1,0 +1,123 @@
+package io.grapevine.coordination.peer;
+
+import static io.grapevine.testing.JobSamples.ECHO;
+import static io.grapevine.testing.JobSamples.job;
+import static io.grapevine.testing.JobSamples.peer;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.coordination.OtherRequesters;
+import io.grapevine.coordination.PayloadError;
+import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.coordination.WorkTypeDescription;
+import io.grapevine.files.BlockStore;
+import io.grapevine.files.FileExchange;
+import io.grapevine.files.Root;
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Content;
+import io.grapevine.job.Digest;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.work.Runs;
+import io.grapevine.worker.Assignment;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class JobFilesTest implements FileExchange, WorkCatalog {
+  private static final BlobId TREE = new BlobId(Digest.of(new byte[1]), 1);
+  private static final Content NAMING =
+      Content.of(Content.JSON, ("{\"files\":\"" + TREE + "\"}").getBytes(UTF_8));
+  private static final JobSpec JOB =
+      new JobSpec(
+          job(1),
+          ECHO,
+          NAMING,
+          JobOptions.builder().timeout(Duration.ofMinutes(1)).maxAttempts(1).build(),
+          null,
+          null);
+
+  private final JobFiles files = new JobFiles(peer(99), this, this, Duration.ofDays(1));
+  private final Map<Object, BlobId> shared = new ConcurrentHashMap<>();
+  private final CountDownLatch arrived = new CountDownLatch(1);
+  private final AtomicInteger fetches = new AtomicInteger();
+  @TempDir private Path folder;
+
+  @Test
+  void treesOfAPayloadAreSharedUntilTheJobIsOver() {
+    files.share(JOB);
+    assertThat(shared.values()).containsExactly(TREE);
+
+    files.release(JOB.id());
+    assertThat(shared).isEmpty();
+  }
+
+  @Test
+  void treesOfAResultAreSharedAgainWhenItIsReadAfterARestart() {
+    Assignment attempt = Runs.assignment(1);
+
+    files.offer(attempt, null, NAMING);
+
+    assertThat(shared).containsEntry(attempt, TREE);
+  }
+
+  @Test
+  @Tag("slow")
+  void heirRefusesAJobUntilOneTransferHasBroughtItsTrees() {
+    assertThat(files.inherit(List.of(JOB), peer(1))).contains(OtherRequesters.Local.FILES_ARRIVING);
+
+    arrived.countDown();
+
+    await().until(() -> files.inherit(List.of(JOB), peer(1)).isEmpty());
+    assertThat(fetches).hasValue(1);
+  }
+
+  @Override
+  public BlockStore store() {
+    return new BlockStore(folder);
+  }
+
+  @Override
+  public void shareTree(Object owner, BlobId tree) {
+    shared.put(owner, tree);
+  }
+
+  @Override
+  public long fetch(Object owner, Root root, List<PeerId> sources, Listener listener)
+      throws InterruptedException {
+    fetches.incrementAndGet();
+    arrived.await();
+    return 0;
+  }
+
+  @Override
+  public void release(Object owner) {
+    shared.remove(owner);
+  }
+
+  @Override
+  public List<WorkTypeDescription> all() {
+    return List.of(new WorkTypeDescription(ECHO, "", "true", "1"));
+  }
+
+  @Override
+  public List<PayloadError> check(WorkType type, Content payload) {
+    return List.of();
+  }
+
+  @Override
+  public Set<String> files(WorkType type) {
+    return Set.of("files");
+  }
+}
