@@ -20,6 +20,11 @@ import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +43,17 @@ final class IncomingAttempt {
   /** A payload renews the lease after this part of it, while it arrives. */
   private static final int LEASE_PARTS = 4;
 
+  /**
+   * Large results that go to one requester at once, by its hash. A hundred would fill the buffers
+   * of the connection, which then resets streams and holds up confirmations.
+   */
+  private static final List<Semaphore> TRANSFERS =
+      Stream.generate(() -> new Semaphore(16, true)).limit(64).toList();
+
+  /** After this time a transfer lets the next one begin. */
+  private static final Duration TURN_MAX = Duration.ofSeconds(30);
+
+  private final CountDownLatch ended = new CountDownLatch(1);
   private final NetworkContext context;
   private final Assignment assignment;
   private final WorkMessage.Award award;
@@ -74,6 +90,14 @@ final class IncomingAttempt {
    * @return the next award on this channel; absent if the channel is over
    */
   WorkMessage.@Nullable Award serve() throws IOException {
+    try {
+      return serveAward();
+    } finally {
+      ended.countDown();
+    }
+  }
+
+  private WorkMessage.@Nullable Award serveAward() throws IOException {
     long payloadSizeMax = context.config().payloadSizeMax();
     if (award.payloadSize() > payloadSizeMax) {
       decline(DeclineReason.INVALID, "payloads have at most " + payloadSizeMax + " bytes");
@@ -100,6 +124,7 @@ final class IncomingAttempt {
       while (receive(message)) {
         message = channel.read(silenceMax);
       }
+      ended.countDown();
       if (message instanceof WorkMessage.Award next) {
         return next;
       }
@@ -270,7 +295,29 @@ final class IncomingAttempt {
             return withReceipt(result, usage, slot);
           });
     } else {
-      Thread.ofVirtual().name("grapevine-receipt").start(() -> sendLarge(result, usage, slot));
+      Thread.ofVirtual().name("grapevine-receipt").start(() -> sendInTurn(result, usage, slot));
+    }
+  }
+
+  private void sendInTurn(Content result, Usage usage, Duration slot) {
+    Semaphore turns =
+        TRANSFERS.get(Math.floorMod(assignment.requester().hashCode(), TRANSFERS.size()));
+    long pause = Math.clamp(award.lease().toMillis() / LEASE_PARTS, 25, 10_000);
+    try {
+      do {
+        if (ended.getCount() == 0) {
+          return;
+        }
+        sendHeartbeat(null);
+      } while (!turns.tryAcquire(pause, TimeUnit.MILLISECONDS));
+      try {
+        sendLarge(result, usage, slot);
+        var _ = ended.await(TURN_MAX.toSeconds(), TimeUnit.SECONDS);
+      } finally {
+        turns.release();
+      }
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
     }
   }
 

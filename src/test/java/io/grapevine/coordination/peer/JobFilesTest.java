@@ -13,7 +13,6 @@ import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
-import io.grapevine.files.Root;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
@@ -94,7 +93,7 @@ class JobFilesTest implements FileExchange, WorkCatalog {
   }
 
   @Override
-  public long fetch(Object owner, Root root, List<PeerId> sources, Listener listener)
+  public long fetch(Object owner, BlobId tree, List<PeerId> sources, Listener listener)
       throws InterruptedException {
     fetches.incrementAndGet();
     arrived.await();
