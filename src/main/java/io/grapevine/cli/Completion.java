@@ -26,6 +26,8 @@ final class Completion {
   }
 
   /**
+   * The words that fit.
+   *
    * @param words those after {@code grapevine}; the last one is to be completed, and may be empty
    * @return each a word, a tab and a description; or {@link #FILES}
    */

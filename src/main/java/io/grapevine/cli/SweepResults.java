@@ -259,7 +259,7 @@ final class SweepResults {
 
   /** Such as "1000 items: 412 done, 2 failed, 32 running". */
   String progress(JsonNode state) {
-    long done = folders.size() - unfinished().size();
+    int done = folders.size() - unfinished().size();
     long failed = rows.values().stream().filter(row -> isOf(row.batch()) && !row.isDone()).count();
     return Words.count(folders.size(), "item")
         + (": " + done + " done")
@@ -273,7 +273,9 @@ final class SweepResults {
     List<Integer> failed =
         left.stream()
             .filter(rows::containsKey)
-            .filter(item -> !rows.get(item).cells().getFirst().equals("not run"))
+            .filter(
+                item ->
+                    !Objects.requireNonNull(rows.get(item)).cells().getFirst().equals("not run"))
             .toList();
     Set<String> machines = new HashSet<>();
     rows.values().forEach(row -> machines.add(row.cells().get(3)));

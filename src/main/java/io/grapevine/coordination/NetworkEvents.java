@@ -47,6 +47,8 @@ public interface NetworkEvents {
   @FunctionalInterface
   interface Fetch {
     /**
+     * Blocks until the files are here.
+     *
      * @throws java.nio.file.NoSuchFileException if the worker does not have the files
      */
     void run() throws IOException, InterruptedException;
