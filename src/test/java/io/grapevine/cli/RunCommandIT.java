@@ -44,7 +44,7 @@ import org.springframework.context.support.GenericApplicationContext;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(300)
 class RunCommandIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(120);
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   @TempDir private static Path home;
   @TempDir private Path folder;
