@@ -2,6 +2,7 @@
 
 import { call, send } from './api.js';
 import { exactly } from './format.js';
+import { repeatable } from './request.js';
 
 /** The lines of the items that failed, or of the others. Stops reading when it has enough: a crawl may have gigabytes. */
 export async function readItems(id, { failed, most = Infinity, signal }) {
@@ -28,7 +29,7 @@ export async function retry(batch) {
   const inputs = (await payload.text()).split('\n').filter(Boolean);
   const failed = (await readItems(batch.id, { failed: true })).sort((one, other) => one.item - other.item);
   if (!batch.crawl) {
-    const body = failed.map(({ item }) => inputs[item - 1]).join('\n');
+    const body = failed.map(({ item }) => repeatable(batch.type, inputs[item - 1])).join('\n');
     return call('POST', `batches?${options(batch, 'type', 'delivery', 'policy')}`, { body, headers: { 'Content-Type': 'application/x-ndjson' } });
   }
   // A crawl that ran to its end lacks only single pages. Any other begins again, since it has not found all its pages.

@@ -54,8 +54,8 @@ async function picture(blob) {
 }
 
 /** A button that saves the blob which a function gives. */
-export function downloadButton(name, read) {
-  return action('Download', async () => {
+export function downloadButton(name, read, text = 'Download') {
+  return action(text, async () => {
     const anchor = h('a', { download: name });
     anchor.href = URL.createObjectURL(new Blob([await read()], { type: 'application/octet-stream' }));
     anchor.click();

@@ -29,6 +29,7 @@ export async function show(view) {
   const parts = Object.fromEntries(['findings', 'figures', 'machines', 'activity', 'batches', 'latest'].map(name => [name, h('div')]));
   render(element, heading('Machines',
     may('admin') && h('a', { class: 'button quiet', href: link('add') }, 'Add a machine'),
+    may('run') && h('a', { class: 'button quiet', href: link('new', { type: 'run' }) }, 'Run a command'),
     may('submit') && h('a', { class: 'button', href: link('new') }, 'New job')));
   element.append(...Object.values(parts));
 

@@ -1,6 +1,7 @@
 // Names of jobs. The list of jobs has no payloads, so the page asks for the beginning of each payload that it shows.
 
 import { getText } from './api.js';
+import { lineOf } from './command-line.js';
 import { h } from './dom.js';
 import { paced } from './live.js';
 
@@ -36,8 +37,14 @@ export function jobName(job) {
 function excerpt(payload) {
   const beginning = payload.slice(0, BEGINNING);
   const member = TELLING.map(name => new RegExp(String.raw`"${name}"\s*:\s*("(?:[^"\\]|\\[^u]|\\u.{4})+)`).exec(beginning)).find(Boolean);
-  const text = (member ? JSON.parse(member[1] + '"') : beginning.replace(/["{}]/g, '')).replace(/\s+/g, ' ').trim();
+  const text = (commandOf(beginning) ?? (member ? JSON.parse(member[1] + '"') : beginning.replace(/["{}]/g, ''))).replace(/\s+/g, ' ').trim();
   return text.length > LENGTH_MAX ? text.slice(0, LENGTH_MAX) + '…' : text;
+}
+
+/** The whole words of a command, which may be cut off. */
+function commandOf(beginning) {
+  const words = /"command"\s*:\s*\[((?:\s*,?\s*"(?:[^"\\]|\\.)*")+)/.exec(beginning);
+  return words && lineOf(JSON.parse(`[${words[1]}]`));
 }
 
 let isReading = false;

@@ -6,10 +6,11 @@ import { announce, h, render } from './dom.js';
 import { milliseconds, span, words } from './format.js';
 import { nameOf } from './job-name.js';
 import { every, paced } from './live.js';
-import { action, age, duration, errorText, facts, heading, isOpen, labels, machine, problem, status, STATUS_TEXT } from './parts.js';
-import { curlButton, optionsOf, requestBody } from './request.js';
+import { action, age, duration, errorText, facts, heading, isOpen, labels, machine, problem, status, STATUS_TEXT, statusKey } from './parts.js';
+import { curlButton, optionsOf, repeatable, requestBody, RUN } from './request.js';
 import { link } from './router.js';
-import { runSections } from './run.js';
+import { lendingAdvice } from './run-form.js';
+import { runInput, runResult } from './run-result.js';
 import { checkedJson } from './schema-form.js';
 import { lanes, steps } from './timeline.js';
 
@@ -28,9 +29,10 @@ export async function show({ element, id, signal, may }) {
   const options = h('section');
   let job = null;
   let payload = '';
+  let run = null;
   element.append(top, h('div', { class: 'columns' }, story, h('div', { class: 'side' }, result, input, options)));
 
-  const body = () => requestBody(job.type, payload, optionsOf(job));
+  const body = () => requestBody(job.type, repeatable(job.type, payload), optionsOf(job));
   const runAgain = async () => {
     location.hash = link('jobs/' + (await call('POST', 'jobs', { body: body() })).id);
   };
@@ -38,13 +40,14 @@ export async function show({ element, id, signal, may }) {
   const draw = () => {
     render(top,
       heading([job.type, nameOf(job, payload)].filter(Boolean).join(': '), may('submit') && [
-        payload !== '' && [
+        payload !== '' && (!run || may('run')) && [
           action('Run again', runAgain, { class: 'button quiet' }),
           h('a', { class: 'button quiet', href: link('new', { from: id }) }, 'Change and run'),
         ],
         isOpen(job) && action('Cancel', cancel, { class: 'button quiet danger', 'data-key': 'cancel' }),
       ]),
-      summary(job));
+      summary(job), run && job.status === 'SOLICITING' && lendingAdvice());
+    run?.update(job);
     render(story, lanes(job), h('ol', { class: 'steps' }, steps(job, events)));
     render(options, h('h2', null, 'Job'), settings(job));
   };
@@ -56,16 +59,16 @@ export async function show({ element, id, signal, may }) {
       return;
     }
     if (job && job.status !== next.status) {
-      announce(`The job is now: ${STATUS_TEXT[next.status]}`);
-    }
-    if (!job && next.type === 'run' && !next.outcomeOnly) {
-      job = next;
-      result.before(...runSections(() => job, signal));
+      announce(`The job is now: ${STATUS_TEXT[statusKey(next.status, next.type)]}`);
     }
     job = next;
+    if (job.type === RUN && !job.outcomeOnly && !run) {
+      run = runResult(id, signal, may);
+      top.after(run.element);
+    }
     draw();
     await Promise.all([
-      job.result && fillOnce(result, 'Result', () => storedResult(job, signal)),
+      job.result && !run && fillOnce(result, 'Result', () => storedResult(job, signal)),
       !job.outcomeOnly && fillOnce(input, 'Input', readInput),
     ]);
   };
@@ -75,7 +78,7 @@ export async function show({ element, id, signal, may }) {
   async function readInput() {
     payload = checkedJson(await getText(path + '/payload', signal));
     draw();
-    return [content(payload, 'application/json', { isSourceFirst: true }), curlButton(body)];
+    return run ? runInput(payload) : [content(payload, 'application/json', { isSourceFirst: true }), curlButton(body)];
   }
 
   async function cancel() {
@@ -137,7 +140,7 @@ async function fillOnce(section, title, read) {
 /** The status, and why the job waits or has failed. */
 function summary(job) {
   return [
-    h('p', { class: 'summary' }, status(job.status),
+    h('p', { class: 'summary' }, status(job.status, job.type),
       job.finishedAt
         ? [' after ', duration(job.submittedAt, job.finishedAt), ', ', age(job.finishedAt)]
         : [' for ', duration(job.submittedAt)],

@@ -18,14 +18,19 @@ export const STATUS_TEXT = {
   DIALING: 'Connecting',
   RUNNING: 'Running',
   SUCCEEDED: 'Succeeded',
+  FINISHED: 'Finished',
   FAILED: 'Failed',
   REFUSED: 'Refused',
   CANCELLED: 'Cancelled',
   EXPIRED: 'Expired',
 };
 
-export function status(name) {
-  return h('span', { class: 'status', 'data-status': name }, STATUS_TEXT[name] ?? words(name));
+/** A job that has run a command succeeds with any exit code, so it is only called finished. */
+export const statusKey = (name, type) => (type === 'run' && name === 'SUCCEEDED' ? 'FINISHED' : name);
+
+export function status(name, type) {
+  const key = statusKey(name, type);
+  return h('span', { class: 'status', 'data-status': key }, STATUS_TEXT[key] ?? words(key));
 }
 
 /** A time as its distance from now, which is kept up to date. */

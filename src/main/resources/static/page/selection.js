@@ -4,14 +4,15 @@ import { call, getText } from './api.js';
 import { announce, h, render } from './dom.js';
 import { count, plural } from './format.js';
 import { action, isOpen } from './parts.js';
-import { optionsOf, requestBody } from './request.js';
+import { optionsOf, repeatable, requestBody } from './request.js';
 
 /** Browsers open six connections to a peer, and the page needs some. */
 const AT_ONCE = 3;
 
 const path = job => 'jobs/' + encodeURIComponent(job.id);
 const cancel = job => call('POST', path(job) + '/cancel');
-const runAgain = async job => call('POST', 'jobs', { body: requestBody(job.type, await getText(path(job) + '/payload'), optionsOf(job)) });
+const runAgain = async job => call('POST', 'jobs',
+  { body: requestBody(job.type, repeatable(job.type, await getText(path(job) + '/payload')), optionsOf(job)) });
 
 export class Selection {
   element = h('div', { class: 'actions selection' });

@@ -3,7 +3,7 @@
 import { h } from './dom.js';
 import { now } from './api.js';
 import { clock, peerName, plural, span, words } from './format.js';
-import { duration, errorText, machine, STATUS_TEXT } from './parts.js';
+import { duration, errorText, machine, STATUS_TEXT, statusKey } from './parts.js';
 
 const END_TEXT = {
   SUCCEEDED: 'delivered the result',
@@ -141,7 +141,7 @@ function why(job, [chosen, ...others]) {
 
 function outcome(job, event) {
   const isGood = event.status === 'SUCCEEDED';
-  return step(job, event, [h('strong', null, STATUS_TEXT[event.status]), ' after ', duration(job.submittedAt, event.at)], {
+  return step(job, event, [h('strong', null, STATUS_TEXT[statusKey(event.status, job.type)]), ' after ', duration(job.submittedAt, event.at)], {
     tone: isGood ? 'good' : 'bad',
     body: event.failure && h('p', { class: 'quiet' }, words(event.failure.code)),
   });

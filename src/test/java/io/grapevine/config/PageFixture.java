@@ -31,6 +31,8 @@ import io.grapevine.membership.MembershipException;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.testing.Browser;
 import io.grapevine.testing.JobSamples;
+import io.grapevine.work.run.Lending;
+import io.grapevine.work.run.Lendings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -56,6 +58,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
 
 /**
  * A real browser in front of four whole peers, new for each test class. The laptop only requests.
@@ -219,7 +222,25 @@ abstract class PageFixture {
     PEERS.put(
         name,
         new SpringApplicationBuilder(GrapevineApplication.class)
+            .initializers(context -> lendAsNormalUser(name, (GenericApplicationContext) context))
             .run(arguments.toArray(String[]::new)));
+  }
+
+  /** Root lends only containers. The other peers ask for no key, and so lend nothing. */
+  private static void lendAsNormalUser(String name, GenericApplicationContext context) {
+    if (name.equals("garage-pc")) {
+      try {
+        Lending lending = Lendings.ofNormalUser(data.resolve(name, "lending.json"));
+        context.registerBean(
+            "testLending", Lending.class, () -> lending, it -> it.setPrimary(true));
+      } catch (IOException broken) {
+        throw new AssertionError(broken);
+      }
+    }
+  }
+
+  static String administratorKey() throws IOException {
+    return Files.readString(data.resolve("garage-pc", "access.key")).strip();
   }
 
   /** Makes a machine a member of the private network, and gives its key file. */

@@ -124,6 +124,11 @@ public final class Browser implements AutoCloseable {
         });
   }
 
+  /** Chooses a file or a folder in the field that a selector finds. */
+  public void choose(String selector, Path file) {
+    act(By.cssSelector(selector), field -> field.sendKeys(file.toString()));
+  }
+
   /** The text of the first element that a selector finds, as soon as there is one. */
   public String textOf(String selector) {
     return await(selector)
