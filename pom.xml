@@ -96,6 +96,10 @@
     <resources>
       <resource><directory>src/main/resources</directory></resource>
       <resource><directory>openapi</directory><targetPath>io/grapevine/rest</targetPath></resource>
+      <resource>
+        <directory>src/main/python</directory><targetPath>python</targetPath>
+        <includes><include>pyproject.toml</include><include>grapevine/*</include></includes>
+      </resource>
     </resources>
     <plugins>
       <plugin>

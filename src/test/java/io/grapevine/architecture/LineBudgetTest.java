@@ -80,6 +80,7 @@ class LineBudgetTest {
       limits           100  one budget for all that is parsed on the heap
       storage          300  large payloads and results are stored in parts
       rest             150  a job of any size is read as a stream
+      rest              50  a peer serves the Python package that fits it
       work             250  a schema checks a large payload without loading it
       cli             3050  run with files, sweeps, retry, lend, and files that come back by themselves
       """;

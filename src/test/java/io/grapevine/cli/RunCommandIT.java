@@ -167,6 +167,33 @@ class RunCommandIT {
         .matches("item,status,.*\na.in,done,0,.*,box,a.in,a.in\nb.in,done,0,.*,box,b.in,b.in\n");
   }
 
+  @Test
+  void pythonPackagePassesItsTests() throws Exception {
+    assumeTrue(
+        python("-c", "import cloudpickle").exitCode() == 0,
+        "needs: pip install --target target/python cloudpickle joblib");
+
+    Ended tests = python("src/test/python/test_executor.py", "--verbose");
+
+    assertThat(tests.exitCode()).as(tests.errors()).isZero();
+  }
+
+  /** Its output goes to a file, since a pipe would fill. */
+  private Ended python(String... words) throws Exception {
+    Path log = folder.resolve("python.log");
+    ProcessBuilder process = new ProcessBuilder("env", "python3", "-B");
+    process.command().addAll(List.of(words));
+    process.redirectErrorStream(true).redirectOutput(log.toFile());
+    Map<String, String> variables = process.environment();
+    variables.remove("GRAPEVINE_URL");
+    variables.put("GRAPEVINE_ACCESS_KEYFILE", data("laptop") + "/access.key");
+    variables.put(
+        "PYTHONPATH",
+        "%s/src/main/python:%<s/target/python".formatted(Path.of("").toAbsolutePath()));
+    commands.add(process.start());
+    return new Ended(commands.getLast().waitFor(), "", Files.readString(log));
+  }
+
   private Ended run(String... words) throws Exception {
     return end(launch("laptop", words));
   }

@@ -80,9 +80,10 @@ public enum Right {
     return isSubmission || Api.ofPath(path) != Api.GRAPEVINE ? SUBMIT : ADMIN;
   }
 
-  /** The page, Swagger UI and the contract are the same at every peer, so they need no key. */
+  /** The page, the Python package and the contract are the same at every peer, so need no key. */
   private static boolean isPage(String path) {
     return path.equals("/")
+        || path.equals("/python.zip")
         || SWAGGER_UI.matcher(path).matches()
         || (FILE.matcher(path).matches() && Right.class.getResource("/static" + path) != null);
   }

@@ -1,0 +1,14 @@
+"""Runs Python calls on the machines of a Grapevine network.
+
+>>> from grapevine import Executor
+>>> with Executor(gpu=1) as pool:
+...     scores = list(pool.map(train, rates))
+
+Results are unpickled here, so each machine that lends to this one can run code in this process.
+"""
+
+from ._executor import Executor
+from ._peer import GrapevineError
+from ._run import RemoteTraceback
+
+__all__ = ["Executor", "GrapevineError", "RemoteTraceback"]
