@@ -54,6 +54,9 @@ final class JobAttempts implements WaitingJob {
   /** A job that no known worker may try in time ends after this pause, since others may bid. */
   private static final Duration LAST_CHANCE = Duration.ofSeconds(1);
 
+  /** The worker of a job that runs at most once may be silent for so many leases. */
+  private static final int AT_MOST_ONCE_LEASES = 4;
+
   /** A hedged job gets a second worker when it takes so many times as long as usual. */
   private static final int SLOW_FACTOR = 3;
 
@@ -483,9 +486,12 @@ final class JobAttempts implements WaitingJob {
 
   /** How long the worker may be silent from now on. */
   private Duration lease() {
-    return isLongRunning
-        ? max(config.lease(), ReconnectPolicy.patience(Duration.between(startedAt, now)))
-        : config.lease();
+    if (isLongRunning) {
+      return max(config.lease(), ReconnectPolicy.patience(Duration.between(startedAt, now)));
+    }
+    // An overloaded worker is late with its heartbeats, and no other one may take over.
+    boolean isOnlyChance = spec.options().delivery() == Delivery.AT_MOST_ONCE;
+    return config.lease().multipliedBy(isOnlyChance ? AT_MOST_ONCE_LEASES : 1);
   }
 
   private Instant hedgeAt() {
@@ -669,7 +675,7 @@ final class JobAttempts implements WaitingJob {
       }
       case Running running when isLongRunning -> reconnect(running, silentFor(lease()));
       case Running running ->
-          failOver(running, AttemptEnd.HEARTBEATS_MISSED, silentFor(config.lease()), true);
+          failOver(running, AttemptEnd.HEARTBEATS_MISSED, silentFor(lease()), true);
       case Reconnecting lost when isPast(lost.giveUpAt()) -> unreachable(lost, "no answer");
       case Reconnecting lost when lost.isDialed() -> dialLater(lost, "no answer");
       case Reconnecting lost -> dialAgain(lost);
@@ -688,7 +694,9 @@ final class JobAttempts implements WaitingJob {
     // Waiting costs nothing if no other worker may have the job. Otherwise a worker that is gone
     // for good must not delay the job for long.
     Duration limit =
-        spec.options().delivery() == Delivery.AT_LEAST_ONCE ? policy.lossLimit() : policy.limit();
+        spec.options().delivery() == Delivery.AT_LEAST_ONCE
+            ? policy.lossLimit()
+            : min(policy.limit(), config.lease());
     Reconnecting lost =
         new Reconnecting(
             running.attempt(),

@@ -59,6 +59,15 @@ class ReconnectTest {
   }
 
   @Test
+  void atMostOnceJobSurvivesAWorkerThatIsLateWithItsHeartbeats() {
+    JobFixture fixture = JobFixture.of(3, Delivery.AT_MOST_ONCE).award(1).confirmed(1);
+
+    fixture.after(fixture.config.lease().multipliedBy(2));
+
+    assertThat(fixture.result(1, 1).outcome().failure()).isNull();
+  }
+
+  @Test
   void requesterThatWasAsleepAsksForTheResultFirst() {
     JobFixture fixture = JobFixture.of(3, Delivery.AT_MOST_ONCE).award(1).confirmed(1);
 
