@@ -87,7 +87,8 @@ class SlotStreamTest {
       requester.award(attempt(number), content, PATIENT);
       stream = stream == null ? requester.stream() : stream;
       requester.deliver(stream, readAward(stream), content, SLOT_TIME);
-      assertThat(requester.result(attempt(number))).isEqualTo(content);
+      assertThat(requester.result(attempt(number)).bytes().array())
+          .isEqualTo(content.bytes().array());
       requester.attempts.acknowledge(attempt(number));
       assertThat(RawPeer.read(stream)).isEqualTo(new WorkMessage.Acknowledgement());
     }

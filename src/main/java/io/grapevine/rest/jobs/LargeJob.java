@@ -26,7 +26,7 @@ import tools.jackson.core.JsonToken;
  * @param options the body with a small value in place of the payload
  * @param payload one JSON value in UTF-8, without a member that is there twice
  */
-record LargeJob(byte[] options, Bytes payload) {
+record LargeJob(Bytes options, Bytes payload) {
   /** Far more than all options of full length. */
   private static final int OPTIONS_SIZE_MAX = 1 << 20;
 
@@ -84,7 +84,8 @@ record LargeJob(byte[] options, Bytes payload) {
     Bytes payload = body.slice(start, end);
     check(payload);
     return new LargeJob(
-        options.toByteArray(), payload.isLarge() ? payload : Bytes.wrap(payload.array()));
+        Bytes.wrap(options.toByteArray()),
+        payload.isLarge() ? payload : Bytes.wrap(payload.array()));
   }
 
   /** The parser can find a member that is there twice, but has no limit for the names. */

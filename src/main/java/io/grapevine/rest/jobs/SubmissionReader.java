@@ -101,7 +101,7 @@ final class SubmissionReader {
       return job(body.array(), client, idempotencyKey);
     }
     LargeJob parts = LargeJob.of(body);
-    JobRequest job = job(parts.options(), client, idempotencyKey);
+    JobRequest job = job(parts.options().array(), client, idempotencyKey);
     Content payload = Content.of(Content.JSON, parts.payload(), () -> {});
     return new JobRequest(job.type(), payload, job.options(), client, idempotencyKey);
   }

@@ -175,7 +175,7 @@ class PubSubTest {
     }
 
     eventually(() -> assertThat(behind.texts()).containsExactly("accepted"));
-    assertThat(judge.texts()).containsExactly("accepted");
+    eventually(() -> assertThat(judge.texts()).containsExactly("accepted"));
   }
 
   @Test
