@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -76,7 +77,9 @@ class JobPageIT extends PageFixture {
     String names =
         browser.script(
             "return [...document.querySelectorAll('#type option')].map(o => o.value).join()");
-    List<String> types = List.of(names.split(",", -1));
+    // A command has a form of its own.
+    List<String> types =
+        Stream.of(names.split(",", -1)).filter(type -> !type.equals("run")).toList();
     assertThat(types).contains("echo", "web-scrape", "inference", "transcribe");
 
     for (String type : types) {

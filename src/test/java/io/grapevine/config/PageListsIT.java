@@ -2,6 +2,7 @@ package io.grapevine.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.job.Client;
@@ -233,6 +234,9 @@ class PageListsIT extends PageFixture {
       post("laptop", "jobs", "{'type':'stuck','payload':1,'timeout':'PT10M'}");
     }
     browser.open(page("laptop") + "#/jobs?type=stuck");
+    await()
+        .atMost(Duration.ofSeconds(20))
+        .until(() -> browser.text().split("stuck 1", -1).length > 3);
     browser.click("Select all");
     browser.textOf(".rows input:checked");
     browser.tabTo("Cancel 3 jobs");

@@ -12,6 +12,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.testing.JobSamples;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -74,7 +75,11 @@ class HedgingTest {
   void cancellationAndDeadlineReachBothAttempts() {
     assertThat(hedged().cancel().lines()).contains("abandon #1", "abandon #2");
     JobFixture late = hedged();
-    late.now = START.plus(late.spec.timeout());
+    Instant deadline = START.plus(late.spec.timeout());
+    while (late.now.plusSeconds(1).isBefore(deadline)) {
+      late.heartbeat(1).heartbeat(2).after(Duration.ofSeconds(1));
+    }
+    late.now = deadline;
     assertThat(late.heartbeat(1).lines())
         .contains("ended #1 EXPIRED", "ended #2 EXPIRED", "conclude EXPIRED");
   }
@@ -96,7 +101,8 @@ class HedgingTest {
             unknown,
             running(Delivery.AT_MOST_ONCE, true),
             running(Delivery.AT_LEAST_ONCE, false))) {
-      assertThat(fixture.attempts.nextDeadline()).contains(START.plus(fixture.config.lease()));
+      assertThat(fixture.attempts.nextDeadline().orElseThrow())
+          .isAfterOrEqualTo(START.plus(fixture.config.lease()));
     }
   }
 

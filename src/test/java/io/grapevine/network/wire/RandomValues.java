@@ -99,10 +99,14 @@ public final class RandomValues {
     return Stream.generate(
             () -> {
               Comparison comparison = constant(Comparison.class);
-              boolean numeric =
-                  comparison == Comparison.AT_LEAST || comparison == Comparison.AT_MOST;
-              return new Requirement(
-                  ascii(1, 63), comparison, numeric ? "" + random.nextInt() : ascii(0, 255));
+              String value =
+                  switch (comparison) {
+                    case AT_LEAST, AT_MOST -> "" + random.nextInt();
+                    case USES -> "" + random.nextInt(1, Integer.MAX_VALUE);
+                    case CONTAINS -> ascii(0, 255).replace(',', ';').trim();
+                    default -> ascii(0, 255);
+                  };
+              return new Requirement(ascii(1, 63), comparison, value);
             })
         .limit(random.nextInt(Requirements.COUNT_MAX + 1))
         .toList();

@@ -3,6 +3,7 @@ package io.grapevine.rest.jobs;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.TunnelSecret;
 import io.grapevine.job.Job;
 import io.grapevine.rest.RestTest;
 import io.grapevine.rest.jobs.ForwardedCallsConfiguration.ForwardedCallsConnector;
@@ -40,8 +41,8 @@ class ForwardedCallsTest extends RestTest {
 
   private String forwarded(String path, String header) throws IOException {
     String request =
-        "GET %s HTTP/1.1\r\nHost: localhost\r\nGrapevine-Caller: %s\r\n%s\r\n\r\n"
-            .formatted(path, Peers.numbered(7), header);
+        "GET %s HTTP/1.1\r\nHost: localhost\r\nGrapevine-Caller: %s\r\n%s%s\r\n\r\n"
+            .formatted(path, Peers.numbered(7), TunnelSecret.line(), header);
     try (SocketChannel server = SocketChannel.open(UnixDomainSocketAddress.of(connector.socket))) {
       Channels.newOutputStream(server).write(request.getBytes(US_ASCII));
       return new String(Channels.newInputStream(server).readAllBytes(), US_ASCII);

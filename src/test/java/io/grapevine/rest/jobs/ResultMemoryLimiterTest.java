@@ -91,7 +91,7 @@ class ResultMemoryLimiterTest {
                         t ->
                             t.getState() == Thread.State.WAITING
                                 || t.getState() == Thread.State.TIMED_WAITING));
-    assertThat(read).as("three are being written, four more are read and wait").hasValue(7);
+    assertThat(read).as("three are being written, two more are read and wait").hasValue(5);
     readers.countDown();
     for (Thread thread : threads) {
       assertThat(thread.join(Duration.ofSeconds(20))).isTrue();

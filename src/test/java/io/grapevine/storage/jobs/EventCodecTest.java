@@ -38,7 +38,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -149,9 +148,8 @@ class EventCodecTest {
   private static JobSpec spec() {
     Content payload =
         new Content("text/plain", Bytes.wrap(new byte[0]), Digest.of(new byte[] {1, 2, 3}));
-    Requirement hard =
-        new Requirement("region", Arrays.asList(Comparison.values()).getFirst(), "1");
-    Requirement soft = new Requirement("cpus", Arrays.asList(Comparison.values()).getLast(), "4");
+    Requirement hard = new Requirement("region", Comparison.EQUALS, "1");
+    Requirement soft = new Requirement("cpus", Comparison.AT_MOST, "4");
     return new JobSpec(
         job(7),
         new WorkType("echo"),
