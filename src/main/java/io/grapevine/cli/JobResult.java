@@ -86,7 +86,8 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
       return "";
     }
     RunFiles files = new RunFiles(terminal, peer, run);
-    Predicate<String> leftOut = files.leftOut();
+    Predicate<String> leftOut =
+        files.leftOut().or(new RunRequest(run.arguments(), run.items, run.folder).unwanted());
     Map<String, Long> created = new TreeMap<>();
     Map<String, Long> changed = new TreeMap<>();
     List<String> moved = new ArrayList<>();

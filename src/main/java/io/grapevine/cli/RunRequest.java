@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TimeZone;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -84,6 +85,14 @@ final class RunRequest {
       paths.add(folder.relativize(path).toString().replace(File.separatorChar, '/'));
     }
     return paths;
+  }
+
+  /** The paths that {@code --out} excludes. A worker may send them all the same. */
+  Predicate<String> unwanted() throws UsageException {
+    List<String> wanted = inside(Option.OUT, 0).stream().map(path -> path + "/").toList();
+    return path ->
+        !wanted.isEmpty()
+            && wanted.stream().noneMatch(out -> out.startsWith(path + "/") || path.startsWith(out));
   }
 
   /**

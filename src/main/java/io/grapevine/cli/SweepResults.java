@@ -96,6 +96,7 @@ final class SweepResults {
   /** Brings back the items that have ended since the last call. The caller has the run's lock. */
   void collect(JsonNode state, boolean isFinal) throws IOException {
     readRows();
+    removeLink(root);
     long here = rows.values().stream().filter(row -> row.batch().equals(batch)).count();
     if (isFinal || state.path("succeeded").asInt(0) + state.path("failed").asInt(0) > here) {
       String path = run.path() + "/results" + (last == 0 ? "" : "?after=" + last);
@@ -110,6 +111,13 @@ final class SweepResults {
     }
     if (isFinal) {
       writeTable("not run");
+    }
+  }
+
+  /** The results of another run can have a link with this name, which leads to the user's files. */
+  private static void removeLink(Path path) throws IOException {
+    if (Files.isSymbolicLink(path)) {
+      Files.delete(path);
     }
   }
 
@@ -143,6 +151,7 @@ final class SweepResults {
       return List.of(
           isCancelled ? "not run" : "failed", "", "", "", failure.path("detail").asString(""));
     }
+    removeLink(folder);
     // What an earlier try has left would pass for a result of this one.
     if (Files.exists(folder)) {
       new Folder(folder, null).delete();
@@ -237,6 +246,7 @@ final class SweepResults {
       table.append(cell(folders.get(item))).append('\n');
     }
     Path fresh = Files.createDirectories(root).resolve("." + TABLE);
+    removeLink(fresh);
     Files.write(fresh, table.toString().getBytes(UTF_8));
     Files.move(fresh, root.resolve(TABLE), StandardCopyOption.ATOMIC_MOVE);
     tableAt = System.nanoTime();

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.springframework.boot.env.ConfigTreePropertySource;
 import org.springframework.context.annotation.Bean;
@@ -38,12 +39,18 @@ class LendingConfiguration {
       Lending lending,
       IdentityProperties identity,
       AccessProperties access,
+      NetworkProperties network,
       StorageProperties storage,
       WorkerProperties worker,
       ConfigurableEnvironment environment) {
     Path data = Objects.requireNonNull(identity.keyFile().toAbsolutePath().getParent());
     List<Path> secrets =
         new ArrayList<>(List.of(data, access.keyFile(), Path.of("/etc/default/grapevine")));
+    Optional.ofNullable(network.keyFile()).ifPresent(secrets::add);
+    // The command grapevine: its records of runs, and the peer that it starts.
+    secrets.add(userFolder(environment, "XDG_STATE_HOME", ".local/state"));
+    secrets.add(userFolder(environment, "XDG_CACHE_HOME", ".cache"));
+    secrets.add(userFolder(environment, "XDG_DATA_HOME", ".local/share"));
     secrets.addAll(SettingsFiles.of(environment));
     for (PropertySource<?> source : environment.getPropertySources()) {
       if (source instanceof ConfigTreePropertySource tree) {
@@ -59,6 +66,13 @@ class LendingConfiguration {
         .filter(name -> new File(name).exists())
         .forEach(name -> secrets.add(Path.of(name)));
     return new RunHandler(lending, data.resolve("runs"), secrets, worker.onlyWhenIdle());
+  }
+
+  private static Path userFolder(
+      ConfigurableEnvironment environment, String variable, String standard) {
+    String base = environment.getProperty(variable, "");
+    String home = environment.getProperty("HOME", System.getProperty("user.home"));
+    return (base.isEmpty() ? Path.of(home, standard) : Path.of(base)).resolve("grapevine");
   }
 
   /** The peer needs its handlers, so the handler gets its peer only here. */

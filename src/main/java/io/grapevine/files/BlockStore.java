@@ -4,6 +4,7 @@ import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
+import io.grapevine.libp2p.peer.PeerId;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.File;
@@ -107,6 +108,20 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   /** Whether a block is here with this size. Asking counts as a use. */
   public boolean has(BlobId block) {
     return use(block.digest()) && file(block.digest()).length() == block.size();
+  }
+
+  /** Whether a peer has shown that it has a block, by sending it. Asking counts as a use. */
+  public boolean cameFrom(Digest digest, PeerId peer) {
+    return origin(digest, peer).setLastModified(clock.millis());
+  }
+
+  /** Notes that a peer has sent a stored block. The note goes as an unused block does. */
+  public void noteOrigin(Digest digest, PeerId peer) throws IOException {
+    var _ = origin(digest, peer).createNewFile();
+  }
+
+  private File origin(Digest digest, PeerId peer) {
+    return new File(file(digest) + "." + peer);
   }
 
   /** Checks the block. A damaged one is removed, so that it is fetched again. */
@@ -233,12 +248,17 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     Files.move(Files.setLastModifiedTime(part, FileTime.from(until)), mark, ATOMIC_MOVE);
   }
 
+  /** Whether a tree is kept. */
+  public boolean isKept(BlobId tree) {
+    return folder.resolve("kept").resolve(tree.toString()).toFile().lastModified()
+        >= clock.millis();
+  }
+
   /** Whether a tree is kept for the peer with this id. */
   public boolean isKeptFor(BlobId tree, String reader) {
     Path mark = folder.resolve("kept").resolve(tree.toString());
     try {
-      return mark.toFile().lastModified() >= clock.millis()
-          && Files.readAllLines(mark).contains(reader);
+      return isKept(tree) && Files.readAllLines(mark).contains(reader);
     } catch (IOException removed) {
       return false;
     }

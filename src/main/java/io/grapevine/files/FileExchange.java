@@ -25,7 +25,11 @@ public interface FileExchange {
    * a break. Calls for the same tree run one after the other, so only the first moves bytes. The
    * tree stays pinned after a failure, too.
    *
-   * @param sources peers that share the tree; this peer is ignored among them
+   * <p>A tree can name any block. So one that is here is spared only if it has come from these
+   * sources before: the author of a tree must not get what it knows by its digest alone.
+   *
+   * @param sources peers that share the tree. With none, with this peer among them, or if the store
+   *     keeps the tree, it is trusted, and each block that is here is spared
    * @return the bytes that came over the network
    * @throws DiskFullException if the tree does not fit
    * @throws java.nio.file.NoSuchFileException if all sources answer that they do not share it

@@ -15,11 +15,19 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** One {@link Folder#apply}. A file appears under its name only when it is whole. */
 final class FolderMerge {
   private static final int NAMES_TRIED = 100;
+
+  /**
+   * New rules could make the next run send what was left out. With a key, commands would take the
+   * folder for that of the user's peer.
+   */
+  private static final Pattern RESERVED =
+      Pattern.compile("(?iu)(peer|access)\\.key|" + Pattern.quote(Ignore.FILE));
 
   private final Path root;
   private final FolderIndex index;
@@ -74,9 +82,8 @@ final class FolderMerge {
                     && path.equals(entry.path())
                     && !stamp.isFolder()
                     && holds(folder, path, stamp, sent.entry(path)));
-        // New rules could make the next run send what was left out.
-        boolean isRules = path.equalsIgnoreCase(Ignore.FILE);
-        if (isThere || (isFree && !isRules && write(folder, name, stamp, entry))) {
+        if (isThere
+            || (isFree && !RESERVED.matcher(name).matches() && write(folder, name, stamp, entry))) {
           if (entry.type() == Tree.Type.FOLDER) {
             folders.put(entry.path(), path);
           }

@@ -83,6 +83,7 @@ class LineBudgetTest {
       rest              50  a peer serves the Python package that fits it
       work             250  a schema checks a large payload without loading it
       cli             3050  run with files, sweeps, retry, lend, and files that come back by themselves
+      files             50  a peer knows from where each block came, so a digest alone gets no file
       """;
 
   @ParameterizedTest

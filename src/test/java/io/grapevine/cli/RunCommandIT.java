@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.grapevine.GrapevineApplication;
 import io.grapevine.config.Peer;
 import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.files.Folder;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.network.membership.Membership;
@@ -192,6 +193,22 @@ class RunCommandIT {
         "%s/src/main/python:%<s/target/python".formatted(Path.of("").toAbsolutePath()));
     commands.add(process.start());
     return new Ended(commands.getLast().waitFor(), "", Files.readString(log));
+  }
+
+  @Test
+  void sweepFollowsNoLinkThatAnotherRunHasLeftInItsFolder() throws Exception {
+    Path config = Files.createDirectory(folder.resolve(".git")).resolve("config");
+    Files.writeString(config, "mine");
+    Ended sweep = run("run", "--each", "a,b", "false", "{}");
+    String name = sweep.errors().replaceAll("(?s).*see (run-\\d+).*", "$1");
+    // As for an item that has not ended yet.
+    new Folder(folder.resolve(name).resolve("a"), null).delete();
+    run("run", "sh", "-c", "cd " + name + "; ln -s ../.git a; ln -s ../.git/config .table.csv");
+    assertThat(folder.resolve(name).resolve("a")).isSymbolicLink();
+
+    run("retry", name.substring("run-".length()));
+
+    assertThat(config).hasContent("mine");
   }
 
   private Ended run(String... words) throws Exception {

@@ -33,6 +33,14 @@ class RunRequestTest {
   }
 
   @Test
+  void outExcludesAllButItsPathsAndTheirFolders() throws IOException {
+    assertThat(request("--out a/b x").unwanted())
+        .accepts("train.py", "a/c", "a/bb")
+        .rejects("a", "a/b", "a/b/c");
+    assertThat(request("x").unwanted()).rejects("train.py");
+  }
+
+  @Test
   void needsAndPathsReachThePayload() throws IOException {
     assertThat(
             request("--memory 1.5G --os any --out ./out/{}/ --each a,b x {}").payload(1, Map.of()))

@@ -195,6 +195,17 @@ class FolderTest {
   }
 
   @Test
+  void resultsPlantNoPeerAndNoRules() throws Exception {
+    Tree sent = send();
+    sh("cd there; mkdir data; touch data/peer.key data/access.key data/.grapevineignore");
+    Tree results = folder("there").collect(sent, _ -> false, 100, this::store).tree();
+
+    folder("here").apply(results, sent, IGNORED, ".run-7", this::read);
+
+    assertThat(sh("ls -A here/data").lines()).hasSize(3).allMatch(it -> it.endsWith(".run-7"));
+  }
+
+  @Test
   void resultsReplaceOnlyWhatIsAsItWasSent() throws Exception {
     sh("cd here; echo 1 > kept; chmod 600 kept; echo 1 > edited; ln -s ../outside out");
     Tree sent = send();

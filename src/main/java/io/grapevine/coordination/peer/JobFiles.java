@@ -149,7 +149,7 @@ public final class JobFiles {
    */
   void takeOver(List<JobEvent> history) {
     Job job = Job.of(history);
-    Stream<PeerId> first = Stream.of(((JobEvent.Submitted) history.getFirst()).requester());
+    Stream<PeerId> first = Stream.of(self, ((JobEvent.Submitted) history.getFirst()).requester());
     List<PeerId> sources =
         Stream.concat(first, job.attempts().stream().map(Job.Attempt::worker)).distinct().toList();
     fetchPayloads(List.of(job.spec()), sources)
@@ -221,7 +221,11 @@ public final class JobFiles {
             : catalog.all().stream()
                 .flatMap(each -> catalog.files(each.type()).stream())
                 .collect(Collectors.toSet());
-    Set<BlobId> trees = TreeNames.in(result, members).keySet();
+    // A result of another type can name any tree. Those were never kept.
+    Set<BlobId> trees =
+        TreeNames.in(result, members).keySet().stream()
+            .filter(tree -> type != null || exchange.store().isKept(tree))
+            .collect(Collectors.toSet());
     if (!trees.isEmpty()) {
       results.put(attempt, trees);
       trees.forEach(tree -> exchange.shareTree(attempt, tree));

@@ -72,9 +72,10 @@ public final class BlockExchange implements FileExchange {
       throws IOException, InterruptedException {
     ServedTree tree = own(owner, id, false);
     List<PeerId> others = sources.stream().filter(it -> !it.equals(host.peerId())).toList();
+    List<PeerId> doubted = sources.contains(host.peerId()) || store.isKept(id) ? List.of() : others;
     tree.fetching.lockInterruptibly();
     try {
-      return new Download(host, store, tree, this::rounds, patience).run(others, listener);
+      return new Download(host, store, tree, doubted, this::rounds, patience).run(others, listener);
     } finally {
       tree.fetching.unlock();
     }

@@ -70,6 +70,7 @@ final class Download {
   private final Swarm host;
   private final BlockStore store;
   private final ServedTree tree;
+  private final List<PeerId> doubted;
   private final Function<PeerId, Semaphore> rounds;
   private final Duration patience;
 
@@ -87,6 +88,7 @@ final class Download {
   private boolean isOver;
 
   /**
+   * @param doubted a block in the store counts only if it has come from each of these
    * @param rounds gives the permits to wait for an answer of a peer
    * @param patience time without a block after which a failure of a source is final
    */
@@ -94,11 +96,13 @@ final class Download {
       Swarm host,
       BlockStore store,
       ServedTree tree,
+      List<PeerId> doubted,
       Function<PeerId, Semaphore> rounds,
       Duration patience) {
     this.host = host;
     this.store = store;
     this.tree = tree;
+    this.doubted = doubted;
     this.rounds = rounds;
     this.patience = patience;
   }
@@ -129,7 +133,7 @@ final class Download {
     long total = 0;
     for (int number = 0; number < level.count(); number++) {
       total += level.size(number);
-      absent.set(number, !store.has(level.block(number)));
+      absent.set(number, !isHere(level.block(number)));
     }
     long bytes = absent.stream().mapToLong(level::size).sum();
     listener.progressed(total - bytes, total);
@@ -142,6 +146,11 @@ final class Download {
       listener.progressed(total - missingBytes(), total);
     }
     listener.progressed(total, total);
+  }
+
+  private boolean isHere(BlobId block) {
+    return doubted.stream().allMatch(peer -> store.cameFrom(block.digest(), peer))
+        && store.has(block);
   }
 
   private synchronized void begin(Manifest level, BitSet absent, long bytes, List<PeerId> sources)
@@ -440,6 +449,9 @@ final class Download {
         if (!store.write(block.digest(), (int) block.size(), stream.input())) {
           damaged = number;
           throw new MalformedException("it sent a block with the wrong content");
+        }
+        for (PeerId source : doubted) {
+          store.noteOrigin(block.digest(), source);
         }
         tree.addReceived(number);
         arrived(number, block.size());

@@ -185,6 +185,9 @@ final class OutputResponse {
           ProblemType.NOT_FOUND,
           "Of output beyond 1 GiB only the end is kept. Read it from the offset 1073741824.");
     }
+    if (!trees.isResultOf(job, outputs)) {
+      throw Trees.notFound();
+    }
     Optional<Tree> tree = trees.find(outputs);
     BlobId file =
         tree.flatMap(found -> found.find(isError ? "stderr" : "stdout"))

@@ -53,7 +53,8 @@ final class Execution {
   private boolean isChild;
   private boolean isEnded;
   private boolean isOutOfMemory;
-  private List<Tree.Entry> checkpointed = List.of();
+  private @Nullable Thread saving;
+  private volatile List<Tree.Entry> checkpointed = List.of();
   private volatile @Nullable Duration eviction;
   private volatile boolean isStopping;
 
@@ -173,7 +174,12 @@ final class Execution {
     OutputStream stdin = payload.stdin() ? supervisor.stdin() : null;
     job.attach(new Console(supervisor.stdout(), supervisor.stderr(), stdin));
     while (true) {
-      int status = await(job, payload, checkpoint);
+      int status;
+      try {
+        status = await(job, payload, checkpoint);
+      } finally {
+        stopSaving();
+      }
       long nanos = System.nanoTime() - state.startNanos() - supervisor.sinceEnd().toNanos();
       endProcesses(isOutOfMemory ? Duration.ZERO : machine.times().grace());
       if (status != 0 && machine.folders().isDiskFull()) {
@@ -249,19 +255,37 @@ final class Execution {
           return KILLED;
         }
       }
-      if (isStopping && !savedAtStop.isDone()) {
-        checkpoint.run();
-        savedAtStop.complete(true);
+      if (saving != null && saving.isAlive()) {
+        saved = now;
+      } else if (isStopping && !savedAtStop.isDone()) {
+        startSaving(
+            () -> {
+              checkpoint.run();
+              savedAtStop.complete(true);
+            });
       } else if (now - saved > machine.times().checkpoint().toNanos()) {
-        checkpoint.run();
-        saved = System.nanoTime();
+        startSaving(checkpoint);
+        saved = now;
       }
       TimeUnit.NANOSECONDS.sleep(Math.clamp((now - begun) / 50, SECOND / 500, SECOND / 4));
     }
   }
 
+  /** The command and its requester can both stall a checkpoint, and the watch must go on. */
+  private void startSaving(Runnable checkpoint) {
+    saving = Thread.ofPlatform().daemon().name("grapevine-checkpoint").start(checkpoint);
+  }
+
+  private void stopSaving() throws InterruptedException {
+    if (saving != null) {
+      saving.interrupt();
+      boolean _ = saving.join(Duration.ofSeconds(5));
+    }
+  }
+
   /** Ends the command, and leaves the job to another machine, if it may not stay here. */
-  private void requireWelcome(JobContext job, Runnable checkpoint) throws WorkException {
+  private void requireWelcome(JobContext job, Runnable checkpoint)
+      throws WorkException, InterruptedException {
     if (machine.folders().isDiskFull()) {
       machine.folders().trim(true);
     }
@@ -272,6 +296,7 @@ final class Execution {
     Duration grace = eviction;
     if (grace != null || !machine.lending().allows(job)) {
       endProcesses(Objects.requireNonNullElse(grace, machine.times().grace()));
+      stopSaving();
       checkpoint.run();
       throw WorkException.retryable(grace == null ? TAKEN_BACK : "This machine shuts down.");
     }
@@ -295,7 +320,7 @@ final class Execution {
         peer.checkpoints().save(requester, job, tree.write(peer.files().store()));
         checkpointed = tree.entries();
       }
-    } catch (IOException failed) {
+    } catch (IOException | IllegalArgumentException failed) {
       LOG.info("The checkpoint of job {} was not saved. The next one may be.", job);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();

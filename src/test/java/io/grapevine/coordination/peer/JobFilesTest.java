@@ -22,8 +22,10 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.Runs;
 import io.grapevine.worker.Assignment;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -63,8 +65,11 @@ class JobFilesTest implements FileExchange, WorkCatalog {
   }
 
   @Test
-  void treesOfAResultAreSharedAgainWhenItIsReadAfterARestart() {
+  void treesOfAResultAreSharedAgainWhenItIsReadAfterARestartIfTheyWereKept() throws IOException {
     Assignment attempt = Runs.assignment(1);
+    files.offer(attempt, null, NAMING);
+    assertThat(shared).isEmpty();
+    store().keep(TREE, Instant.now().plusSeconds(3600));
 
     files.offer(attempt, null, NAMING);
 

@@ -12,6 +12,7 @@ import io.grapevine.files.FileExchange.Listener;
 import io.grapevine.files.Manifest;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
+import io.grapevine.job.Digest;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
@@ -178,13 +179,31 @@ class BlockExchangeTest {
     Peer source = peer();
     Peer worker = peer();
     byte[] secret = bytes(10);
-    worker.store().write(secret);
+    worker.fetch(share(source, secret), source.host);
     BlobId tree = share(source, secret, bytes(10));
     worker.fetch(tree, source.host);
 
     BlockAnswer answer = ask(host(), worker.host, all(tree, 0, 3));
 
     assertThat(answer.getBlocksList()).containsExactlyInAnyOrder(0, 2);
+  }
+
+  @Test
+  void treeThatNamesTheBlockOfAnotherPeerDoesNotArrive() throws Exception {
+    Peer owner = peer();
+    Peer heir = peer();
+    Peer thief = peer();
+    byte[] secret = bytes(10);
+    heir.fetch(share(owner, secret), owner.host);
+    BlobId named = new BlobId(Digest.of(secret), secret.length);
+    BlobId forged = Tree.of(List.of(Tree.Entry.file("loot", named, 0))).write(thief.store());
+    thief.files.shareTree(JOB, forged);
+
+    assertThatThrownBy(() -> heir.fetch(forged, thief.host))
+        .isInstanceOf(NoSuchFileException.class);
+
+    thief.store().write(secret);
+    assertThat(heir.fetch(forged, thief.host)).isEqualTo(secret.length);
   }
 
   @Test

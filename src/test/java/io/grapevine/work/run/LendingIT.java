@@ -8,14 +8,18 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.GrapevineApplication;
 import io.grapevine.config.Peer;
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.Submission;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Checkpoints;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
+import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.membership.Invitation;
 import io.grapevine.membership.NetworkMembers;
@@ -37,6 +41,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +61,7 @@ import org.springframework.boot.tomcat.TomcatWebServer;
 import org.springframework.boot.web.server.context.WebServerApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.core.env.MapPropertySource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
@@ -122,6 +128,36 @@ class LendingIT {
   }
 
   @Test
+  void commandCannotReadTheRecordsOfRunsBelowAnOpenedFolder() throws Exception {
+    Path state = Files.createDirectories(data.resolve("state/grapevine"));
+    Files.writeString(state.resolve("run.json"), "closed");
+    Files.writeString(state.resolveSibling("other"), "open");
+    String to = peer(laptop).peerId().toString();
+    call(box, "PUT", "/api/v1/lending", Map.of("to", List.of(to), "read", List.of("" + data)));
+
+    JsonNode result = result(submit(sh("cat %s/run.json %<s/../other".formatted(state))));
+
+    assertThat(output(result, "stdout")).isEqualTo("open");
+  }
+
+  @Test
+  void jobOfAnotherPeerShowsOnlyOutputThatThisPeerHasFetched() throws Exception {
+    lendTo(laptop, box);
+    Content payload = Content.of(Content.JSON, JSON.writeValueAsBytes(sh("echo said")));
+    String client = "admin@" + peer(box).peerId();
+    var request = new JobRequest(Lending.TYPE, payload, JobOptions.builder().build(), client, null);
+    var accepted = (Submission.Accepted) peer(laptop).coordination().submit(request);
+    String job = "/api/v1/jobs/" + accepted.job().id();
+    BlobId outputs = BlobId.parse(result(job).path("outputs").asString());
+    assertThat(call(laptop, "GET", job + "/stdout", null).body()).isEqualTo("said\n");
+
+    // As if the job had come finished, with a result that its sender has made up.
+    peer(laptop).files().store().keep(outputs, Instant.EPOCH);
+
+    assertThat(call(laptop, "GET", job + "/stdout", null).statusCode()).isEqualTo(404);
+  }
+
+  @Test
   void peerWithoutConsentIsRefused() throws Exception {
     lendTo(box);
 
@@ -130,7 +166,9 @@ class LendingIT {
     await()
         .atMost(PATIENCE)
         .until(() -> call(laptop, "GET", job, null).body().contains("does not lend to you"));
-    assertThat(JSON.readTree(call(laptop, "GET", job, null).body()).path("attempts")).isEmpty();
+    // A slot that an earlier job has left brings an award without an offer.
+    assertThat(JSON.readTree(call(laptop, "GET", job, null).body()).path("attempts"))
+        .allMatch(attempt -> attempt.path("end").asString().matches("DECLINED|WORK_FAILED"));
     call(laptop, "POST", job + "/cancel", null);
   }
 
@@ -259,12 +297,14 @@ class LendingIT {
   private ConfigurableApplicationContext start(String name) throws IOException {
     Lending lending =
         new Lending(key(name).resolveSibling("lending.json"), false, false, Optional::empty);
+    var state = new MapPropertySource("state", Map.of("XDG_STATE_HOME", data + "/state"));
     peers.add(
         new SpringApplicationBuilder(GrapevineApplication.class)
             .initializers(
                 (GenericApplicationContext context) ->
                     context.registerBean(
                         "asUser", Lending.class, () -> lending, it -> it.setPrimary(true)))
+            .initializers(context -> context.getEnvironment().getPropertySources().addFirst(state))
             .run(
                 "--server.port=0",
                 "--grapevine.name=" + name,
@@ -283,8 +323,9 @@ class LendingIT {
     return context.getBean(Peer.class);
   }
 
-  private void lendTo(ConfigurableApplicationContext requester) throws Exception {
-    Map<String, ?> terms = Map.of("to", List.of(peer(requester).peerId().toString()));
+  private void lendTo(ConfigurableApplicationContext... requesters) throws Exception {
+    Map<String, ?> terms =
+        Map.of("to", Stream.of(requesters).map(it -> peer(it).peerId().toString()).toList());
     assertThat(call(box, "PUT", "/api/v1/lending", terms).statusCode()).isEqualTo(200);
   }
 

@@ -38,9 +38,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -67,6 +70,7 @@ class RunHandlerTest {
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final AtomicLong freeBytes = new AtomicLong(Long.MAX_VALUE / 2);
   private final Map<JobId, BlobId> checkpoints = new ConcurrentHashMap<>();
+  private final AtomicBoolean isNextSaveStalled = new AtomicBoolean();
   private final List<RunHandler> handlers = new ArrayList<>();
   private Path data;
   private BlockStore store;
@@ -369,6 +373,21 @@ class RunHandlerTest {
   }
 
   @Test
+  void takingTheMachineBackEndsACommandWhoseCheckpointHangs() throws Exception {
+    handler = handler(new RunResources.Times(LONG, Duration.ZERO, LONG));
+    isNextSaveStalled.set(true);
+    ObjectNode payload = sh("touch saved; exec sleep 999");
+    payload.putArray("keep").add("saved");
+    Future<?> run = start(new Context(payload));
+    await().atMost(Duration.ofMinutes(1)).untilFalse(isNextSaveStalled);
+
+    lending.set(Lending.Terms.NONE);
+
+    assertThatThrownBy(() -> run.get(30, TimeUnit.SECONDS))
+        .hasMessageContaining("taken this machine back");
+  }
+
+  @Test
   void runsGetDifferentGpus() throws Exception {
     await().until(() -> obstacle(sh("").put("gpus", 1)) == null);
     Context first = new Context(sh("echo $CUDA_VISIBLE_DEVICES; exec sleep 999").put("gpus", 1));
@@ -547,7 +566,10 @@ class RunHandlerTest {
     public void release(Object owner) {}
 
     @Override
-    public void save(PeerId requester, JobId job, BlobId tree) {
+    public void save(PeerId requester, JobId job, BlobId tree) throws InterruptedException {
+      if (isNextSaveStalled.getAndSet(false)) {
+        new CountDownLatch(1).await();
+      }
       checkpoints.put(job, tree);
     }
 
