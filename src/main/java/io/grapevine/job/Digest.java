@@ -44,8 +44,7 @@ public record Digest(String hex) {
     return Libcrypto.forBytes(bytes).map(Libcrypto::sha256).orElseGet(Digest::sha256);
   }
 
-  /** For content that comes in pieces, and is small. */
-  public static MessageDigest sha256() {
+  private static MessageDigest sha256() {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException missing) {

@@ -1,33 +1,55 @@
 package io.grapevine.job;
 
 import java.io.IOException;
-import java.security.GeneralSecurityException;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
+import java.security.MessageDigest;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Digests content that comes in pieces, with a key (HMAC-SHA256, RFC 2104). Without the key, a
  * guess of the content cannot be checked. For one thread at a time.
  */
 public final class KeyedDigest {
-  private static final String ALGORITHM = "HmacSHA256";
+  private static final int BLOCK_SIZE = 64;
+  private static final int INNER_PAD = 0x36;
+  private static final int OUTER_PAD = 0x5c;
 
-  private final Mac mac;
+  private final byte[] key;
+
+  /**
+   * The JDK's Mac cannot use the faster digest that {@link Digest#sha256} has for large content.
+   */
+  private @Nullable MessageDigest inner;
+
   private long size;
 
   /** Begins without content. */
   public KeyedDigest(Bytes key) {
-    try {
-      mac = Mac.getInstance(ALGORITHM);
-      mac.init(new SecretKeySpec(key.array(), ALGORITHM));
-    } catch (GeneralSecurityException missing) {
-      throw new IllegalStateException("every Java platform has HMAC-SHA256", missing);
+    byte[] bytes = key.size() > BLOCK_SIZE ? Digest.of(key.array()).toBytes() : key.array();
+    this.key = Arrays.copyOf(bytes, BLOCK_SIZE);
+  }
+
+  /** The size of the first piece decides which implementation is used. */
+  private MessageDigest inner(long expected) {
+    if (inner == null) {
+      inner = begin(INNER_PAD, expected);
     }
+    return inner;
+  }
+
+  private MessageDigest begin(int pad, long expected) {
+    byte[] block = key.clone();
+    for (int i = 0; i < block.length; i++) {
+      block[i] ^= (byte) pad;
+    }
+    MessageDigest digest = Digest.sha256(expected);
+    digest.update(block);
+    return digest;
   }
 
   /** Adds the next piece. */
   public void add(Bytes piece) {
-    mac.update(piece.array());
+    inner(piece.size()).update(piece.array());
     size += piece.size();
   }
 
@@ -37,6 +59,7 @@ public final class KeyedDigest {
    * @param onProgress runs after each piece
    */
   public void add(Bytes bytes, Runnable onProgress) throws IOException {
+    var _ = inner(bytes.size());
     bytes.forEachPiece(
         piece -> {
           add(Bytes.wrap(piece));
@@ -51,6 +74,6 @@ public final class KeyedDigest {
 
   /** The digest of all pieces. Called once, at the end. */
   public Digest finish() {
-    return Digest.ofDigest(mac.doFinal());
+    return Digest.ofDigest(begin(OUTER_PAD, 0).digest(inner(0).digest()));
   }
 }

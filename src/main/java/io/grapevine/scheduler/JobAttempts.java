@@ -54,8 +54,8 @@ final class JobAttempts implements WaitingJob {
   /** A job that no known worker may try in time ends after this pause, since others may bid. */
   private static final Duration LAST_CHANCE = Duration.ofSeconds(1);
 
-  /** The worker of a job that runs at most once may be silent for so many leases. */
-  private static final int AT_MOST_ONCE_LEASES = 4;
+  /** An attempt may be silent for so many leases if its worker is only slow, or the only one. */
+  private static final int LEASES_MAX = 4;
 
   /** A hedged job gets a second worker when it takes so many times as long as usual. */
   private static final int SLOW_FACTOR = 3;
@@ -82,6 +82,9 @@ final class JobAttempts implements WaitingJob {
 
   /** When the latest attempt began. */
   private Instant startedAt = Instant.EPOCH;
+
+  /** When any attempt was last known to run. */
+  private Instant heardAt = Instant.EPOCH;
 
   private boolean over;
   private boolean isFinishing;
@@ -474,6 +477,7 @@ final class JobAttempts implements WaitingJob {
       }
       endOthers(attempt, "attempt " + attempt.id() + " has the job");
     }
+    heardAt = now;
     put(
         new Running(
             attempt,
@@ -491,7 +495,7 @@ final class JobAttempts implements WaitingJob {
     }
     // An overloaded worker is late with its heartbeats, and no other one may take over.
     boolean isOnlyChance = spec.options().delivery() == Delivery.AT_MOST_ONCE;
-    return config.lease().multipliedBy(isOnlyChance ? AT_MOST_ONCE_LEASES : 1);
+    return config.lease().multipliedBy(isOnlyChance ? LEASES_MAX : 1);
   }
 
   private Instant hedgeAt() {
@@ -565,6 +569,8 @@ final class JobAttempts implements WaitingJob {
     if (!(live(id).orElse(null) instanceof Running running)) {
       return;
     }
+    heardAt = now;
+    pool.worker(running.attempt().worker()).works(now);
     ProgressThrottle throttle = running.progress().heard(reported);
     Progress progress = throttle.recordable(now);
     if (progress != null) {
@@ -645,6 +651,7 @@ final class JobAttempts implements WaitingJob {
           .ifPresent(
               met -> pool.throttle().refused(source, ItemResult.begun(event.result()), met, now));
     }
+    pool.worker(source.worker()).works(now);
     endOthers(source, "attempt " + id + " delivered first");
     end(source, AttemptEnd.SUCCEEDED, "", null, event.slotFor());
     // The client of a live job has its output already.
@@ -674,12 +681,21 @@ final class JobAttempts implements WaitingJob {
         isSlow = true;
       }
       case Running running when isLongRunning -> reconnect(running, silentFor(lease()));
+      case Running running when isOnlySlow(running) ->
+          put(running.renewed(now.plus(config.lease()), running.progress()));
       case Running running ->
           failOver(running, AttemptEnd.HEARTBEATS_MISSED, silentFor(lease()), true);
       case Reconnecting lost when isPast(lost.giveUpAt()) -> unreachable(lost, "no answer");
       case Reconnecting lost when lost.isDialed() -> dialLater(lost, "no answer");
       case Reconnecting lost -> dialAgain(lost);
     }
+  }
+
+  /** A worker that is heard on other attempts is overloaded. Beginning again would add to that. */
+  private boolean isOnlySlow(Running silent) {
+    Duration lease = config.lease();
+    return pool.worker(silent.attempt().worker()).hasWorkedSince(max(heardAt, now.minus(lease)))
+        && !isPast(heardAt.plus(lease.multipliedBy(LEASES_MAX)));
   }
 
   private static String silentFor(Duration limit) {

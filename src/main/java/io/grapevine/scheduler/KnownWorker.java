@@ -86,6 +86,7 @@ final class KnownWorker {
   private @Nullable Duration said;
   private Instant heardAt = Instant.MIN;
   private @Nullable Instant bidAwaitedSince;
+  private Instant workedAt = Instant.MIN;
   private boolean hasRun;
   private int failures;
   private Instant restsUntil = Instant.MIN;
@@ -216,6 +217,15 @@ final class KnownWorker {
   void forgetSlots() {
     slots.clear();
     forgetRoom();
+  }
+
+  /** A heartbeat or a result of any of its attempts has come. */
+  void works(Instant now) {
+    workedAt = now;
+  }
+
+  boolean hasWorkedSince(Instant instant) {
+    return workedAt.isAfter(instant);
   }
 
   /** The number of jobs that it has from here. */

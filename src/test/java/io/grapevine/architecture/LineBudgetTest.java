@@ -65,6 +65,8 @@ class LineBudgetTest {
       work             300  followers read the output of a run, and its input arrives once
       coordination      70  the port for the streams of a run
       worker           300  processors, memory and GPUs are counted, and long attempts survive a restart
+      job               50  the receipts of large results are made quickly
+      scheduler         50  an overloaded worker keeps its jobs
       scheduler        100  patience with the workers of long jobs, and after sleep
       storage          100  long attempts survive a restart
       coordination      50  long attempts survive a restart

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.FailureCode;
+import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -65,6 +66,17 @@ class ReconnectTest {
     fixture.after(fixture.config.lease().multipliedBy(2));
 
     assertThat(fixture.result(1, 1).outcome().failure()).isNull();
+  }
+
+  @Test
+  void workerThatIsHeardOnOtherAttemptsMayBeSilentForFourLeases() {
+    JobFixture fixture = JobFixture.running();
+    while (fixture.attempts.isHedging()) {
+      fixture.pool.worker(JobSamples.peer(1)).works(fixture.now.plusSeconds(1));
+      fixture.whenDue();
+    }
+
+    assertThat(fixture.now).isEqualTo(START.plus(fixture.config.lease().multipliedBy(4)));
   }
 
   @Test
