@@ -46,7 +46,8 @@ final class Supervisor {
   /**
    * File 3 gets the status. On file 4, a first line starts the command, and a second one ends its
    * input, which file 5 keeps open until then. The command gets pipes, since {@code >/dev/stdout}
-   * would empty a file. Only the command gets the requester's variables and obeys signals.
+   * would empty a file. Only the command gets the requester's variables and obeys signals. The
+   * shell's own word for a signal, such as "Terminated", is no output of the command.
    */
   private static final String SCRIPT =
       """
@@ -58,9 +59,9 @@ final class Supervisor {
       shift
       {
         cat | {
-          (trap - HUP INT TERM; eval "unset GRAPEVINE_ENV; $GRAPEVINE_ENV"; exec "$@") 3>&- 6>&-
+          (trap - HUP INT TERM; eval "unset GRAPEVINE_ENV; $GRAPEVINE_ENV"; exec "$@") 2>&7 3>&- 6>&- 7>&-
           echo $? >&3
-        } 2>&1 >&6 | cat >&2
+        } 7>&1 >&6 2>/dev/null | cat >&2
       } 6>&1 | cat
       """;
 

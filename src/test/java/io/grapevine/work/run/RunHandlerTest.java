@@ -114,6 +114,14 @@ class RunHandlerTest {
   }
 
   @Test
+  void signalAddsNothingToTheOutput() throws Exception {
+    JsonNode result = run(sh("echo last >&2; kill $$"));
+
+    assertThat(result.path("exitCode").asInt()).isEqualTo(143);
+    assertThat(outputs(result)).isEqualTo(Map.of("stderr", "last\n"));
+  }
+
+  @Test
   void argumentsAndVariablesArriveUnchanged() throws Exception {
     String odd = "it's $HOME * \"é\" `id`\n\\";
     ObjectNode payload = sh("printf '%s|%s|%s' \"$1\" \"$ODD\" \"$CUDA_VISIBLE_DEVICES\"");
