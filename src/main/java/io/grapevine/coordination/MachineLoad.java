@@ -1,7 +1,12 @@
 package io.grapevine.coordination;
 
 import com.sun.management.OperatingSystemMXBean;
+import java.io.BufferedReader;
+import java.io.FileReader;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * Measures the load of this machine, or of the container if it has limits. Memory that the
@@ -14,6 +19,7 @@ public final class MachineLoad implements LoadProbe {
 
   private final OperatingSystemMXBean system =
       ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+  private Ticks ticks = Ticks.read();
   private Sample latest = measure();
   private long measuredAt = System.nanoTime();
 
@@ -30,7 +36,34 @@ public final class MachineLoad implements LoadProbe {
   private Sample measure() {
     double total = Math.max(1, system.getTotalMemorySize());
     double cpu = system.getCpuLoad();
-    return new Sample(
-        cpu, cpu - system.getProcessCpuLoad(), 1 - system.getFreeMemorySize() / total);
+    Ticks before = ticks;
+    ticks = Ticks.read();
+    // Commands are other processes, and are known by their low priority. Handlers count in both.
+    double own = Math.max(system.getProcessCpuLoad(), ticks.lowShareSince(before));
+    return new Sample(cpu, cpu - own, 1 - system.getFreeMemorySize() / total);
+  }
+
+  /** The time of all processors, and the part with a low priority. Both are 0 except on Linux. */
+  record Ticks(long all, long low) {
+    static Ticks read() {
+      try (var file = new BufferedReader(new FileReader("/proc/stat", StandardCharsets.UTF_8))) {
+        return of(String.valueOf(file.readLine()));
+      } catch (IOException absent) {
+        return new Ticks(0, 0);
+      }
+    }
+
+    /** Columns after the eighth repeat parts of the first two. */
+    static Ticks of(String line) {
+      if (!line.matches("cpu( +\\d{1,17}){8,}")) {
+        return new Ticks(0, 0);
+      }
+      long[] times = Arrays.stream(line.split(" +"), 1, 9).mapToLong(Long::parseLong).toArray();
+      return new Ticks(Arrays.stream(times).sum(), times[1]);
+    }
+
+    double lowShareSince(Ticks before) {
+      return (double) (low - before.low) / Math.max(1, all - before.all);
+    }
   }
 }
