@@ -23,8 +23,9 @@ final class MemberCommands {
     JsonNode invitation = peer.call("POST", "/api/v1/network/invitations");
     out.println("On the new machine, run:");
     out.println();
-    out.println(invitation.path("command").asString());
+    out.printf("echo %s | grapevine join%n", invitation.path("line").asString());
     out.println();
+    out.println("If grapevine is not installed there, write java -jar grapevine.jar in its place.");
     out.println(
         invitation.path("singleUse").asBoolean()
             ? "The line works for one machine, for a day, while this peer runs. Keep it secret."

@@ -78,7 +78,7 @@ final class MembershipLoader {
     }
     Membership.found(identity, file);
     LOG.info(
-        "This peer begins a new network. To add a machine, run: java -jar grapevine.jar invite");
+        "This peer begins a new network. To add a machine, run: grapevine invite");
   }
 
   /** Peers that share the file and start together agree on one key. */
