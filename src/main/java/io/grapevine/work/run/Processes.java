@@ -7,6 +7,7 @@ import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -30,7 +31,6 @@ record Processes(long mark) {
 
   static final int SIGKILL = 9;
   private static final int SIGTERM = 15;
-  private static final Pattern MARK = Pattern.compile("Max file locks +\\w+ +(\\d{1,18}) ");
   private static final Path PROC = Path.of("/proc");
 
   /** A process in a stuck driver or disk does not end, even after SIGKILL. */
@@ -135,14 +135,20 @@ record Processes(long mark) {
 
   /** 0 if the process has no mark, or has ended and only waits for its parent. */
   private static long markOf(int process) {
-    Matcher limit = MARK.matcher(read(PROC.resolve(process + "/limits")));
-    if (!limit.find()) {
+    long mark;
+    // Each end of a command asks for all processes, and /proc/PID/limits is slow for that.
+    try (Arena memory = Arena.ofConfined()) {
+      MemorySegment limit = memory.allocate(JAVA_LONG, 2);
+      Linux.call("prlimit", process, RLIMIT_LOCKS, 0, limit.address());
+      mark = limit.getAtIndex(JAVA_LONG, 1);
+    }
+    if (mark <= 0) {
       return 0;
     }
     // A process whose first thread has ended looks like a zombie, too.
     String status = read(PROC.resolve(process + "/status"));
     boolean isZombie = status.contains("\nState:\tZ") && status.contains("\nThreads:\t1\n");
-    return isZombie ? 0 : Long.parseLong(limit.group(1));
+    return isZombie ? 0 : mark;
   }
 
   /** An interrupt would close a channel, but not this stream. */
