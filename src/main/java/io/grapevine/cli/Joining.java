@@ -45,7 +45,9 @@ final class Joining {
       Path keyFile = Path.of(settings.find("grapevine.identity.key-file").orElse("data/peer.key"));
       PrivateFiles.createDirectoryOf(keyFile);
       Newcomer.join(invitation, KeyFile.loadOrCreate(keyFile), MembershipFile.beside(keyFile));
-      terminal.out().println("This machine has joined. Next time, start its peer with: grapevine start");
+      terminal
+          .out()
+          .println("This machine has joined. Next time, start its peer with: grapevine start");
     } catch (MalformedException
         | MembershipException
         | KeyFileException

@@ -77,8 +77,7 @@ final class MembershipLoader {
                       .collect(Collectors.joining(", "))));
     }
     Membership.found(identity, file);
-    LOG.info(
-        "This peer begins a new network. To add a machine, run: grapevine invite");
+    LOG.info("This peer begins a new network. To add a machine, run: grapevine invite");
   }
 
   /** Peers that share the file and start together agree on one key. */

@@ -10,8 +10,8 @@ public interface LoadProbe {
    * Shares in use.
    *
    * @param cpu of the processors, 0 to 1
-   * @param cpuOfOthers of the processors, by other processes, except those with a low priority,
-   *     0 to 1
+   * @param cpuOfOthers of the processors, by other processes, except those with a low priority, 0
+   *     to 1
    * @param memory of the memory available to this peer, 0 to 1
    */
   record Sample(double cpu, double cpuOfOthers, double memory) {
