@@ -56,7 +56,7 @@ record Processes(long mark) {
 
   /** Whether a process runs and has the mark. */
   boolean contains(int process) {
-    return markOf(process) == mark;
+    return markOf(process) == mark && runs(process);
   }
 
   /** Asks all processes to end, and kills those that are left after a time. Ignores interrupts. */
@@ -130,25 +130,23 @@ record Processes(long mark) {
       scan = new Scan(System.nanoTime(), ids);
       LATEST.set(scan);
     }
-    return scan.ids().getOrDefault(mark, List.of());
+    return scan.ids().getOrDefault(mark, List.of()).stream().filter(Processes::runs).toList();
   }
 
-  /** 0 if the process has no mark, or has ended and only waits for its parent. */
+  /** Each end of a command asks for all processes, and /proc/PID/limits is slow for that. */
   private static long markOf(int process) {
-    long mark;
-    // Each end of a command asks for all processes, and /proc/PID/limits is slow for that.
     try (Arena memory = Arena.ofConfined()) {
       MemorySegment limit = memory.allocate(JAVA_LONG, 2);
       Linux.call("prlimit", process, RLIMIT_LOCKS, 0, limit.address());
-      mark = limit.getAtIndex(JAVA_LONG, 1);
+      return limit.getAtIndex(JAVA_LONG, 1);
     }
-    if (mark <= 0) {
-      return 0;
-    }
+  }
+
+  /** False if the process has ended and only waits for its parent. */
+  private static boolean runs(int process) {
     // A process whose first thread has ended looks like a zombie, too.
     String status = read(PROC.resolve(process + "/status"));
-    boolean isZombie = status.contains("\nState:\tZ") && status.contains("\nThreads:\t1\n");
-    return isZombie ? 0 : mark;
+    return !(status.contains("\nState:\tZ") && status.contains("\nThreads:\t1\n"));
   }
 
   /** An interrupt would close a channel, but not this stream. */

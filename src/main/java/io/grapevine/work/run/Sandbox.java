@@ -77,7 +77,10 @@ final class Sandbox implements AutoCloseable {
 
   /** Allows reading below a path, except for what is hidden. Ignores a path that is missing. */
   void read(Path path) throws IOException {
-    Path real = real(path);
+    readReal(real(path));
+  }
+
+  private void readReal(Path real) throws IOException {
     if (hidden.stream().anyMatch(real::startsWith)) {
       return;
     }
@@ -88,7 +91,7 @@ final class Sandbox implements AutoCloseable {
       try (DirectoryStream<Path> entries = Files.newDirectoryStream(real)) {
         for (Path entry : entries) {
           if (!Files.isSymbolicLink(entry)) {
-            read(entry);
+            readReal(entry);
           }
         }
       }
