@@ -336,7 +336,8 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public Optional<Content> result(JobId id) {
-    if (stored(id).isPresent()) {
+    // A job stays among the unfinished ones for a moment after find has shown its outcome.
+    if (stored(id).filter(job -> !job.job().status().isFinal()).isPresent()) {
       return Optional.empty();
     }
     return finished
