@@ -156,7 +156,12 @@ final class WorkFolders {
   /** Deletes a folder of any depth and with any permissions. */
   static void delete(Path folder) {
     try {
-      new Folder(folder, null).delete();
+      try {
+        new Folder(folder, null).delete();
+      } catch (IOException changed) {
+        // The count of a short command's input may be written just now.
+        new Folder(folder, null).delete();
+      }
     } catch (IOException stuck) {
       LOG.warn("{} cannot be removed. Delete it by hand.", folder);
     }
