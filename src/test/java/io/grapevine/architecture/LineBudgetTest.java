@@ -64,6 +64,7 @@ class LineBudgetTest {
       network          150  the streams of a command travel between worker and requester
       work             300  followers read the output of a run, and its input arrives once
       coordination      50  a machine's own commands are no foreign load
+      work              50  short commands cost less, and leave no folder behind
       coordination      70  the port for the streams of a run
       worker           300  processors, memory and GPUs are counted, and long attempts survive a restart
       job               50  the receipts of large results are made quickly
