@@ -68,6 +68,7 @@ class LineBudgetTest {
       coordination      70  the port for the streams of a run
       worker           300  processors, memory and GPUs are counted, and long attempts survive a restart
       job               50  the receipts of large results are made quickly
+      libp2p            50  a dial at old addresses does not fail a caller that has new ones
       scheduler         50  an overloaded worker keeps its jobs
       scheduler        100  patience with the workers of long jobs, and after sleep
       storage          100  long attempts survive a restart

@@ -33,7 +33,7 @@ final class Dialer {
   /** The head start of the addresses over the relays, in head starts of one address. */
   private static final int RELAY_DELAY = 3;
 
-  private final Map<PeerId, CompletableFuture<PeerLink>> pending = new ConcurrentHashMap<>();
+  private final Map<PeerId, RunningDial> pending = new ConcurrentHashMap<>();
   private final HostContext host;
   private final Connector connector;
   private final Semaphore dials;
@@ -63,13 +63,30 @@ final class Dialer {
       return connected.get();
     }
     List<Multiaddr> addresses = host.store().addresses(peer);
-    CompletableFuture<PeerLink> own = new CompletableFuture<>();
-    CompletableFuture<PeerLink> running = pending.putIfAbsent(peer, own);
+    RunningDial own = new RunningDial(addresses);
+    RunningDial running = pending.putIfAbsent(peer, own);
     if (running == null) {
       Thread.ofVirtual().name("libp2p-dial").start(() -> run(peer, addresses, own));
       running = own;
     }
-    return await(running, peer, deadline);
+    try {
+      return await(running, peer, deadline);
+    } catch (DialException failed) {
+      if (deadline.over() || running.addresses.containsAll(addresses)) {
+        throw failed;
+      }
+      // That dial began before the peer had its new address.
+      return dial(peer, deadline);
+    }
+  }
+
+  /** A dial that all callers share while it runs. */
+  private static final class RunningDial extends CompletableFuture<PeerLink> {
+    private final List<Multiaddr> addresses;
+
+    RunningDial(List<Multiaddr> addresses) {
+      this.addresses = addresses;
+    }
   }
 
   /** Dials an address, whichever peer answers there. */
