@@ -32,17 +32,23 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Folder {
   /**
+   * The files as they are now.
+   *
    * @param blocks of the files, read where they are; a read throws a {@link FileChangedException}
    *     if the block is there no more
    */
   public record Snapshot(Tree tree, Blocks blocks) {}
 
   /**
+   * The created and changed files.
+   *
    * @param leftOut as {@link Listing#leftOut}
    */
   public record Changes(Tree tree, Map<String, String> leftOut) {}
 
   /**
+   * An entry that was written.
+   *
    * @param path where the entry is now; it differs from the entry's after a conflict
    */
   public record Placed(Entry entry, String path) {}

@@ -33,9 +33,11 @@ class TreeNamesTest {
   @Test
   void treesAreFoundInTheResultsOfAShare() {
     String lines =
-        "{'item':1,'result':{'files':'ONE'}}\n"
-            + "{'item':2,'result':[]}\n"
-            + "{'item':3,'result':{'files':'TWO'}}";
+        """
+        {'item':1,'result':{'files':'ONE'}}
+        {'item':2,'result':[]}
+        {'item':3,'result':{'files':'TWO'}}\
+        """;
 
     assertThat(in(ShareFormat.RESULT_MEDIA_TYPE, lines)).containsOnlyKeys(ONE, TWO);
   }

@@ -74,10 +74,11 @@ public final class SqlResultStore implements ResultStore {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // the future identifies this write
   public CompletableFuture<Void> store(StoredResult about, Content result) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     storing.put(about.assignment(), done);
-    BooleanSupplier isWanted = () -> done.equals(storing.get(about.assignment()));
+    BooleanSupplier isWanted = () -> storing.get(about.assignment()) == done;
     var _ =
         database
             .contents()

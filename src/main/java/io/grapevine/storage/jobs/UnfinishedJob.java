@@ -92,6 +92,7 @@ final class UnfinishedJob {
    *
    * @return what {@code submit} returns; failed if this content or an earlier one is not stored
    */
+  @SuppressWarnings("FutureReturnValueIgnored") // the next write waits for the outer future only
   synchronized <C> CompletableFuture<Void> inTurn(
       CompletableFuture<C> content, Function<C, CompletableFuture<Void>> submit) {
     CompletableFuture<CompletableFuture<Void>> submitted =
