@@ -172,7 +172,7 @@ public final class HandlerRunner implements JobRunner, Consoles {
       throw new IllegalStateException(assignment + " runs already");
     }
     run.schedule(() -> stop(run, new RunResult.Failed(outOfTime(limit))), limit);
-    threads.execute(() -> carryOut(run, start.type()));
+    threads.execute(() -> carryOut(run));
   }
 
   private static Failure outOfTime(Duration limit) {
@@ -180,15 +180,15 @@ public final class HandlerRunner implements JobRunner, Consoles {
         FailureCode.DEADLINE_EXCEEDED, "the run did not finish within " + limit);
   }
 
-  private void carryOut(HandlerRun run, WorkType type) {
-    Thread.currentThread().setName("grapevine-" + type + "-" + run.assignment().attempt());
+  private void carryOut(HandlerRun run) {
+    Thread.currentThread().setName("grapevine-" + run.type() + "-" + run.assignment().attempt());
     RunResult ending = failed("the handler crashed and what it threw cannot be read");
     try {
-      Optional<String> refusal = refusal(type);
+      Optional<String> refusal = refusal(run.type());
       if (refusal.isPresent()) {
         ending = failed(refusal.get());
       } else if (run.enter()) {
-        ending = traced(run, type);
+        ending = traced(run);
       }
     } catch (Throwable unreadable) {
       LOG.error("{} crashed with an exception that cannot be read", run.assignment());
@@ -202,10 +202,10 @@ public final class HandlerRunner implements JobRunner, Consoles {
     }
   }
 
-  private RunResult traced(HandlerRun run, WorkType type) {
-    try (JobTracing.RunTrace trace = tracing.run(run.assignment(), type)) {
+  private RunResult traced(HandlerRun run) {
+    try (JobTracing.RunTrace trace = tracing.run(run.assignment(), run.type())) {
       run.tracedAs(trace.parent());
-      RunResult ending = work(run, type, catalog.handler(type).orElseThrow());
+      RunResult ending = work(run, catalog.handler(run.type()).orElseThrow());
       if (ending instanceof RunResult.Failed(Failure failure)) {
         trace.failed(failure);
       }
@@ -226,28 +226,29 @@ public final class HandlerRunner implements JobRunner, Consoles {
         : Optional.of("this worker has %d handlers that ignore their interrupts".formatted(stuck));
   }
 
-  private RunResult work(HandlerRun run, WorkType type, WorkHandler handler) {
+  private RunResult work(HandlerRun run, WorkHandler handler) {
     if (!ShareFormat.isShare(run.payload())) {
       RunContext job = new RunContext(run, null, config.spool());
-      return guarded(run, type, () -> result(job, type, handler));
+      return guarded(run, () -> result(job, handler));
     }
     ShareRunner share =
         new ShareRunner(
             run,
             config,
-            item -> guarded(run, type, () -> result(item, type, handler)),
-            lines -> stop(run, guarded(run, type, lines)));
-    return guarded(run, type, share::work);
+            item -> guarded(run, () -> result(item, handler)),
+            lines -> stop(run, guarded(run, lines)));
+    return guarded(run, share::work);
   }
 
-  private Content result(RunContext job, WorkType type, WorkHandler handler)
+  private Content result(RunContext job, WorkHandler handler)
       throws WorkException, InterruptedException {
     try (job) {
-      List<PayloadError> errors = job.withMemory(() -> catalog.check(type, job.payload()));
+      List<PayloadError> errors =
+          job.withMemory(() -> catalog.check(handler.type(), job.payload()));
       if (!errors.isEmpty()) {
         throw WorkException.badInput(
             "the payload does not satisfy the schema of %s: %s"
-                .formatted(type, JsonSchema.describe(errors)));
+                .formatted(handler.type(), JsonSchema.describe(errors)));
       }
       return job.result(handler.run(job).content());
     } catch (IOException full) {
@@ -256,20 +257,21 @@ public final class HandlerRunner implements JobRunner, Consoles {
   }
 
   /** Turns every way in which the work can end into a result. */
-  private RunResult guarded(HandlerRun run, WorkType type, Callable<Content> work) {
+  private RunResult guarded(HandlerRun run, Callable<Content> work) {
     try {
       Content result = work.call();
       long size = result.size() + run.sent();
       return new RunResult.Completed(result, new Usage(run.elapsed(), run.payload().size(), size));
     } catch (WorkException failure) {
       if (failure.getCause() != null) {
-        LOG.info("{} failed in {}: {}", type, run.assignment(), failure.getMessage(), failure);
+        LOG.info(
+            "{} failed in {}: {}", run.type(), run.assignment(), failure.getMessage(), failure);
       }
       return new RunResult.Failed(failure.failure());
     } catch (InterruptedException interrupt) {
       return failed("the handler interrupted itself");
     } catch (Throwable crash) {
-      crashes.write(type, run.assignment(), crash);
+      crashes.write(run.type(), run.assignment(), crash);
       // The stack is for the worker's log only, also if the message quotes it.
       return failed("the handler crashed: " + crash.toString().replaceAll("\\R\tat .*", ""));
     }
