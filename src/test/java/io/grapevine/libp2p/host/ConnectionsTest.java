@@ -32,6 +32,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -183,6 +184,33 @@ class ConnectionsTest {
     atOnce(callers);
 
     assertThat(a.resources().outboundConnections()).isOne();
+  }
+
+  @Test
+  void dialAtAnOldAddressDoesNotFailACallerThatHasANewOne() throws Exception {
+    Host a = hosts.start();
+    Host b = hosts.start();
+    try (ServerSocket old = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      old.setSoTimeout((int) SOON.toMillis());
+      List<Multiaddr> before = List.of(Multiaddr.ofTcp(old.getInetAddress(), old.getLocalPort()));
+      Thread.ofVirtual().start(connecting(a, b, before));
+      FutureTask<Void> caller = connecting(a, b, b.addresses());
+      try (Socket _ = old.accept()) {
+        Thread waiting = Thread.ofVirtual().start(caller);
+        await().until(() -> waiting.getState() == Thread.State.TIMED_WAITING || caller.isDone());
+      }
+
+      caller.get();
+    }
+    assertThat(a.connectedPeers()).containsExactly(b.peerId());
+  }
+
+  private static FutureTask<Void> connecting(Host from, Host to, List<Multiaddr> addresses) {
+    return new FutureTask<>(
+        () -> {
+          from.connect(to.peerId(), addresses, SOON);
+          return null;
+        });
   }
 
   @Test
