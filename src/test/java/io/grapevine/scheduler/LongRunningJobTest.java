@@ -37,6 +37,7 @@ class LongRunningJobTest {
 
     fixture.confirmed(1);
 
+    assertThat(fixture.story()).doesNotContain("abandon #1");
     assertThat(fixture.attempts.wantsSlot(fixture.now)).isFalse();
     assertThat(fixture.result(1, 1).outcome().attempts()).isEqualTo(1);
   }
