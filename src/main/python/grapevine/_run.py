@@ -154,7 +154,8 @@ def _obstacle(member: dict, worker: dict | None, refusal: dict | None) -> str:
     if not member["self"] and not member["connected"]:
         return ""
     if refusal is None:
-        return _NOT_LENT if worker and "run" not in worker["workTypes"] else ""
+        # A worker answers for itself. The list of its work types may be older than its consent.
+        return _NOT_LENT if worker and not worker.get("load") else ""
     detail = refusal.get("detail") or ""
     if refusal["reason"] == "NOT_ALLOWED" or detail.startswith(_NOT_LENT):
         return _NOT_LENT

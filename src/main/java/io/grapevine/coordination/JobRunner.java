@@ -15,13 +15,16 @@ import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Port: runs the work of a peer. Only {@code close} waits. */
 public interface JobRunner extends AutoCloseable {
   /**
-   * Whether the handler is ready for a job of this requester with these requirements. Never waits.
+   * Whether the handler is ready for a job with these requirements. Never waits.
+   *
+   * @param requester of the job; absent to ask whether it is ready for any
    */
-  default Readiness readiness(WorkType type, Requirements wanted, PeerId requester) {
+  default Readiness readiness(WorkType type, Requirements wanted, @Nullable PeerId requester) {
     return Readiness.READY;
   }
 

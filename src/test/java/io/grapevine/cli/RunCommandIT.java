@@ -92,6 +92,20 @@ class RunCommandIT {
   }
 
   @Test
+  void machineThatIsLentOnlyToOthersAnnouncesTheWorkType() {
+    Peer laptop = peers.get("laptop").getBean(Peer.class);
+
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThat(laptop.coordination().workers())
+                    .filteredOn(it -> it.announcement().workTypes().contains(Lending.TYPE))
+                    .extracting(it -> it.announcement().name())
+                    .containsExactly("box"));
+  }
+
+  @Test
   void commandRunsAsIfItRanHere() throws Exception {
     Files.writeString(folder.resolve("data.txt"), "file ");
     Files.createDirectory(folder.resolve(".git"));

@@ -393,7 +393,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   private Readiness readiness(WorkType type) {
-    return components.runner().readiness(type, Requirements.NONE, components.network().self());
+    return components.runner().readiness(type, Requirements.NONE, null);
   }
 
   /** The present state of this peer, for gauges. Cheap, and safe for use by many threads. */

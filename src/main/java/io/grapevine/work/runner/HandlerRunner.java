@@ -34,6 +34,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -97,10 +99,13 @@ public final class HandlerRunner implements JobRunner, Consoles {
   }
 
   @Override
-  public Readiness readiness(WorkType type, Requirements wanted, PeerId requester) {
+  public Readiness readiness(WorkType type, Requirements wanted, @Nullable PeerId requester) {
+    Function<WorkHandler, Readiness> ask =
+        handler ->
+            requester == null ? handler.readiness(wanted) : handler.readiness(wanted, requester);
     return offDuty()
         .map(why -> new Readiness(why, false, null, Attributes.NONE, 0))
-        .or(() -> catalog.handler(type).map(handler -> handler.readiness(wanted, requester)))
+        .or(() -> catalog.handler(type).map(ask))
         .orElse(Readiness.READY);
   }
 
