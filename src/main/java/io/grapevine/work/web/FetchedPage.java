@@ -8,11 +8,8 @@ import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.http.Responses;
 import io.grapevine.work.web.page.Body;
 import io.grapevine.work.web.page.ContentCodings;
-import io.grapevine.work.web.page.DocumentReader;
 import io.grapevine.work.web.page.MediaType;
-import java.io.BufferedInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
@@ -53,12 +50,10 @@ record FetchedPage(
    * Reads a response.
    *
    * @param sizeMax of the body, as sent and after decompression; the rest is cut off
-   * @param listSizeMax the same for a sitemap or a feed
    * @throws IOException if the connection breaks before the body begins, or the body is encoded in
    *     another way than its header says
    */
-  static FetchedPage read(
-      HttpUrl address, ClassicHttpResponse response, int sizeMax, int listSizeMax)
+  static FetchedPage read(HttpUrl address, ClassicHttpResponse response, int sizeMax)
       throws IOException {
     Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     for (Header header : response.getHeaders()) {
@@ -72,17 +67,8 @@ record FetchedPage(
       return head;
     }
     String codings = head.header(HttpHeaders.CONTENT_ENCODING);
-    InputStream content = new BufferedInputStream(Responses.content(response));
-    content.mark(listSizeMax > sizeMax ? sizeMax + 1 : 0);
-    Body sent = Body.read(content, sizeMax);
+    Body sent = Body.read(Responses.content(response), sizeMax);
     Body body = ContentCodings.decode(sent, codings, sizeMax);
-    if (body.truncated() && listSizeMax > sizeMax && DocumentReader.isList(body, head.type())) {
-      if (sent.bytes().length == sizeMax) {
-        content.reset();
-        sent = Body.read(content, listSizeMax);
-      }
-      body = ContentCodings.decode(sent, codings, listSizeMax);
-    }
     return new FetchedPage(
         address, head.statusCode(), headers, Bytes.wrap(body.bytes()), body.truncated());
   }

@@ -195,7 +195,7 @@ final class PageFetcher implements AutoCloseable {
           time,
           response -> {
             cookies.store(target, response);
-            return FetchedPage.read(target, response, sizeMax, page.listSizeMax(config));
+            return FetchedPage.read(target, response, sizeMax);
           });
     } catch (IOException broken) {
       throw System.nanoTime() - cutAt >= 0 ? late(target) : failed(target, broken);

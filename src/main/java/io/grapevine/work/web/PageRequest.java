@@ -2,6 +2,7 @@ package io.grapevine.work.web;
 
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.HttpUrl;
+import io.grapevine.work.web.page.DocumentReader;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -21,8 +22,6 @@ record PageRequest(
     @Nullable Map<String, String> headers,
     @Nullable Integer maxBytes,
     @Nullable Boolean render) {
-  private static final int LIST_FACTOR = 4;
-
   /** By default this gives the 50 MiB that a sitemap may have (sitemaps.org). */
   private static final int LARGEST_FACTOR = 10;
 
@@ -44,9 +43,13 @@ record PageRequest(
           "expect",
           "range");
 
-  /** Bytes of a sitemap or feed, which are larger than pages and cheaper to read. */
-  int listSizeMax(ScrapeConfig config) {
-    return maxBytes == null ? LIST_FACTOR * config.bodySizeMax() : maxBytes;
+  /** Whether it is a sitemap or feed that the usual limit has cut. Lists are cheaper to read. */
+  boolean wantsMoreOf(FetchedPage page, ScrapeConfig config) {
+    return maxBytes == null
+        && page.truncated()
+        && page.body().size() >= sizeMax(config)
+        && page.body().size() < forLargestList(config).sizeMax(config)
+        && DocumentReader.isList(page.body().array(), page.type());
   }
 
   /** The same request with room for the largest sitemap, as far as the heap has it. */

@@ -85,8 +85,8 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
   private final ScrapeConfig config;
   private final Readiness readiness;
 
-  /** The largest lists take so much memory that only one is read at a time. */
-  private final Semaphore largestList = new Semaphore(1, true);
+  /** Bodies are on the heap. So a page that may be n times as large as usual counts as n pages. */
+  private final Semaphore pages = new Semaphore(CONCURRENCY, true);
 
   /**
    * @param tls trust for https targets, usually the platform's default
@@ -146,20 +146,28 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
   public WorkResult run(JobContext job) throws WorkException, InterruptedException {
     PageRequest request = job.payloadAs(PageRequest.class);
     job.progress(0, "fetching " + request.url());
-    FetchedPage page = fetcher.fetch(request, job);
-    PageRequest larger = request.forLargestList(config);
-    if (request.maxBytes() != null
-        || !page.truncated()
-        || page.body().size() < request.listSizeMax(config)
-        || page.body().size() >= larger.sizeMax(config)) {
-      return result(request, page, job);
+    int weight = acquire(request);
+    try {
+      FetchedPage page = fetcher.fetch(request, job);
+      if (!request.wantsMoreOf(page, config)) {
+        return result(request, page, job);
+      }
+    } finally {
+      pages.release(weight);
     }
-    largestList.acquire();
+    PageRequest larger = request.forLargestList(config);
+    weight = acquire(larger);
     try {
       return result(request, fetcher.fetch(larger, job), job);
     } finally {
-      largestList.release();
+      pages.release(weight);
     }
+  }
+
+  private int acquire(PageRequest request) throws InterruptedException {
+    int weight = Math.min(CONCURRENCY, Math.ceilDiv(request.sizeMax(config), config.bodySizeMax()));
+    pages.acquire(weight);
+    return weight;
   }
 
   private WorkResult result(PageRequest request, FetchedPage page, JobContext job)

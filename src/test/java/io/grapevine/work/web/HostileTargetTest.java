@@ -2,8 +2,11 @@ package io.grapevine.work.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.Failure;
+import io.grapevine.work.TestContext;
+import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.RawServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -13,7 +16,11 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -296,5 +303,38 @@ class HostileTargetTest extends ScrapeFixture {
     JsonNode result = scrape(handler(), server.url("/"));
     assertThat(result.path("links")).hasSize(reason.isEmpty() ? 2 : 1);
     assertThat(result.at("/leftOut/0/reason").asString("")).isEqualTo(reason);
+  }
+
+  @Test
+  void pagesThatMayBeLargeAreFetchedFewAtATime() throws Exception {
+    AtomicInteger requests = new AtomicInteger();
+    RawServer server =
+        server(
+            (line, out) -> {
+              requests.incrementAndGet();
+              end.await();
+              out.write(RawServer.response("200 OK", new byte[0]));
+            });
+    WebScrapeHandler handler = handler();
+    String half =
+        "{\"url\": \"%s\", \"maxBytes\": %d}".formatted(server.url("/"), 8 * BODY_SIZE_MAX);
+    List<FutureTask<WorkResult>> runs =
+        Stream.generate(() -> new FutureTask<>(() -> handler.run(TestContext.of(half))))
+            .limit(3)
+            .toList();
+    List<Thread> threads = runs.stream().map(Thread.ofPlatform()::start).toList();
+
+    await()
+        .until(
+            () ->
+                requests.get() == 2
+                    && threads.stream()
+                        .flatMap(thread -> Stream.of(thread.getStackTrace()))
+                        .anyMatch(call -> call.getClassName().equals(Semaphore.class.getName())));
+    end.countDown();
+
+    for (FutureTask<WorkResult> run : runs) {
+      assertThat(run.get()).isNotNull();
+    }
   }
 }

@@ -75,8 +75,8 @@ public final class DocumentReader {
   }
 
   /** Whether the body begins as a sitemap or a feed. */
-  public static boolean isList(Body body, MediaType type) {
-    byte[] start = Arrays.copyOf(body.bytes(), Math.min(body.bytes().length, START_SIZE));
+  public static boolean isList(byte[] body, MediaType type) {
+    byte[] start = Arrays.copyOf(body, Math.min(body.length, START_SIZE));
     DocumentKind kind = DocumentKind.of(type, TextDecoder.decode(start, type));
     return kind == DocumentKind.SITEMAP || kind == DocumentKind.FEED;
   }
