@@ -312,7 +312,7 @@ class HostileTargetTest extends ScrapeFixture {
         server(
             (line, out) -> {
               requests.incrementAndGet();
-              end.await();
+              await().atMost(FETCH_TIMEOUT).until(() -> end.getCount() == 0);
               out.write(RawServer.response("200 OK", new byte[0]));
             });
     WebScrapeHandler handler = handler();
