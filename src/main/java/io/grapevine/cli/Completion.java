@@ -10,7 +10,7 @@ import tools.jackson.databind.JsonNode;
  * Completes a word for the shells. Their scripts only pass the words on, so they stay right when
  * the jar is replaced.
  */
-final class Completion {
+record Completion(Terminal terminal) {
   /** The first argument of the scripts' call. */
   static final String WORD = "--complete";
 
@@ -18,12 +18,6 @@ final class Completion {
   private static final List<String> FILES = List.of(":files");
 
   private static final int RUNS_OFFERED = 10;
-
-  private final Terminal terminal;
-
-  Completion(Terminal terminal) {
-    this.terminal = terminal;
-  }
 
   /**
    * The words that fit.

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,10 +37,9 @@ final class ConsoleClient {
 
   /**
    * @param name "stdout" or "stderr"
-   * @param restarted gets the number of an attempt whose output follows from its beginning
    */
-  Output output(String name, OutputStream to, IntConsumer restarted) {
-    return new Output(name, to, restarted);
+  Output output(String name, OutputStream to) {
+    return new Output(name, to);
   }
 
   /** Needs an {@link Output} that follows, to learn of a new attempt. */
@@ -70,18 +68,17 @@ final class ConsoleClient {
     notifyAll();
   }
 
-  /** One of the two outputs. */
+  /** One of the two outputs. That of a new attempt follows from its beginning. */
   final class Output {
     private final String name;
     private final OutputStream to;
-    private final IntConsumer restarted;
+
     private int attempt;
     private long offset;
 
-    private Output(String name, OutputStream to, IntConsumer restarted) {
+    private Output(String name, OutputStream to) {
       this.name = name;
       this.to = to;
-      this.restarted = restarted;
     }
 
     /**
@@ -92,8 +89,7 @@ final class ConsoleClient {
       try (InputStream answer = peer.open("GET", path + "/" + name + query, Map.of(), null)) {
         int number = attemptOf(answer);
         notice(number);
-        if (number != attempt && offset > 0) {
-          restarted.accept(number);
+        if (number != attempt) {
           offset = 0;
         }
         attempt = number;

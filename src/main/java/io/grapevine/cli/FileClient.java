@@ -34,12 +34,6 @@ final class FileClient {
   /** Blocks in one call. Together they have the size of one block at most. */
   private static final int GROUP_MAX = 1000;
 
-  /**
-   * @param ids of the trees, in their order
-   * @param sentBytes of the blocks that the peer did not have
-   */
-  record Upload(List<BlobId> ids, long sentBytes) {}
-
   private final PeerClient peer;
 
   FileClient(PeerClient peer) {
@@ -52,8 +46,9 @@ final class FileClient {
    *
    * @param files gives the blocks of the trees' files
    * @param progress gets the bytes that were sent so far, on any thread
+   * @return the ids of the trees, in their order
    */
-  Upload upload(List<Tree> trees, Blocks files, LongConsumer progress) throws IOException {
+  List<BlobId> upload(List<Tree> trees, Blocks files, LongConsumer progress) throws IOException {
     Map<Digest, byte[]> lists = new HashMap<>();
     Blocks source = digest -> lists.containsKey(digest) ? lists.get(digest) : files.read(digest);
     List<BlobId> ids = new ArrayList<>();
@@ -75,7 +70,7 @@ final class FileClient {
     Parallel.forEach(
         groups(missing, BlobId.BLOCK_SIZE),
         group -> progress.accept(sent.addAndGet(send(group, source))));
-    return new Upload(ids, sent.get());
+    return ids;
   }
 
   private static Digest keep(byte[] block, Map<Digest, byte[]> blocks) {

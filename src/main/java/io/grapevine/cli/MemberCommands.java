@@ -1,6 +1,5 @@
 package io.grapevine.cli;
 
-import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -8,16 +7,8 @@ import java.util.List;
 import tools.jackson.databind.JsonNode;
 
 /** The commands for the network and its members. */
-final class MemberCommands {
+record MemberCommands(PeerClient peer, PrintStream out) {
   private static final String MEMBERS = "/api/v1/network/members";
-
-  private final PeerClient peer;
-  private final PrintStream out;
-
-  MemberCommands(PeerClient peer, PrintStream out) {
-    this.peer = peer;
-    this.out = out;
-  }
 
   void invite() throws IOException {
     JsonNode invitation = peer.call("POST", "/api/v1/network/invitations");
@@ -102,7 +93,7 @@ final class MemberCommands {
    * form of an id is never read as a name.
    */
   static String peerId(String wanted, PeerClient peer) throws IOException {
-    boolean isId = isPeerId(wanted);
+    boolean isId = PeerId.ofText(wanted).isPresent();
     List<String> found =
         members(peer).stream()
             .filter(member -> wanted.equals(isId ? id(member) : name(member)))
@@ -119,15 +110,6 @@ final class MemberCommands {
               .formatted(wanted, String.join(", ", found)));
     }
     return found.getFirst();
-  }
-
-  private static boolean isPeerId(String text) {
-    try {
-      PeerId _ = PeerId.parse(text);
-      return true;
-    } catch (MalformedException name) {
-      return false;
-    }
   }
 
   void doctor() throws IOException {

@@ -249,8 +249,7 @@ final class RunFiles {
                         + " has read "
                         + Words.size(Math.min(bytes, size))
                         + " of "
-                        + Words.size(size)))
-        .ids();
+                        + Words.size(size)));
   }
 
   private String describeLeftOut(Listing listing) {

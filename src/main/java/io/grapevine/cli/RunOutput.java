@@ -35,14 +35,14 @@ final class RunOutput {
 
   /** Prints what there is so far. */
   void print() throws IOException {
-    console.output("stdout", new Sink(terminal.out()), _ -> {}).copy(false);
-    console.output("stderr", new Sink(terminal.errors()), _ -> {}).copy(false);
+    console.output("stdout", new Sink(terminal.out())).copy(false);
+    console.output("stderr", new Sink(terminal.errors())).copy(false);
   }
 
   /** Prints in the background, until the run is over. */
   void follow() {
-    var out = console.output("stdout", new Sink(terminal.out()), _ -> {});
-    var errors = console.output("stderr", new Sink(terminal.errors()), _ -> {});
+    var out = console.output("stdout", new Sink(terminal.out()));
+    var errors = console.output("stderr", new Sink(terminal.errors()));
     copies.add(start(() -> out.copy(true), true));
     copies.add(start(() -> errors.copy(true), true));
   }
@@ -67,10 +67,7 @@ final class RunOutput {
             }
           }
         };
-    Thread thread = new Thread(repeated, "run-console");
-    thread.setDaemon(true);
-    thread.start();
-    return thread;
+    return Thread.ofPlatform().daemon().name("run-console").start(repeated);
   }
 
   private static boolean completes(Copy copy) throws IOException {

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Uploads the files of a run, and submits it: as a job, or as a batch if it has items. */
-final class RunStarter {
+record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
   /** Held from a submission until its id is stored, so that Ctrl+C leaves no job behind. */
   static final Object SUBMITTING = new Object();
 
@@ -21,16 +21,6 @@ final class RunStarter {
 
   /** Fewer bytes arrive too soon to be worth waiting for the machine that has them. */
   private static final long BYTES_FOR_AFFINITY = 50_000_000;
-
-  private final Terminal terminal;
-  private final PeerClient peer;
-  private final StatusLine status;
-
-  RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
-    this.terminal = terminal;
-    this.peer = peer;
-    this.status = status;
-  }
 
   /** Starts the pending items. The caller has the run's lock. */
   void start(RunRecord run, Map<String, String> variables) throws IOException {

@@ -27,7 +27,7 @@ public interface HandOverStore {
   record WholeJob(List<JobEvent> history, @Nullable Content result, JobJournal.@Nullable Key key) {
     /** The job as it was accepted. */
     public JobSpec spec() {
-      return ((JobEvent.Submitted) history.getFirst()).spec();
+      return JobEvent.submission(history).spec();
     }
 
     /** Whether the job has its outcome. */

@@ -1,7 +1,6 @@
 package io.grapevine.job;
 
 import io.grapevine.libp2p.peer.PeerId;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -37,13 +36,10 @@ public record Client(String name, @Nullable PeerId peer) {
    */
   public static Optional<Client> handedOverBy(String name) {
     int at = name.lastIndexOf('@');
-    try {
-      return at < 1
-          ? Optional.empty()
-          : Optional.of(new Client(name.substring(0, at), PeerId.parse(name.substring(at + 1))));
-    } catch (IOException noPeer) {
-      return Optional.empty();
-    }
+    return at < 1
+        ? Optional.empty()
+        : PeerId.ofText(name.substring(at + 1))
+            .map(peer -> new Client(name.substring(0, at), peer));
   }
 
   /** The peer of this client and all peers that had its job before. Each needs the permission. */

@@ -42,7 +42,7 @@ public record Job(
 
   /** The state of the job after its history, which begins with the submission. */
   public static Job of(List<JobEvent> history) {
-    Job job = submitted((JobEvent.Submitted) history.getFirst());
+    Job job = submitted(JobEvent.submission(history));
     for (JobEvent event : history.subList(1, history.size())) {
       job = job.apply(event);
     }

@@ -2,6 +2,7 @@ package io.grapevine.job;
 
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,19 @@ public sealed interface JobEvent {
   /** Whether other peers decide how often such an entry comes, as with progress. */
   default boolean isRepetitive() {
     return this instanceof BidRefused || this instanceof ProgressReported;
+  }
+
+  /** The first entry of a history. */
+  static Submitted submission(List<JobEvent> history) {
+    return (Submitted) history.getFirst();
+  }
+
+  /** A copy of a history whose submission has this job. */
+  static List<JobEvent> withSpec(List<JobEvent> history, JobSpec spec) {
+    Submitted first = submission(history);
+    List<JobEvent> changed = new ArrayList<>(history);
+    changed.set(0, new Submitted(first.job(), first.at(), spec, first.requester()));
+    return changed;
   }
 
   /** The job was accepted. */

@@ -32,8 +32,10 @@ final class BidReceiver {
             MESSAGES_PER_SECOND,
             SILENCE_MAX,
             context.observer(),
-            (frame, stream) ->
-                receive(stream.remotePeer(), BidCodec.decode(frame, stream.remotePeer())));
+            (frame, sender) -> {
+              receive(sender, BidCodec.decode(frame, sender));
+              return null;
+            });
     context.host().register(new ProtocolBinding(Topics.BID_PROTOCOL, STREAMS_PER_PEER, server));
   }
 

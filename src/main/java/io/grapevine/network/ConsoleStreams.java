@@ -6,7 +6,6 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.Swarm;
-import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.UnsignedVarint;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.ConsoleRequest;
@@ -84,8 +83,7 @@ public final class ConsoleStreams implements Consoles {
             .setInput(ByteString.copyFrom(input.bytes()))
             .setLast(input.isLast());
     try (Stream stream = open(worker, request)) {
-      InputAnswer answer =
-          WireFields.parse(InputAnswer.parser(), LengthPrefixed.read(stream.input(), REQUEST_MAX));
+      InputAnswer answer = WireFields.read(stream.input(), InputAnswer.parser(), REQUEST_MAX);
       return answer.getAccepted()
           ? Intake.ACCEPTED
           : answer.getClosed() ? Intake.CLOSED : Intake.LATER;
@@ -114,8 +112,7 @@ public final class ConsoleStreams implements Consoles {
 
   private void serve(Stream stream) throws IOException {
     stream.readTimeout(SILENCE_MAX);
-    ConsoleRequest request =
-        WireFields.parse(ConsoleRequest.parser(), LengthPrefixed.read(stream.input(), REQUEST_MAX));
+    ConsoleRequest request = WireFields.read(stream.input(), ConsoleRequest.parser(), REQUEST_MAX);
     int channel = request.getChannel();
     long offset = request.getOffset();
     WireFields.require(channel >= 0 && channel <= 2, "a channel is 0, 1 or 2");
@@ -126,11 +123,11 @@ public final class ConsoleStreams implements Consoles {
     if (channel == 0) {
       Input input = new Input(offset, request.getInput().toByteArray(), request.getLast());
       Intake intake = runner.write(stream.remotePeer(), attempt, input);
-      InputAnswer.newBuilder()
-          .setAccepted(intake == Intake.ACCEPTED)
-          .setClosed(intake == Intake.CLOSED)
-          .build()
-          .writeDelimitedTo(stream.output());
+      WireFields.send(
+          stream.output(),
+          InputAnswer.newBuilder()
+              .setAccepted(intake == Intake.ACCEPTED)
+              .setClosed(intake == Intake.CLOSED));
     } else {
       try (Output output =
           runner.read(stream.remotePeer(), attempt, channel == 2, offset, request.getFollow())) {

@@ -1,16 +1,19 @@
 package io.grapevine.network;
 
+import com.google.protobuf.MessageLite;
 import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.StreamHandler;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.transport.Sockets;
 import io.grapevine.limits.RateLimit;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves streams whose frames are handled one by one, each behind its length. The rate is limited
@@ -23,11 +26,11 @@ public final class FrameServer implements StreamHandler {
   private final NetworkObserver observer;
   private final FrameHandler handler;
 
-  /** Handles a frame, and may answer on the stream. */
+  /** Handles a frame. */
   @FunctionalInterface
   public interface FrameHandler {
-    /** Throws to end the stream. */
-    void handle(byte[] frame, Stream stream) throws IOException;
+    /** Returns the answer, if the protocol has one. Throws to end the stream. */
+    @Nullable MessageLite handle(byte[] frame, PeerId sender) throws IOException;
   }
 
   /**
@@ -60,7 +63,11 @@ public final class FrameServer implements StreamHandler {
         while (!rate.tryUse(clock.instant())) {
           Thread.sleep(rate.untilNext(clock.instant()));
         }
-        handler.handle(LengthPrefixed.read(stream.input(), frameMax), stream);
+        MessageLite answer =
+            handler.handle(LengthPrefixed.read(stream.input(), frameMax), stream.remotePeer());
+        if (answer != null) {
+          LengthPrefixed.send(stream.output(), answer.toByteArray());
+        }
       }
     } catch (EOFException end) {
       stream.close();
@@ -68,8 +75,7 @@ public final class FrameServer implements StreamHandler {
       observer.streamMalformed(stream.protocol());
       throw malformed;
     } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted between two frames");
+      throw Sockets.interrupted(interrupted);
     }
   }
 }

@@ -3,11 +3,11 @@ package io.grapevine.network;
 import io.grapevine.coordination.Spool;
 import io.grapevine.job.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.transport.Sockets;
 import io.grapevine.network.wire.WorkCodec;
 import io.grapevine.network.wire.WorkMessage;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
@@ -111,8 +111,7 @@ final class LocalChannel implements WorkChannel {
     try {
       next = reset.get() || finishing ? END : incoming.poll(limit.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted during a read");
+      throw Sockets.interrupted(interrupted);
     }
     if (reset.get()) {
       throw new SocketException("the channel was reset");

@@ -16,13 +16,13 @@ import io.grapevine.job.Receipt;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.transport.Sockets;
 import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.SignedSubmitter;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.file.NoSuchFileException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -240,8 +240,7 @@ final class OutgoingAttempt {
         open.reset();
       }
     } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while the client read");
+      throw Sockets.interrupted(stopping);
     }
   }
 
@@ -308,8 +307,7 @@ final class OutgoingAttempt {
           "the worker does not have the files of its result");
       throw new IOException("the files of the result did not arrive: " + failed.getCause(), failed);
     } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while the files of a result came");
+      throw Sockets.interrupted(stopping);
     } finally {
       fetch.cancel(true);
     }

@@ -11,7 +11,6 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.Swarm;
-import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.limits.Turns;
@@ -88,14 +87,7 @@ final class PaceKeepers implements SharedPace {
         Topics.PACE_PROTOCOL,
         STREAMS_PER_PEER,
         new FrameServer(
-            FRAME_MAX,
-            REQUESTS_PER_SECOND,
-            ANSWER_LIMIT,
-            observer,
-            (frame, stream) -> {
-              stream.output().write(LengthPrefixed.frame(answer(frame).toByteArray()));
-              stream.output().flush();
-            }));
+            FRAME_MAX, REQUESTS_PER_SECOND, ANSWER_LIMIT, observer, (frame, _) -> answer(frame)));
   }
 
   TurnAnswer answer(byte[] frame) throws IOException {
@@ -164,15 +156,12 @@ final class PaceKeepers implements SharedPace {
   private Duration ask(PeerId keeper, Digest subject, Duration interval) throws IOException {
     try (Stream stream = host.open(keeper, List.of(Topics.PACE_PROTOCOL), ANSWER_LIMIT)) {
       stream.readTimeout(ANSWER_LIMIT);
-      TurnRequest request =
+      WireFields.send(
+          stream.output(),
           TurnRequest.newBuilder()
               .setSubject(ByteString.copyFrom(subject.toBytes()))
-              .setIntervalMs(interval.toMillis())
-              .build();
-      stream.output().write(LengthPrefixed.frame(request.toByteArray()));
-      stream.output().flush();
-      TurnAnswer answer =
-          WireFields.parse(TurnAnswer.parser(), LengthPrefixed.read(stream.input(), FRAME_MAX));
+              .setIntervalMs(interval.toMillis()));
+      TurnAnswer answer = WireFields.read(stream.input(), TurnAnswer.parser(), FRAME_MAX);
       WireFields.require(
           answer.getWaitMs() >= 0 && answer.getWaitMs() <= TURNS_MAX * interval.toMillis(),
           "the wait for a turn is too long");

@@ -15,10 +15,10 @@ import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ValidationError;
 import jakarta.servlet.http.HttpServletRequest;
-import java.io.IOException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -86,15 +86,28 @@ public final class Parameters {
 
   /** A peer by its id, or by a name that only one known peer has. */
   public static @Nullable PeerId peer(String name, @Nullable String text, PeerNames names) {
-    List<PeerId> bearers = text == null ? List.of() : names.bearers(text);
+    if (text == null) {
+      return null;
+    }
+    List<PeerId> bearers = names.bearers(text);
     if (bearers.size() > 1) {
       throw wrong(name, "must be a peer id, since several peers have this name: " + bearers);
     }
-    try {
-      return text == null ? null : bearers.isEmpty() ? PeerId.parse(text) : bearers.getFirst();
-    } catch (IOException notAPeer) {
-      throw wrong(name, "must be the name of a known peer, or a peer id such as 12D3KooW…");
-    }
+    return bearers.stream()
+        .findFirst()
+        .or(() -> PeerId.ofText(text))
+        .orElseThrow(
+            () -> wrong(name, "must be the name of a known peer, or a peer id such as 12D3KooW…"));
+  }
+
+  /** The id of a member in a path or a body. */
+  public static PeerId peerId(String text) {
+    return PeerId.ofText(text)
+        .orElseThrow(
+            () ->
+                ProblemException.of(
+                    ProblemType.INVALID_REQUEST,
+                    text + " is not a peer id. Take one from the list of members."));
   }
 
   public static @Nullable Instant instant(String name, @Nullable String text) {
@@ -162,7 +175,14 @@ public final class Parameters {
     return (int) id;
   }
 
-  public static @Nullable String idempotencyKey(@Nullable String text) {
+  /** A header, with commas between its values if it is repeated; null if it is absent. */
+  public static @Nullable String header(HttpServletRequest request, String name) {
+    List<String> values = Collections.list(request.getHeaders(name));
+    return values.isEmpty() ? null : String.join(",", values);
+  }
+
+  public static @Nullable String idempotencyKey(HttpServletRequest request) {
+    String text = header(request, "Idempotency-Key");
     return text == null ? null : printable("Idempotency-Key", text, KEY_LENGTH_MAX);
   }
 

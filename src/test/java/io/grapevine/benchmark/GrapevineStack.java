@@ -7,7 +7,6 @@ import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
-import io.grapevine.libp2p.multiformats.Multihash;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
@@ -98,7 +97,7 @@ public final class GrapevineStack implements Stack {
     @Override
     public BenchmarkConnection connect(String address) throws Exception {
       Multiaddr target = Multiaddr.parse(address);
-      PeerId peer = PeerId.of(Multihash.decode(target.peerIdBytes().orElseThrow()));
+      PeerId peer = PeerId.at(target).orElseThrow();
       events(peer).identified.drainPermits();
       events(peer).gone.drainPermits();
       host.connect(target, PATIENCE);

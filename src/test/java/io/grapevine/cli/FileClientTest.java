@@ -25,9 +25,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -37,6 +37,7 @@ class FileClientTest extends RestTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   @Autowired private FakeFiles files;
+  private final AtomicLong sent = new AtomicLong();
   @TempDir private Path top;
 
   @Test
@@ -48,15 +49,16 @@ class FileClientTest extends RestTest {
     Files.writeString(here.resolve("a"), "first");
     Files.writeString(here.resolve("empty"), "");
     FileClient client = new FileClient(peer());
-    assertThat(upload(client, here).sentBytes()).isGreaterThan(BLOCK_SIZE);
+    upload(client, here);
+    assertThat(sent).hasValueGreaterThan(BLOCK_SIZE);
     large[BLOCK_SIZE]++;
     Files.write(here.resolve("large"), large);
 
-    FileClient.Upload second = upload(client, here);
+    BlobId second = upload(client, here);
 
-    assertThat(second.sentBytes()).isBetween(100L, 1000L);
-    assertThat(files.store().hasTree(second.ids().getFirst())).isTrue();
-    Tree tree = client.tree(second.ids().getFirst());
+    assertThat(sent).hasValueBetween(100L, 1000L);
+    assertThat(files.store().hasTree(second)).isTrue();
+    Tree tree = client.tree(second);
     new Folder(top.resolve("back"), null).sync(tree, client.blocks(tree));
     assertThat(Files.mismatch(top.resolve("back/large"), here.resolve("large"))).isEqualTo(-1);
     assertThat(top.resolve("back/a")).hasContent("first");
@@ -80,8 +82,8 @@ class FileClientTest extends RestTest {
     AttemptId second = new AttemptId(job.id(), 2);
     ConsoleClient console = new ConsoleClient(peer(), job.id().toString());
     ByteArrayOutputStream seen = new ByteArrayOutputStream();
-    List<Integer> restarts = new CopyOnWriteArrayList<>();
-    ConsoleClient.Output output = console.output("stdout", seen, restarts::add);
+
+    ConsoleClient.Output output = console.output("stdout", seen);
     ConsoleClient.Input input = console.input(new ByteArrayInputStream("in".getBytes(UTF_8)));
     List<FutureTask<Void>> copies = List.of(repeat(() -> output.copy(true)), repeat(input::copy));
 
@@ -104,7 +106,7 @@ class FileClientTest extends RestTest {
       copy.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
     }
     assertThat(seen.toString(UTF_8)).isEqualTo("abABC");
-    assertThat(restarts).containsExactly(2);
+
     assertThat(get("/api/v1/jobs/" + job.id() + "/stdout?offset=1").body()).isEqualTo("BC");
     assertThat(get("/api/v1/jobs/" + job.id() + "/stderr").body()).isEmpty();
   }
@@ -150,10 +152,16 @@ class FileClientTest extends RestTest {
     return Tree.of(List.of(Tree.Entry.file("stdout", blob, 0))).write(files.remote);
   }
 
-  private static FileClient.Upload upload(FileClient client, Path root) throws IOException {
+  private BlobId upload(FileClient client, Path root) throws IOException {
     Folder folder = new Folder(root, null);
     Folder.Snapshot snapshot = folder.snapshot(folder.list(_ -> false));
-    return client.upload(List.of(snapshot.tree()), snapshot.blocks(), _ -> {});
+    sent.set(0);
+    return client
+        .upload(
+            List.of(snapshot.tree()),
+            snapshot.blocks(),
+            bytes -> sent.accumulateAndGet(bytes, Math::max))
+        .getFirst();
   }
 
   private PeerClient peer() {

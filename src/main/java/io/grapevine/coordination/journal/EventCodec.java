@@ -13,7 +13,6 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
-import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
@@ -210,11 +209,8 @@ public final class EventCodec {
   private interface Tagged {}
 
   private static PeerId peer(String text) {
-    try {
-      return PeerId.parse(text);
-    } catch (IOException malformed) {
-      throw new IllegalArgumentException("not a peer: " + text, malformed);
-    }
+    return PeerId.ofText(text)
+        .orElseThrow(() -> new IllegalArgumentException("not a peer: " + text));
   }
 
   private static JobId job(String text) {

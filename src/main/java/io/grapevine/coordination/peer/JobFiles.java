@@ -149,7 +149,7 @@ public final class JobFiles {
    */
   void takeOver(List<JobEvent> history) {
     Job job = Job.of(history);
-    Stream<PeerId> first = Stream.of(self, ((JobEvent.Submitted) history.getFirst()).requester());
+    Stream<PeerId> first = Stream.of(self, JobEvent.submission(history).requester());
     List<PeerId> sources =
         Stream.concat(first, job.attempts().stream().map(Job.Attempt::worker)).distinct().toList();
     fetchPayloads(List.of(job.spec()), sources)

@@ -13,7 +13,6 @@ import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobSpec;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -148,12 +147,8 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
 
   /** Continues a job whose files are here. For any thread but the loop's. */
   void resume(List<JobEvent> history) {
-    files.share(specOf(history));
+    files.share(JobEvent.submission(history).spec());
     post(new SchedulerEvent.Recovered(history));
-  }
-
-  private static JobSpec specOf(List<JobEvent> history) {
-    return ((JobEvent.Submitted) history.getFirst()).spec();
   }
 
   /** Submits a job, and waits until it is in the journal or is rejected. */
@@ -245,7 +240,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   public void takenOver(List<JobEvent> history) {
     LOG.info("job {} is taken over from a dead requester", history.getFirst().job());
 
-    if (files.mayHaveTrees(specOf(history).type())) {
+    if (files.mayHaveTrees(JobEvent.submission(history).spec().type())) {
       // One after the other, so that a batch comes before its shares.
       takeOvers =
           takeOvers

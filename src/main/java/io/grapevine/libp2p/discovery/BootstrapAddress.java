@@ -1,12 +1,10 @@
 package io.grapevine.libp2p.discovery;
 
-import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.multiformats.MultiaddrProtocol;
 import io.grapevine.libp2p.peer.PeerId;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -32,21 +30,16 @@ record BootstrapAddress(Multiaddr address) {
   }
 
   /** The candidates behind this address at this moment; queries the resolver for a name. */
-  List<DialCandidate> candidates(DnsResolver resolver)
-      throws UnknownHostException, MalformedException {
+  List<DialCandidate> candidates(DnsResolver resolver) throws UnknownHostException {
     if (address.ip().isPresent()) {
       return List.of(DialCandidate.ofAddress(address, Source.BOOTSTRAP));
     }
     List<Multiaddr> places = isDnsAddr(address) ? resolveTexts(resolver) : resolve(resolver);
-    Optional<byte[]> peer = address.peerIdBytes();
+    Optional<PeerId> peer = PeerId.at(address);
     if (peer.isPresent() && !isDnsAddr(address)) {
-      return List.of(DialCandidate.ofPeer(PeerId.decode(peer.get()), places, Source.BOOTSTRAP));
+      return List.of(DialCandidate.ofPeer(peer.get(), places, Source.BOOTSTRAP));
     }
-    List<DialCandidate> candidates = new ArrayList<>();
-    for (Multiaddr place : places) {
-      candidates.add(DialCandidate.ofAddress(place, Source.DNS));
-    }
-    return candidates;
+    return places.stream().map(place -> DialCandidate.ofAddress(place, Source.DNS)).toList();
   }
 
   private List<Multiaddr> resolve(DnsResolver resolver) throws UnknownHostException {
@@ -84,8 +77,6 @@ record BootstrapAddress(Multiaddr address) {
   }
 
   private static boolean hasSamePeer(Multiaddr wanted, Multiaddr record) {
-    Optional<byte[]> peer = wanted.peerIdBytes();
-    return peer.isEmpty()
-        || record.peerIdBytes().filter(other -> Arrays.equals(other, peer.get())).isPresent();
+    return wanted.peer().isEmpty() || wanted.peer().equals(record.peer());
   }
 }

@@ -1,11 +1,9 @@
 package io.grapevine.libp2p.discovery;
 
 import io.grapevine.libp2p.identity.PeerRecord;
-import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -27,13 +25,10 @@ record DialCandidate(
   }
 
   /** The candidate at an address, with or without a peer id at its end. */
-  static DialCandidate ofAddress(Multiaddr address, Source source) throws MalformedException {
-    Optional<byte[]> peer = address.peerIdBytes();
+  static DialCandidate ofAddress(Multiaddr address, Source source) {
     Multiaddr place = address.withoutPeer();
     Target target =
-        peer.isPresent()
-            ? new Target.ToPeer(PeerId.decode(peer.get()))
-            : new Target.ToAddress(place);
+        PeerId.at(address).<Target>map(Target.ToPeer::new).orElse(new Target.ToAddress(place));
     return new DialCandidate(target, List.of(place), source, Set.of(), 0);
   }
 

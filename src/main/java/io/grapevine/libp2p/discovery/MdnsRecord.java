@@ -99,15 +99,9 @@ final class MdnsRecord {
   static List<DialCandidate> candidates(byte[] record, InetAddress link) {
     Map<PeerId, List<Multiaddr>> found = new LinkedHashMap<>();
     for (Multiaddr address : decode(record)) {
-      Optional<byte[]> peer = address.peerIdBytes();
+      Optional<PeerId> peer = PeerId.at(address);
       if (peer.isPresent() && isUsable(address, link)) {
-        try {
-          found
-              .computeIfAbsent(PeerId.decode(peer.get()), _ -> new ArrayList<>())
-              .add(address.withoutPeer());
-        } catch (MalformedException e) {
-          // Skipped; the other addresses may be valid.
-        }
+        found.computeIfAbsent(peer.get(), _ -> new ArrayList<>()).add(address.withoutPeer());
       }
     }
     List<DialCandidate> candidates = new ArrayList<>();

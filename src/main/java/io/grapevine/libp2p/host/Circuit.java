@@ -1,6 +1,5 @@
 package io.grapevine.libp2p.host;
 
-import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.transport.MuxConnection;
@@ -35,12 +34,7 @@ final class Circuit implements RawConnection {
 
   /** The relay that an address leads through; empty for any other address. */
   static Optional<PeerId> relayOf(Multiaddr address) {
-    Optional<byte[]> id = address.relay().flatMap(Multiaddr::peerIdBytes);
-    try {
-      return id.isEmpty() ? Optional.empty() : Optional.of(PeerId.decode(id.get()));
-    } catch (MalformedException noPeer) {
-      return Optional.empty();
-    }
+    return address.relay().flatMap(PeerId::at);
   }
 
   /** The address of the peers behind the other end of a connection. */

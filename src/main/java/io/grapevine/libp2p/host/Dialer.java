@@ -93,8 +93,6 @@ final class Dialer {
   PeerLink dial(Multiaddr address, Deadline deadline) throws IOException {
     try (Permit _ = reserve()) {
       return direct(Optional.empty(), List.of(address), deadline);
-    } catch (InterruptedException e) {
-      throw Sockets.interrupted(e);
     }
   }
 
@@ -102,8 +100,6 @@ final class Dialer {
   void dialDirectly(PeerId peer, Deadline deadline) throws IOException {
     try (Permit _ = reserve()) {
       direct(Optional.of(peer), host.store().addresses(peer), deadline);
-    } catch (InterruptedException e) {
-      throw Sockets.interrupted(e);
     }
   }
 
@@ -112,17 +108,19 @@ final class Dialer {
       PeerId peer, List<Multiaddr> addresses, Duration stagger, Deadline deadline, AddressDial dial)
       throws IOException {
     try (Permit _ = reserve()) {
-      return new Race(Optional.of(peer), stagger, deadline, dial).run(addresses);
-    } catch (InterruptedException e) {
-      throw Sockets.interrupted(e);
+      return firstOf(Optional.of(peer), addresses, stagger, deadline, dial);
     }
   }
 
   private PeerLink direct(Optional<PeerId> peer, List<Multiaddr> known, Deadline deadline)
-      throws IOException, InterruptedException {
+      throws IOException {
     AddressDial dial = (address, until, decided) -> connector.dial(peer, address, until, decided);
-    return new Race(peer, host.times().addressStagger(), deadline, dial)
-        .run(known.stream().filter(Multiaddr::isPlainTcp).toList());
+    return firstOf(
+        peer,
+        known.stream().filter(Multiaddr::isPlainTcp).toList(),
+        host.times().addressStagger(),
+        deadline,
+        dial);
   }
 
   /**
@@ -224,71 +222,65 @@ final class Dialer {
     }
   }
 
-  /** One attempt to reach a peer at several addresses. */
-  private static final class Race {
-    private final Optional<PeerId> peer;
-    private final Duration stagger;
-    private final Deadline deadline;
-    private final AddressDial dial;
-    private final AtomicBoolean decided = new AtomicBoolean();
-    private final CompletionService<PeerLink> results =
+  /** Dials the addresses, each with a head start over the next, until one answers. */
+  private static PeerLink firstOf(
+      Optional<PeerId> peer,
+      List<Multiaddr> addresses,
+      Duration stagger,
+      Deadline deadline,
+      AddressDial dial)
+      throws IOException {
+    AtomicBoolean decided = new AtomicBoolean();
+    CompletionService<PeerLink> results =
         new ExecutorCompletionService<>(Thread.ofVirtual().name("libp2p-dial-address")::start);
-
-    Race(Optional<PeerId> peer, Duration stagger, Deadline deadline, AddressDial dial) {
-      this.stagger = stagger;
-      this.dial = dial;
-      this.peer = peer;
-      this.deadline = deadline;
-    }
-
-    PeerLink run(List<Multiaddr> addresses) throws IOException, InterruptedException {
-      IOException failure =
-          addresses.isEmpty()
-              ? new DialException(
-                  Reason.NO_ADDRESS,
-                  "no address to dial " + peer.map(PeerId::toString).orElse("a peer"))
-              : new DialException(Reason.TIMEOUT, "no address answered in time");
-      int started = 0;
-      int failed = 0;
-      try {
-        while (!deadline.over() && failed < addresses.size()) {
-          if (started < addresses.size()) {
-            Multiaddr address = addresses.get(started++);
-            var _ = results.submit(() -> dial.run(address, deadline, decided));
-          }
-          boolean more = started < addresses.size();
-          long nanos = (more ? deadline.atMost(stagger) : deadline.left()).toNanos();
-          Future<PeerLink> ended = results.poll(nanos, TimeUnit.NANOSECONDS);
-          if (ended != null && ended.state() == Future.State.SUCCESS) {
-            return ended.resultNow();
-          }
-          if (ended != null) {
-            failed++;
-            Throwable cause = ended.exceptionNow();
-            if (failed == 1 || weight(cause) >= weight(failure)) {
-              failure =
-                  cause instanceof DialException own
-                      ? own
-                      : new DialException(
-                          Reason.UPGRADE_FAILED, String.valueOf(cause.getMessage()), cause);
-            }
+    IOException failure =
+        addresses.isEmpty()
+            ? new DialException(
+                Reason.NO_ADDRESS,
+                "no address to dial " + peer.map(PeerId::toString).orElse("a peer"))
+            : new DialException(Reason.TIMEOUT, "no address answered in time");
+    int started = 0;
+    int failed = 0;
+    try {
+      while (!deadline.over() && failed < addresses.size()) {
+        if (started < addresses.size()) {
+          Multiaddr address = addresses.get(started++);
+          var _ = results.submit(() -> dial.run(address, deadline, decided));
+        }
+        boolean more = started < addresses.size();
+        long nanos = (more ? deadline.atMost(stagger) : deadline.left()).toNanos();
+        Future<PeerLink> ended = results.poll(nanos, TimeUnit.NANOSECONDS);
+        if (ended != null && ended.state() == Future.State.SUCCESS) {
+          return ended.resultNow();
+        }
+        if (ended != null) {
+          failed++;
+          Throwable cause = ended.exceptionNow();
+          if (failed == 1 || weight(cause) >= weight(failure)) {
+            failure =
+                cause instanceof DialException own
+                    ? own
+                    : new DialException(
+                        Reason.UPGRADE_FAILED, String.valueOf(cause.getMessage()), cause);
           }
         }
-        throw failure;
-      } finally {
-        decided.set(true);
       }
+      throw failure;
+    } catch (InterruptedException e) {
+      throw Sockets.interrupted(e);
+    } finally {
+      decided.set(true);
     }
+  }
 
-    /** Another peer that answered is the best reason, an address that was not dialled the worst. */
-    private static int weight(Throwable failure) {
-      return switch (failure instanceof DialException known
-          ? known.reason()
-          : Reason.UPGRADE_FAILED) {
-        case IDENTITY_MISMATCH -> 2;
-        case LIMIT -> 0;
-        default -> 1;
-      };
-    }
+  /** Another peer that answered is the best reason, an address that was not dialled the worst. */
+  private static int weight(Throwable failure) {
+    return switch (failure instanceof DialException known
+        ? known.reason()
+        : Reason.UPGRADE_FAILED) {
+      case IDENTITY_MISMATCH -> 2;
+      case LIMIT -> 0;
+      default -> 1;
+    };
   }
 }

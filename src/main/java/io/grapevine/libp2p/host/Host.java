@@ -5,7 +5,6 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.PeerRecord;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.Multiaddr;
-import io.grapevine.libp2p.multiformats.Multihash;
 import io.grapevine.libp2p.noise.Incarnation;
 import io.grapevine.libp2p.noise.NoiseIdentity;
 import io.grapevine.libp2p.peer.PeerId;
@@ -239,11 +238,10 @@ public final class Host implements Swarm {
    */
   public PeerId connect(Multiaddr address, Duration timeout) throws IOException {
     checkOpen();
-    Optional<byte[]> named = address.peerIdBytes();
+    Optional<PeerId> named = PeerId.at(address);
     if (named.isPresent()) {
-      PeerId peer = PeerId.of(Multihash.decode(named.get()));
-      connect(peer, List.of(address), timeout);
-      return peer;
+      connect(named.get(), List.of(address), timeout);
+      return named.get();
     }
     return dialer.dial(address, Deadline.after(timeout)).peer();
   }

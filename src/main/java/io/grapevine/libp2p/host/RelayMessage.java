@@ -75,8 +75,7 @@ record RelayMessage(int type, Optional<PeerId> peer, int status) {
   }
 
   static void write(Stream stream, ProtobufWriter message) throws IOException {
-    stream.output().write(LengthPrefixed.frame(message.toByteArray()));
-    stream.output().flush();
+    LengthPrefixed.send(stream.output(), message.toByteArray());
   }
 
   /** Sends a request, and resets the stream unless the answer is OK. */

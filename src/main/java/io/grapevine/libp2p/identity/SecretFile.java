@@ -32,6 +32,8 @@ public final class SecretFile {
     Path draft = draft(file, content);
     try {
       publish(draft, file);
+    } catch (FileAlreadyExistsException faster) {
+      // The file of the other process counts.
     } finally {
       Files.deleteIfExists(draft);
     }
@@ -68,25 +70,13 @@ public final class SecretFile {
     return draft;
   }
 
+  /** Without hard links, two processes in the same instant may still collide. */
   private static void publish(Path draft, Path file) throws IOException {
     try {
       Files.createLink(file, draft);
-    } catch (FileAlreadyExistsException e) {
-      return;
-    } catch (UnsupportedOperationException | FileSystemException e) {
-      moveWithoutLink(draft, file);
-    }
-  }
-
-  /**
-   * For file systems without hard links; here two processes in the same instant may still collide.
-   */
-  private static void moveWithoutLink(Path draft, Path file) throws IOException {
-    try {
+    } catch (UnsupportedOperationException | FileSystemException noLink) {
+      // It fails, too, if the file exists.
       Files.move(draft, file);
-    } catch (FileAlreadyExistsException e) {
-      // Another process was faster: its file counts.
-      return;
     }
   }
 

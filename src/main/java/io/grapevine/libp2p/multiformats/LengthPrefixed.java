@@ -3,6 +3,7 @@ package io.grapevine.libp2p.multiformats;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
 /** Frames of a varint length and a body, as most libp2p protocols send them. */
@@ -15,6 +16,12 @@ public final class LengthPrefixed {
     ByteBuffer out = ByteBuffer.allocate(UnsignedVarint.sizeOf(message.length) + message.length);
     UnsignedVarint.write(message.length, out);
     return out.put(message).array();
+  }
+
+  /** Writes one frame, and flushes. */
+  public static void send(OutputStream out, byte[] message) throws IOException {
+    out.write(frame(message));
+    out.flush();
   }
 
   /**

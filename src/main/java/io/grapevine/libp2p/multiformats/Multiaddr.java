@@ -171,10 +171,19 @@ public final class Multiaddr {
     return rest.isEmpty() || rest.size() == components.size() ? this : trusted(rest);
   }
 
-  /** The multihash of the peer at the end of the address. */
-  public Optional<byte[]> peerIdBytes() {
-    Component last = components.getLast();
-    return last.protocol() == MultiaddrProtocol.P2P ? Optional.of(last.value()) : Optional.empty();
+  /** The id of the peer at the end of the address. */
+  public Optional<Multihash> peer() {
+    try {
+      return endsInPeer()
+          ? Optional.of(Multihash.decode(components.getLast().value()))
+          : Optional.empty();
+    } catch (MalformedException e) {
+      throw new IllegalStateException("the value was read before", e);
+    }
+  }
+
+  private boolean endsInPeer() {
+    return components.getLast().protocol() == MultiaddrProtocol.P2P;
   }
 
   /** The parts in order; never empty. */
@@ -232,7 +241,7 @@ public final class Multiaddr {
     List<Component> parts = withoutTrailingPeer();
     return parts.size() == 4 && parts.getLast().protocol() == MultiaddrProtocol.P2P_CIRCUIT
         ? Optional.of(trusted(parts.subList(0, 3)))
-            .filter(relay -> relay.isPlainTcp() && relay.peerIdBytes().isPresent())
+            .filter(relay -> relay.isPlainTcp() && relay.endsInPeer())
         : Optional.empty();
   }
 
@@ -266,7 +275,7 @@ public final class Multiaddr {
 
   private List<Component> withoutTrailingPeer() {
     int size = components.size();
-    return peerIdBytes().isPresent() ? components.subList(0, size - 1) : components;
+    return endsInPeer() ? components.subList(0, size - 1) : components;
   }
 
   private static Component component(MultiaddrProtocol protocol, byte[] value) {

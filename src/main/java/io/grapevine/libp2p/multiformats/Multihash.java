@@ -7,11 +7,12 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * A digest that names its function (multiformats/multihash): varint code, varint length, digest.
- * Two functions occur in libp2p: identity, which carries the input itself, and SHA2-256.
+ * A digest that names its function (multiformats/multihash): varint code, varint length, digest. It
+ * is the form of a peer id, so it has one of two functions: identity, which carries a short input
+ * itself, or SHA2-256.
  *
  * @param code number of the hash function in the multicodec table
- * @param digest the digest, at most {@link #MAX_DIGEST_BYTES}; not to be modified
+ * @param digest the digest; not to be modified
  */
 // The array is an immutable value by contract; equality is by content below.
 @SuppressWarnings("ArrayRecordComponent")
@@ -23,18 +24,20 @@ public record Multihash(long code, byte[] digest) {
   /** SHA2-256, 32 bytes. */
   public static final long SHA2_256 = 0x12;
 
-  /** Longest digest accepted. */
-  public static final int MAX_DIGEST_BYTES = 64;
+  /** Longest input that is its own digest. */
+  public static final int MAX_INLINE_BYTES = 42;
 
   private static final int SHA2_256_BYTES = 32;
 
-  /** Checks the sizes. */
+  /** Checks the function and the size. */
   public Multihash {
-    if (digest.length > MAX_DIGEST_BYTES) {
-      throw new IllegalArgumentException("digest of " + digest.length + " bytes is too long");
+    if (code != IDENTITY && code != SHA2_256) {
+      throw new IllegalArgumentException(
+          "the hash function is 0x%x, allowed are 0x0 and 0x12".formatted(code));
     }
-    if (code == SHA2_256 && digest.length != SHA2_256_BYTES) {
-      throw new IllegalArgumentException("SHA2-256 digest has " + digest.length + " bytes");
+    int length = digest.length;
+    if (code == IDENTITY ? length == 0 || length > MAX_INLINE_BYTES : length != SHA2_256_BYTES) {
+      throw new IllegalArgumentException("the digest has " + length + " bytes");
     }
   }
 
@@ -55,8 +58,7 @@ public record Multihash(long code, byte[] digest) {
   /**
    * Reads the binary form.
    *
-   * @throws MalformedException if a length does not match, something trails, or the digest is
-   *     longer than {@link #MAX_DIGEST_BYTES}
+   * @throws MalformedException if a length does not match, something trails, or it is no peer id
    */
   public static Multihash decode(byte[] encoded) throws MalformedException {
     ByteBuffer in = ByteBuffer.wrap(encoded);

@@ -1,6 +1,7 @@
 package io.grapevine.libp2p.peer;
 
 import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.multiformats.Multihash;
 import io.grapevine.libp2p.multiformats.PeerIdText;
 import java.util.Arrays;
@@ -13,9 +14,6 @@ import org.jspecify.annotations.Nullable;
  * digest of a longer one. Ids are ordered by their unsigned bytes.
  */
 public final class PeerId implements Comparable<PeerId> {
-
-  /** Longest encoded key that is not hashed. */
-  private static final int MAX_INLINE_KEY_BYTES = 42;
 
   private static final int SHORT_CHARS = 6;
 
@@ -39,7 +37,7 @@ public final class PeerId implements Comparable<PeerId> {
    */
   public static PeerId ofPublicKey(byte[] encodedKey) {
     return new PeerId(
-        encodedKey.length <= MAX_INLINE_KEY_BYTES
+        encodedKey.length <= Multihash.MAX_INLINE_BYTES
             ? Multihash.identity(encodedKey.clone())
             : Multihash.sha256(encodedKey));
   }
@@ -50,7 +48,7 @@ public final class PeerId implements Comparable<PeerId> {
    * @throws MalformedException if the text is neither
    */
   public static PeerId parse(String text) throws MalformedException {
-    return of(PeerIdText.parse(text));
+    return new PeerId(PeerIdText.parse(text));
   }
 
   /**
@@ -59,24 +57,21 @@ public final class PeerId implements Comparable<PeerId> {
    * @throws MalformedException if the hash is neither a SHA2-256 digest nor a short key
    */
   public static PeerId decode(byte[] multihash) throws MalformedException {
-    return of(Multihash.decode(multihash));
+    return new PeerId(Multihash.decode(multihash));
   }
 
-  /**
-   * The id that is this multihash.
-   *
-   * @throws MalformedException if the hash is neither a SHA2-256 digest nor a short key
-   */
-  public static PeerId of(Multihash hash) throws MalformedException {
-    if (hash.code() != Multihash.IDENTITY && hash.code() != Multihash.SHA2_256) {
-      throw new MalformedException(
-          "peer id has the hash function 0x%x, allowed are 0x0 and 0x12".formatted(hash.code()));
+  /** The id that a text is; empty if it is none. */
+  public static Optional<PeerId> ofText(String text) {
+    try {
+      return Optional.of(parse(text));
+    } catch (MalformedException other) {
+      return Optional.empty();
     }
-    int length = hash.digest().length;
-    if (hash.code() == Multihash.IDENTITY && (length == 0 || length > MAX_INLINE_KEY_BYTES)) {
-      throw new MalformedException("peer id holds a key of " + length + " bytes");
-    }
-    return new PeerId(hash);
+  }
+
+  /** The peer at the end of an address; empty if the address names none. */
+  public static Optional<PeerId> at(Multiaddr address) {
+    return address.peer().map(PeerId::new);
   }
 
   /** The id as a multihash. */

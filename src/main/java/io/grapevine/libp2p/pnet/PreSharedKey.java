@@ -1,8 +1,8 @@
 package io.grapevine.libp2p.pnet;
 
 import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.multiformats.Multihash;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -88,11 +88,7 @@ public final class PreSharedKey {
 
   /** Names the key in a log without revealing it: the first eight digits of its SHA-256. */
   public String fingerprint() {
-    try {
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes), 0, 4);
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException("every Java has SHA-256", impossible);
-    }
+    return HexFormat.of().formatHex(Multihash.sha256(bytes).digest(), 0, 4);
   }
 
   /** Such as {@code network key 1a2b3c4d or 5e6f7a8b}; {@code no network key} for none. */

@@ -10,6 +10,7 @@ import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.ByteAccount;
 import io.grapevine.libp2p.resources.ByteBudget;
+import io.grapevine.libp2p.transport.Sockets;
 import java.io.EOFException;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -100,8 +101,7 @@ final class IncomingStreams {
         observer.count(GossipCounter.MAILBOX_FULL, "", 1);
       }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while the router was busy");
+      throw Sockets.interrupted(e);
     }
   }
 

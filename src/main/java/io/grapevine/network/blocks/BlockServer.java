@@ -8,7 +8,6 @@ import io.grapevine.files.Manifest;
 import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
-import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.transport.Sockets;
@@ -81,11 +80,10 @@ final class BlockServer {
   private boolean serve(Stream stream) throws IOException {
     try {
       while (true) {
-        byte[] frame = LengthPrefixed.read(stream.input(), FRAME_MAX);
-        BlockRequest request = WireFields.parse(BlockRequest.parser(), frame);
+        BlockRequest request = WireFields.read(stream.input(), BlockRequest.parser(), FRAME_MAX);
         Optional<ServedTree> tree = trees.apply(treeOf(request), stream.remotePeer());
         if (tree.isEmpty()) {
-          send(BlockAnswer.newBuilder().setUnknown(true), stream);
+          WireFields.send(stream.output(), BlockAnswer.newBuilder().setUnknown(true));
           return true;
         }
         answer(request, tree.get(), stream);
@@ -133,7 +131,7 @@ final class BlockServer {
             ? tree.leastSent(manifest, wanted, bytesMax)
             : ServedTree.some(manifest, wanted, bytesMax);
     chosen.removeIf(number -> !store.has(manifest.block(number)));
-    send(answer.addAllBlocks(chosen), stream);
+    WireFields.send(stream.output(), answer.addAllBlocks(chosen));
     byte[] buffer = new byte[chosen.isEmpty() ? 0 : 64 << 10];
     for (int number : chosen) {
       try (InputStream block = store.open(manifest.block(number).digest())) {
@@ -142,9 +140,5 @@ final class BlockServer {
         }
       }
     }
-  }
-
-  private static void send(BlockAnswer.Builder answer, Stream stream) throws IOException {
-    stream.output().write(LengthPrefixed.frame(answer.build().toByteArray()));
   }
 }

@@ -11,7 +11,6 @@ import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.identity.PeerRecord;
-import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.Topics;
@@ -406,10 +405,9 @@ final class Download {
         request.setDamaged(damaged);
         damaged = -1;
       }
-      stream.output().write(LengthPrefixed.frame(request.build().toByteArray()));
-      stream.output().flush();
-      byte[] frame = LengthPrefixed.read(stream.input(), BlockServer.FRAME_MAX);
-      BlockAnswer answer = WireFields.parse(BlockAnswer.parser(), frame);
+      WireFields.send(stream.output(), request);
+      BlockAnswer answer =
+          WireFields.read(stream.input(), BlockAnswer.parser(), BlockServer.FRAME_MAX);
       if (answer.getUnknown() && wasBroken) {
         // A source that has just restarted shares the tree again in a moment.
         throw new IOException("it does not share them any more");

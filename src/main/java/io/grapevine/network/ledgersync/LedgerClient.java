@@ -70,8 +70,7 @@ final class LedgerClient {
       LedgerRequest request = LedgerRequest.newBuilder().setMaxAgeMs(age.toMillis()).build();
       int outcomes = 0;
       for (int answers = 0; answers < ANSWERS_MAX; answers++) {
-        stream.output().write(LengthPrefixed.frame(request.toByteArray()));
-        stream.output().flush();
+        LengthPrefixed.send(stream.output(), request.toByteArray());
         LedgerAnswer answer =
             decode(LengthPrefixed.read(input, LedgerServer.ANSWER_MAX), request.getFrom());
         outcomes += append(answer);

@@ -3,7 +3,6 @@ package io.grapevine.network.ledgersync;
 import com.google.protobuf.ByteString;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.host.ProtocolBinding;
-import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.network.FrameServer;
 import io.grapevine.network.NetworkObserver;
@@ -48,10 +47,7 @@ final class LedgerServer {
             ANSWERS_PER_SECOND,
             SILENCE_MAX,
             observer,
-            (request, stream) -> {
-              stream.output().write(LengthPrefixed.frame(answer(request).toByteArray()));
-              stream.output().flush();
-            }));
+            (request, _) -> answer(request)));
   }
 
   LedgerAnswer answer(byte[] frame) throws MalformedException {

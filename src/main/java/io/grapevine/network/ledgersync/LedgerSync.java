@@ -1,8 +1,8 @@
 package io.grapevine.network.ledgersync;
 
-import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.ledger.OutcomeQuery;
+import io.grapevine.libp2p.host.ConnectionSnapshot;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
@@ -162,8 +162,8 @@ public final class LedgerSync implements AutoCloseable {
   /** In random order, without those that sent forged envelopes. */
   private List<PeerId> connectedPeers() {
     List<PeerId> peers =
-        network.view().connections().stream()
-            .map(NetworkSnapshot.Connection::peerId)
+        network.host().connections().stream()
+            .map(ConnectionSnapshot::peer)
             .distinct()
             .filter(peer -> !forgers.contains(peer))
             .collect(Collectors.toCollection(ArrayList::new));

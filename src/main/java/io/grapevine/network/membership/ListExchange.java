@@ -9,6 +9,8 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.Statement;
+import io.grapevine.network.wire.MemberMessage;
+import io.grapevine.network.wire.WireFields;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -69,7 +71,7 @@ final class ListExchange {
 
   private boolean ask(PeerId peer) {
     try (Stream stream = host.openConnected(peer, List.of(PROTOCOL), LIMIT)) {
-      MemberCodec.write(stream.output(), MemberCodec.message(listFor(stream)));
+      WireFields.send(stream.output(), MemberCodec.message(listFor(stream)));
       receive(stream);
       return true;
     } catch (IOException failed) {
@@ -81,14 +83,15 @@ final class ListExchange {
   private void answer(Stream stream) throws IOException {
     List<Statement> theirs = receive(stream);
     List<Statement> own = listFor(stream);
-    MemberCodec.write(stream.output(), MemberCodec.message(own.equals(theirs) ? List.of() : own));
+    WireFields.send(stream.output(), MemberCodec.message(own.equals(theirs) ? List.of() : own));
     stream.closeWrite();
   }
 
   private List<Statement> receive(Stream stream) throws IOException {
     stream.readTimeout(LIMIT);
     List<Statement> theirs =
-        MemberCodec.statements(MemberCodec.read(stream.input(), LIST_BYTES_MAX));
+        MemberCodec.statements(
+            WireFields.read(stream.input(), MemberMessage.parser(), LIST_BYTES_MAX));
     membership.learn(stream.remotePeer(), key(stream), theirs);
     return theirs;
   }

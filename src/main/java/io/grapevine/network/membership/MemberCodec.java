@@ -1,15 +1,10 @@
 package io.grapevine.network.membership;
 
 import com.google.protobuf.ByteString;
-import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.Statement;
 import io.grapevine.network.wire.MemberMessage;
-import io.grapevine.network.wire.WireFields;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -47,14 +42,5 @@ final class MemberCodec {
 
   static MemberMessage.Builder message(List<Statement> statements) {
     return MemberMessage.newBuilder().addAllStatements(encode(statements, Statement::toBytes));
-  }
-
-  static MemberMessage read(InputStream in, int bytesMax) throws IOException {
-    return WireFields.parse(MemberMessage.parser(), LengthPrefixed.read(in, bytesMax));
-  }
-
-  static void write(OutputStream out, MemberMessage.Builder message) throws IOException {
-    out.write(LengthPrefixed.frame(message.build().toByteArray()));
-    out.flush();
   }
 }

@@ -12,6 +12,7 @@ import io.grapevine.membership.MemberList;
 import io.grapevine.membership.Statement;
 import io.grapevine.network.wire.MemberMessage;
 import io.grapevine.network.wire.MemberVerdict;
+import io.grapevine.network.wire.WireFields;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -43,18 +44,18 @@ final class MemberGreeting implements Greeting {
       PeerId peer, PreSharedKey key, boolean outbound, InputStream in, OutputStream out)
       throws IOException {
     if (outbound) {
-      MemberCodec.write(out, statementsFor(peer, true));
+      WireFields.send(out, statementsFor(peer, true));
     }
-    MemberMessage theirs = MemberCodec.read(in, GREETING_BYTES_MAX);
+    MemberMessage theirs = WireFields.read(in, MemberMessage.parser(), GREETING_BYTES_MAX);
     if (!outbound && !theirs.getSecret().isEmpty()) {
-      MemberCodec.write(out, redeem(peer, Digest.of(theirs.getSecret().toByteArray())));
+      WireFields.send(out, redeem(peer, Digest.of(theirs.getSecret().toByteArray())));
       return;
     }
     membership.learn(peer, key, MemberCodec.statements(theirs));
     if (!outbound) {
       boolean admits = membership.admits(peer, key);
       MemberVerdict verdict = admits ? MEMBER_VERDICT_ADMITTED : MEMBER_VERDICT_NO_MEMBER;
-      MemberCodec.write(out, statementsFor(peer, admits).setVerdict(verdict));
+      WireFields.send(out, statementsFor(peer, admits).setVerdict(verdict));
     } else if (theirs.getVerdict() != MEMBER_VERDICT_ADMITTED) {
       throw new IOException("this machine is not on its list of members, and needs an invitation");
     }

@@ -140,8 +140,8 @@ public final class Newcomer {
         PeerId peer, PreSharedKey used, boolean outbound, InputStream in, OutputStream out)
         throws IOException {
       ByteString secret = ByteString.copyFrom(ticket.secret().toBytes());
-      MemberCodec.write(out, MemberMessage.newBuilder().setSecret(secret));
-      answer = MemberCodec.read(in, MemberCodec.LIST_BYTES_MAX);
+      WireFields.send(out, MemberMessage.newBuilder().setSecret(secret));
+      answer = WireFields.read(in, MemberMessage.parser(), MemberCodec.LIST_BYTES_MAX);
     }
   }
 }

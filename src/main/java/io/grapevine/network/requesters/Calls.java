@@ -5,7 +5,6 @@ import com.google.protobuf.Parser;
 import io.grapevine.job.WellFormedText;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.Swarm;
-import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.Topics;
 import io.grapevine.network.wire.RequesterAnswer;
@@ -46,7 +45,7 @@ final class Calls {
 
   static <T> T read(Stream stream, Parser<T> parser, int bytesMax) throws IOException {
     stream.readTimeout(LIMIT);
-    return WireFields.parse(parser, LengthPrefixed.read(stream.input(), bytesMax));
+    return WireFields.read(stream.input(), parser, bytesMax);
   }
 
   /** The refusal in an answer, fit for a log line or a client. */

@@ -166,13 +166,11 @@ final class Inheritance {
       readers.add(new Client(reader.name(), Objects.equals(context.self(), peer) ? null : peer));
     }
     JobOptions options = spec.options().toBuilder().readers(readers).build();
-    JobEvent.Submitted first = (JobEvent.Submitted) job.history().getFirst();
-    List<JobEvent> history = new ArrayList<>(job.history());
+
     JobSpec own =
         new JobSpec(
             spec.id(), spec.type(), spec.payload(), options, spec.batch(), client.toString());
-    history.set(0, new JobEvent.Submitted(first.job(), first.at(), own, first.requester()));
-    return new WholeJob(history, job.result(), job.key());
+    return new WholeJob(JobEvent.withSpec(job.history(), own), job.result(), job.key());
   }
 
   /** Answers a sender that has missed a verdict. Returns the refusal; empty if it was accepted. */

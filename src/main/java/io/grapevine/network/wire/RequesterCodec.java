@@ -177,7 +177,7 @@ public final class RequesterCodec {
           "the submission is not the first entry");
       history.add(event);
     }
-    JobEvent.Submitted first = (JobEvent.Submitted) history.getFirst();
+    JobEvent.Submitted first = JobEvent.submission(history);
     require(
         history.stream().allMatch(event -> event.job().equals(first.spec().id())),
         "a history has entries of another job");
@@ -188,11 +188,7 @@ public final class RequesterCodec {
         payload.digest().equals(first.spec().payload().digest())
             || history.getLast() instanceof JobEvent.Concluded,
         "a payload has another digest");
-    history.set(
-        0,
-        new JobEvent.Submitted(
-            first.job(), first.at(), first.spec().withPayload(payload), first.requester()));
-    return history;
+    return JobEvent.withSpec(history, first.spec().withPayload(payload));
   }
 
   private static JobJournal.@Nullable Key key(ParcelJob job, JobId id, @Nullable PeerId stranger)

@@ -2,6 +2,7 @@ package io.grapevine.network.wire;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Attributes;
@@ -12,8 +13,12 @@ import io.grapevine.job.Load;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.WellFormedText;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,6 +52,16 @@ public final class WireFields {
     } catch (InvalidProtocolBufferException malformed) {
       throw new MalformedException("message is not sound protobuf", malformed);
     }
+  }
+
+  /** Reads a message behind its length; see {@link LengthPrefixed#read}. */
+  public static <T> T read(InputStream in, Parser<T> parser, int bytesMax) throws IOException {
+    return parse(parser, LengthPrefixed.read(in, bytesMax));
+  }
+
+  /** Writes a message behind its length, and flushes. */
+  public static void send(OutputStream out, MessageLite.Builder message) throws IOException {
+    LengthPrefixed.send(out, message.build().toByteArray());
   }
 
   /** Throws unless the condition holds. */

@@ -6,7 +6,6 @@ import static org.springframework.http.MediaType.APPLICATION_OCTET_STREAM_VALUE;
 import static org.springframework.http.MediaType.TEXT_PLAIN_VALUE;
 
 import io.grapevine.files.BlockStore;
-import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.BlobId;
 import io.grapevine.rest.jobs.ResponseHeaders;
@@ -57,8 +56,6 @@ final class BlockController {
         }
       } catch (EOFException early) {
         throw invalid("The body ends within the block %s. Send it again.".formatted(id));
-      } catch (DiskFullException full) {
-        throw Trees.diskFull(full);
       }
     }
   }

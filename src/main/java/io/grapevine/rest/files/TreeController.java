@@ -7,7 +7,6 @@ import static org.springframework.http.MediaType.APPLICATION_OCTET_STREAM_VALUE;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
-import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
@@ -94,8 +93,6 @@ final class TreeController {
     } catch (IllegalArgumentException wrong) {
       throw Parameters.wrong(
           "path", "must be a relative path that fits the tree, such as src/a.py");
-    } catch (DiskFullException full) {
-      throw Trees.diskFull(full);
     } finally {
       transfers.release();
     }

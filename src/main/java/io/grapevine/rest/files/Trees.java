@@ -140,7 +140,8 @@ final class Trees {
       return fetch.state;
     } catch (ExecutionException failed) {
       throw switch (failed.getCause()) {
-        case DiskFullException full -> diskFull(full);
+        case DiskFullException full ->
+            ProblemException.of(ProblemType.DISK_FULL, String.valueOf(full.getMessage()));
         case NoSuchFileException _ -> notFound();
         case IOException broken ->
             ProblemException.temporary(
@@ -171,10 +172,6 @@ final class Trees {
         ProblemType.NOT_FOUND,
         "This peer does not have these files. Fetch their tree from the peer that has it, or upload"
             + " them.");
-  }
-
-  static ProblemException diskFull(DiskFullException full) {
-    return ProblemException.of(ProblemType.DISK_FULL, String.valueOf(full.getMessage()));
   }
 
   private final class Fetch {

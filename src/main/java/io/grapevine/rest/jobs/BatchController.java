@@ -29,7 +29,6 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
-import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
@@ -62,37 +61,20 @@ final class BatchController {
       path = PATH,
       consumes = {ShareFormat.ITEMS_MEDIA_TYPE, MediaType.APPLICATION_JSON_VALUE})
   ResponseEntity<BatchView> submit(
-      HttpServletRequest request,
-      @RequestBody(required = false) byte @Nullable [] body,
-      @RequestHeader("Idempotency-Key") @Nullable String idempotencyKey,
-      @RequestHeader("Prefer") @Nullable String prefer) {
+      HttpServletRequest request, @RequestBody(required = false) byte @Nullable [] body) {
     JobRequest batch =
-        reader.batch(
-            request,
-            body == null ? new byte[0] : body,
-            submissions.client(request),
-            Parameters.idempotencyKey(idempotencyKey));
-    return submissions.submit(batch, request, prefer, this::view, this::bare);
+        reader.batch(request, body == null ? new byte[0] : body, submissions.client(request));
+    return submissions.submit(batch, request, this::view, this::bare);
   }
 
   @PostMapping(
       path = CRAWLS,
       consumes = {MediaType.APPLICATION_JSON_VALUE, MediaType.TEXT_PLAIN_VALUE})
   ResponseEntity<BatchView> submitCrawl(
-      HttpServletRequest request,
-      @RequestBody(required = false) byte @Nullable [] body,
-      @RequestHeader("Idempotency-Key") @Nullable String idempotencyKey,
-      @RequestHeader("Prefer") @Nullable String prefer) {
-    return submissions.submit(
-        reader.crawl(
-            request,
-            body == null ? new byte[0] : body,
-            submissions.client(request),
-            Parameters.idempotencyKey(idempotencyKey)),
-        request,
-        prefer,
-        this::view,
-        this::bare);
+      HttpServletRequest request, @RequestBody(required = false) byte @Nullable [] body) {
+    JobRequest crawl =
+        reader.crawl(request, body == null ? new byte[0] : body, submissions.client(request));
+    return submissions.submit(crawl, request, this::view, this::bare);
   }
 
   @GetMapping({PATH + "/{id}", CRAWLS + "/{id}"})

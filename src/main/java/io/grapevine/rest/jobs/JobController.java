@@ -2,6 +2,7 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
@@ -31,14 +32,14 @@ import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestAttribute;
-import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Jobs: submit, list, look up, cancel. */
+/** Jobs: submit, list, look up, hand over, cancel. */
 @RestController
 @RequestMapping(path = JobController.PATH, produces = MediaType.APPLICATION_JSON_VALUE)
 final class JobController {
@@ -62,17 +63,12 @@ final class JobController {
   }
 
   @PostMapping(consumes = MediaType.APPLICATION_JSON_VALUE)
-  ResponseEntity<JobView> submit(
-      HttpServletRequest request,
-      // Not required by its type either, but Spring would read the annotations at each request.
-      @RequestHeader(name = "Idempotency-Key", required = false) @Nullable String idempotencyKey,
-      @RequestHeader(name = "Prefer", required = false) @Nullable String prefer)
-      throws IOException {
+  ResponseEntity<JobView> submit(HttpServletRequest request) throws IOException {
     String client = submissions.client(request);
-    String key = Parameters.idempotencyKey(idempotencyKey);
+    String key = Parameters.idempotencyKey(request);
     JobRequest job = reader.job(reader.body(request), client, key);
     return submissions.submit(
-        job, request, prefer, this::view, accepted -> JobView.summary(accepted, service.names()));
+        job, request, this::view, accepted -> JobView.summary(accepted, service.names()));
   }
 
   @GetMapping
@@ -120,6 +116,13 @@ final class JobController {
         .map(this::view)
         .or(() -> broadcastOutcome(service, job).map(entry -> JobView.of(entry, service.names())))
         .orElseThrow(() -> Parameters.jobNotFound(id));
+  }
+
+  /** Hands a job or batch over to another member, so that this peer can be switched off. */
+  @PutMapping(path = "/{id}/requester/{peerId}", produces = MediaType.ALL_VALUE)
+  @ResponseStatus(HttpStatus.NO_CONTENT)
+  void handOver(@PathVariable String id, @PathVariable String peerId) throws HandOverException {
+    service.others().handOver(Parameters.jobId(id), Parameters.peerId(peerId));
   }
 
   @PostMapping("/{id}/cancel")

@@ -164,8 +164,8 @@ final class SubmissionReader {
    *
    * @throws ProblemException if an item or an option is wrong
    */
-  JobRequest batch(
-      HttpServletRequest query, byte[] body, String client, @Nullable String idempotencyKey) {
+  JobRequest batch(HttpServletRequest query, byte[] body, String client) {
+    String key = Parameters.idempotencyKey(query);
     // Spring accepts an empty body of any type, also without one.
     BatchItems items;
     try (var _ = reserveFor(body)) {
@@ -181,8 +181,7 @@ final class SubmissionReader {
       throw ProblemException.invalidRequest(
           ValidationError.inParameter("type", "must not differ from the type in the body"));
     }
-    return request(
-        options, items.content(), client, idempotencyKey, SubmissionReader::invalidQuery);
+    return request(options, items.content(), client, key, SubmissionReader::invalidQuery);
   }
 
   /**
@@ -190,18 +189,14 @@ final class SubmissionReader {
    *
    * @throws ProblemException if a member or an option is wrong
    */
-  JobRequest crawl(
-      HttpServletRequest query, byte[] body, String client, @Nullable String idempotencyKey) {
+  JobRequest crawl(HttpServletRequest query, byte[] body, String client) {
+    String key = Parameters.idempotencyKey(query);
     Content pages;
     try (var _ = reserveFor(body)) {
       pages = crawls.read(query, body);
     }
     return request(
-        options(query, CrawlReader.TYPE),
-        pages,
-        client,
-        idempotencyKey,
-        SubmissionReader::invalidQuery);
+        options(query, CrawlReader.TYPE), pages, client, key, SubmissionReader::invalidQuery);
   }
 
   private static HeapBudget.Reserved reserveFor(byte[] body) {

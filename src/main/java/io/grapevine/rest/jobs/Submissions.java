@@ -81,17 +81,13 @@ public final class Submissions {
    * 200 with the outcome, else 202.
    *
    * @param call to the address of all jobs, batches or crawls
-   * @param prefer the header of that name
    * @param full makes the response
    * @param bare does so without reading the journal: a client must hear of a job that is accepted
    * @throws ProblemException if the job is not accepted
    */
   public <V> ResponseEntity<V> submit(
-      JobRequest request,
-      HttpServletRequest call,
-      @Nullable String prefer,
-      Function<Job, V> full,
-      Function<Job, V> bare) {
+      JobRequest request, HttpServletRequest call, Function<Job, V> full, Function<Job, V> bare) {
+    String prefer = Parameters.header(call, "Prefer");
     Optional<Duration> wait = WaitPreference.parse(prefer, waitMax);
     boolean isStrict = prefer != null && STRICT.matcher(prefer).find();
     Submission answer = answer(isStrict ? request.strict() : request);

@@ -3,7 +3,6 @@ package io.grapevine.rest.model;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Client;
 import io.grapevine.libp2p.peer.PeerId;
-import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
@@ -20,7 +19,7 @@ final class ClientNames {
   static Client resolve(String text, PeerNames names) {
     int at = text.lastIndexOf('@');
     String machine = text.substring(at + 1);
-    Optional<PeerId> id = at < 0 ? Optional.empty() : peerId(machine);
+    Optional<PeerId> id = at < 0 ? Optional.empty() : PeerId.ofText(machine);
     // A subject may be an e-mail address, and a machine could name itself after the domain.
     if (at < 0 || (id.isEmpty() && text.startsWith(Client.SUBJECT))) {
       return Client.local(name(text));
@@ -34,14 +33,6 @@ final class ClientNames {
       throw new IllegalArgumentException("must be the name of a client, such as alice or bob@nas");
     }
     return text;
-  }
-
-  private static Optional<PeerId> peerId(String text) {
-    try {
-      return Optional.of(PeerId.parse(text));
-    } catch (IOException _) {
-      return Optional.empty();
-    }
   }
 
   /** Machines that are off count too, so that another one cannot take their name meanwhile. */

@@ -27,11 +27,7 @@ public record WorkerView(
       NetworkSnapshot.Way way, @Nullable String relay, @Nullable String relayName, String detail) {
     static Reach of(NetworkSnapshot.Reach reach, PeerNames names) {
       PeerId relay = reach.relay();
-      return new Reach(
-          reach.way(),
-          relay == null ? null : relay.toString(),
-          relay == null ? null : Views.name(names, relay),
-          reach.detail());
+      return new Reach(reach.way(), Views.text(relay), Views.name(names, relay), reach.detail());
     }
   }
 

@@ -1,10 +1,10 @@
 package io.grapevine.rest.network;
 
 import io.grapevine.coordination.PayloadError;
-import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Contract;
 import io.grapevine.rest.JsonBody;
+import io.grapevine.rest.Parameters;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.work.run.Lending;
@@ -67,7 +67,7 @@ final class LendingController {
     Optional<String> refusal =
         lending.set(
             new Lending.Terms(
-                terms.path("to").valueStream().map(id -> peer(id.asString())).toList(),
+                terms.path("to").valueStream().map(id -> Parameters.peerId(id.asString())).toList(),
                 terms.path("read").valueStream().map(path -> existing(path.asString())).toList()));
     if (refusal.isPresent()) {
       throw ProblemException.of(ProblemType.CANNOT_LEND, refusal.get());
@@ -79,14 +79,6 @@ final class LendingController {
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void takeBack() throws IOException {
     lending.set(Lending.Terms.NONE);
-  }
-
-  private static PeerId peer(String id) {
-    try {
-      return PeerId.parse(id);
-    } catch (MalformedException wrong) {
-      throw invalid(id + " is not a peer id. Take one from the list of members.");
-    }
   }
 
   private static Path existing(String path) {

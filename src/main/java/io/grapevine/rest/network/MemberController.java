@@ -3,10 +3,10 @@ package io.grapevine.rest.network;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.NetworkSnapshot;
-import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.NetworkMembers;
+import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.InvitationView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -41,12 +41,8 @@ final class MemberController {
 
   @PostMapping("/invitations")
   @ResponseStatus(HttpStatus.CREATED)
-  InvitationView invite() {
-    try {
-      return InvitationView.of(members.invite());
-    } catch (MembershipException refused) {
-      throw fixed(refused);
-    }
+  InvitationView invite() throws MembershipException {
+    return InvitationView.of(members.invite());
   }
 
   @GetMapping("/members")
@@ -78,48 +74,29 @@ final class MemberController {
 
   @DeleteMapping("/members/{peerId}")
   @ResponseStatus(HttpStatus.NO_CONTENT)
-  void remove(@PathVariable("peerId") String peerId) {
+  void remove(@PathVariable String peerId) throws MembershipException {
     PeerId peer = member(peerId);
     if (peer.equals(service.names().self())) {
       throw ProblemException.of(
           ProblemType.INVALID_REQUEST,
           "A peer cannot remove itself. Run leave on it, or send the request to an administrator.");
     }
-    try {
-      members.remove(peer);
-    } catch (MembershipException refused) {
-      throw fixed(refused);
-    }
+    members.remove(peer);
   }
 
   @PostMapping("/leave")
-  Departure leave() throws InterruptedException {
-    try {
-      return new Departure(service.others().leave());
-    } catch (HandOverException refused) {
-      throw ProblemException.of(ProblemType.NOT_HANDED_OVER, String.valueOf(refused.getMessage()));
-    }
+  Departure leave() throws HandOverException, InterruptedException {
+    return new Departure(service.others().leave());
   }
 
   @PutMapping("/administrators/{peerId}")
   @ResponseStatus(HttpStatus.NO_CONTENT)
-  void appoint(@PathVariable("peerId") String peerId) {
-    try {
-      members.appoint(member(peerId));
-    } catch (MembershipException refused) {
-      throw fixed(refused);
-    }
+  void appoint(@PathVariable String peerId) throws MembershipException {
+    members.appoint(member(peerId));
   }
 
   private PeerId member(String peerId) {
-    PeerId peer;
-    try {
-      peer = PeerId.parse(peerId);
-    } catch (MalformedException wrong) {
-      throw ProblemException.of(
-          ProblemType.INVALID_REQUEST,
-          peerId + " is not a peer id. Take one from the list of members.");
-    }
+    PeerId peer = Parameters.peerId(peerId);
     if (!members.members().contains(peer)) {
       throw ProblemException.of(
           ProblemType.NOT_FOUND,
@@ -132,10 +109,6 @@ final class MemberController {
     return service.network().connections().stream()
         .map(NetworkSnapshot.Connection::peerId)
         .collect(Collectors.toSet());
-  }
-
-  private static ProblemException fixed(MembershipException refused) {
-    return ProblemException.of(ProblemType.MEMBERS_FIXED, String.valueOf(refused.getMessage()));
   }
 
   record Departure(int handedOver) {}

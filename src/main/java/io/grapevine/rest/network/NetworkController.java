@@ -13,7 +13,6 @@ import io.grapevine.rest.model.NetworkView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.WorkTypeView;
 import io.grapevine.rest.model.WorkerView;
-import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
@@ -63,11 +62,8 @@ final class NetworkController {
   }
 
   private static PeerId peer(String cursor) {
-    try {
-      return PeerId.parse(cursor);
-    } catch (IOException notAPeer) {
-      throw Parameters.wrong("cursor", "must be the nextCursor of an earlier page");
-    }
+    return PeerId.ofText(cursor)
+        .orElseThrow(() -> Parameters.wrong("cursor", "must be the nextCursor of an earlier page"));
   }
 
   @GetMapping("/work-types")

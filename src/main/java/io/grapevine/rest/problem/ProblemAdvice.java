@@ -2,8 +2,11 @@ package io.grapevine.rest.problem;
 
 import static java.util.Objects.requireNonNull;
 
+import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.files.DiskFullException;
 import io.grapevine.limits.HeapBudget;
+import io.grapevine.membership.MembershipException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -56,6 +59,20 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
         cause.isTemporary()
             ? ProblemException.temporary(ProblemType.OVERLOADED, detail)
             : ProblemException.of(ProblemType.CONTENT_TOO_LARGE, detail));
+  }
+
+  /** Refusals of the peer, whose messages are for clients. */
+  @ExceptionHandler({DiskFullException.class, HandOverException.class, MembershipException.class})
+  void refused(Exception cause, HttpServletRequest request, HttpServletResponse response)
+      throws IOException {
+    ProblemType type =
+        switch (cause) {
+          case HandOverException _ -> ProblemType.NOT_HANDED_OVER;
+          case MembershipException _ -> ProblemType.MEMBERS_FIXED;
+          default -> ProblemType.DISK_FULL;
+        };
+    ProblemWriter.write(
+        request, response, ProblemException.of(type, String.valueOf(cause.getMessage())));
   }
 
   /** Reads fail with it. Submissions have a response of their own. */

@@ -254,7 +254,7 @@ final class JobTables {
 
   /** The history with the bytes of the payload. */
   List<JobEvent> fullHistory(JobId id) {
-    List<JobEvent> history = new ArrayList<>(history(id));
+    List<JobEvent> history = history(id);
     if (!history.isEmpty() && history.getFirst() instanceof JobEvent.Submitted first) {
       Content payload =
           content(id, PAYLOAD)
@@ -263,10 +263,7 @@ final class JobTables {
         // The scheduler reads the items, and must not wait for the store.
         payload = payload.from(Bytes.wrap(payload.bytes().array()));
       }
-      history.set(
-          0,
-          new JobEvent.Submitted(
-              first.job(), first.at(), first.spec().withPayload(payload), first.requester()));
+      return JobEvent.withSpec(history, first.spec().withPayload(payload));
     }
     return history;
   }

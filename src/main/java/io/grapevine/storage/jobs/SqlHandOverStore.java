@@ -87,33 +87,27 @@ final class SqlHandOverStore implements HandOverStore {
 
   @Override
   public List<KeyClaim> claims(Digest tag) {
-    return keys("tag = ? LIMIT 16", (Object) tag.toBytes()).stream()
-        .map(SqlHandOverStore::claim)
-        .toList();
+    return claimsWhere("tag = ? LIMIT 16", (Object) tag.toBytes());
   }
 
   @Override
   public List<KeyClaim> claims(Parcel parcel) {
-    return keys(
-            "tag IS NOT NULL AND job IN (SELECT job FROM outgoing_jobs WHERE parcel = ?)",
-            parcel.id().toString())
-        .stream()
-        .map(SqlHandOverStore::claim)
-        .toList();
+    return claimsWhere(
+        "tag IS NOT NULL AND job IN (SELECT job FROM outgoing_jobs WHERE parcel = ?)",
+        parcel.id().toString());
   }
 
   @Override
   public List<KeyClaim> latestClaims(Instant since, int most) {
     byte[] oldest = Columns.id(JobId.at(since.toEpochMilli(), 0, 0));
-    return keys("job > ? AND tag IS NOT NULL ORDER BY job DESC LIMIT ?", oldest, most)
-        .reversed()
-        .stream()
-        .map(SqlHandOverStore::claim)
-        .toList();
+    return claimsWhere("job > ? AND tag IS NOT NULL ORDER BY job DESC LIMIT ?", oldest, most)
+        .reversed();
   }
 
-  private static KeyClaim claim(JobJournal.Key key) {
-    return Objects.requireNonNull(key.claim());
+  private List<KeyClaim> claimsWhere(String condition, Object... values) {
+    return keys(condition, values).stream()
+        .map(key -> Objects.requireNonNull(key.claim()))
+        .toList();
   }
 
   private List<JobJournal.Key> keys(String condition, Object... values) {
@@ -326,17 +320,14 @@ final class SqlHandOverStore implements HandOverStore {
 
   /** Writes the parts of large contents, which would otherwise be read as a whole. */
   private WholeJob withParts(WholeJob job) {
-    List<JobEvent> history = new ArrayList<>(job.history());
-    JobEvent.Submitted first = (JobEvent.Submitted) history.getFirst();
-    JobSpec spec = first.spec().withPayload(journal.keep(first.spec().payload()));
-    history.set(0, new JobEvent.Submitted(first.job(), first.at(), spec, first.requester()));
-    return new WholeJob(
-        history, job.result() == null ? null : journal.keep(job.result()), job.key());
+    JobSpec spec = job.spec().withPayload(journal.keep(job.spec().payload()));
+    Content result = job.result() == null ? null : journal.keep(job.result());
+    return new WholeJob(JobEvent.withSpec(job.history(), spec), result, job.key());
   }
 
   private void insert(WriteBatch batch, WholeJob whole) throws SQLException {
     List<JobEvent> history = whole.history();
-    JobEvent.Submitted first = (JobEvent.Submitted) history.getFirst();
+    JobEvent.Submitted first = JobEvent.submission(history);
     tables.insert(batch, first, first.spec().payload(), EventCodec.encode(first), null);
     for (int seq = 1; seq < history.size(); seq++) {
       JobTables.insertEvent(batch, first.job(), seq, EventCodec.encode(history.get(seq)));

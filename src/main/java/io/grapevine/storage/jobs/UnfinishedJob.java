@@ -5,6 +5,7 @@ import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -140,15 +141,10 @@ final class UnfinishedJob {
 
   /** The job without the bytes of its payload, as queries read it from the store. */
   synchronized Job withoutPayload() {
-    JobEvent.Submitted first = (JobEvent.Submitted) history.getFirst();
-    Content payload = first.spec().payload();
+    JobSpec spec = JobEvent.submission(history).spec();
+    Content payload = spec.payload();
     Content described = new Content(payload.mediaType(), Bytes.wrap(new byte[0]), payload.digest());
-    List<JobEvent> lean = new ArrayList<>(history);
-    lean.set(
-        0,
-        new JobEvent.Submitted(
-            first.job(), first.at(), first.spec().withPayload(described), first.requester()));
-    return fold(lean);
+    return fold(JobEvent.withSpec(history, spec.withPayload(described)));
   }
 
   /**

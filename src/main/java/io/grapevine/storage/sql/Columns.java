@@ -1,7 +1,6 @@
 package io.grapevine.storage.sql;
 
 import io.grapevine.job.JobId;
-import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -28,11 +27,9 @@ public final class Columns {
   }
 
   public static PeerId peer(String text) {
-    try {
-      return PeerId.parse(text);
-    } catch (MalformedException changed) {
-      throw new StoreException("the store holds '" + text + "', which is no peer id", changed);
-    }
+    return PeerId.ofText(text)
+        .orElseThrow(
+            () -> new StoreException("the store holds '" + text + "', which is no peer id"));
   }
 
   /** Nanoseconds since 1970; the ends of the range, some 290 years away, for what is beyond. */

@@ -39,7 +39,7 @@ public final class MdnsFuzz implements FuzzTarget {
     Claims.equal(writable, MdnsRecord.decode(MdnsRecord.encode(addresses)), "record written back");
     for (DialCandidate candidate : MdnsRecord.candidates(input, InetAddress.getByAddress(LINK))) {
       for (Multiaddr place : candidate.addresses()) {
-        Claims.that(place.isPlainTcp() && place.peerIdBytes().isEmpty(), "not plain: " + place);
+        Claims.that(place.isPlainTcp() && place.peer().isEmpty(), "not plain: " + place);
         InetAddress ip = place.ip().orElseThrow();
         Claims.that(!ip.isLoopbackAddress() && !ip.isAnyLocalAddress(), "unusable: " + place);
       }

@@ -29,10 +29,6 @@ final class Peers {
   }
 
   static DialCandidate at(int number, Source source) {
-    try {
-      return DialCandidate.ofAddress(place(number), source);
-    } catch (MalformedException e) {
-      throw new IllegalArgumentException(e);
-    }
+    return DialCandidate.ofAddress(place(number), source);
   }
 }

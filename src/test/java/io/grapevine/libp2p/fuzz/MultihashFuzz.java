@@ -2,7 +2,6 @@ package io.grapevine.libp2p.fuzz;
 
 import io.grapevine.libp2p.multiformats.Cids;
 import io.grapevine.libp2p.multiformats.MalformedException;
-import io.grapevine.libp2p.multiformats.Multihash;
 import io.grapevine.libp2p.peer.PeerId;
 
 /** Multihashes and binary peer ids: there is one encoding, and every text form leads back. */
@@ -19,12 +18,7 @@ final class MultihashFuzz implements FuzzTarget {
   }
 
   private static void check(byte[] input) throws MalformedException {
-    try {
-      Multihash hash = Multihash.decode(input);
-      Claims.same(input, hash.encode(), "encoding");
-    } catch (MalformedException e) {
-      return;
-    }
+
     PeerId peer;
     try {
       peer = PeerId.decode(input);

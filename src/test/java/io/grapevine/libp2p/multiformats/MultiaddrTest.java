@@ -137,7 +137,7 @@ class MultiaddrTest {
     assertThat(address.host()).contains("10.0.0.1");
     assertThat(address.ip()).contains(InetAddress.ofLiteral("10.0.0.1"));
     assertThat(address.tcpPort()).hasValue(4001);
-    assertThat(address.peerIdBytes()).hasValue(PeerIdText.parse(PEER).encode());
+    assertThat(address.peer()).hasValue(PeerIdText.parse(PEER));
     assertThat(address.isPlainTcp()).isTrue();
     assertThat(address.withoutPeer()).hasToString("/ip4/10.0.0.1/tcp/4001");
     assertThat(address.withoutPeer().isPlainTcp()).isTrue();

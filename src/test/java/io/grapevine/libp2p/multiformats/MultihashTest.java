@@ -23,7 +23,7 @@ class MultihashTest {
     Randomised.runs(300)
         .check(
             random -> {
-              byte[] input = Randomised.bytes(random, 0, 64);
+              byte[] input = Randomised.bytes(random, 1, 42);
               Multihash hash =
                   random.nextBoolean() ? Multihash.identity(input) : Multihash.sha256(input);
               assertThat(Multihash.decode(hash.encode())).isEqualTo(hash).hasSameHashCodeAs(hash);

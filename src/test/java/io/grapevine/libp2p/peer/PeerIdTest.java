@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.libp2p.multiformats.Cids;
 import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.multiformats.Multihash;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Vectors;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class PeerIdTest {
@@ -22,7 +24,7 @@ class PeerIdTest {
         assertThat(id).as(text).hasToString(row[0]);
         assertThat(id).isEqualTo(PeerId.parse(row[0])).hasSameHashCodeAs(PeerId.parse(row[0]));
         assertThat(PeerId.decode(id.toBytes())).isEqualTo(id);
-        assertThat(PeerId.of(id.toMultihash())).isEqualTo(id);
+        assertThat(PeerId.at(Multiaddr.parse("/p2p/" + id)).orElseThrow()).isEqualTo(id);
       }
     }
   }
@@ -96,13 +98,9 @@ class PeerIdTest {
 
   @Test
   void peerIdRefusesOtherHashFunctionsAndKeysThatShouldHaveBeenHashed() {
-    for (Multihash hash :
-        new Multihash[] {
-          new Multihash(0x11, new byte[20]),
-          Multihash.identity(new byte[0]),
-          Multihash.identity(new byte[43]),
-        }) {
-      assertThatThrownBy(() -> PeerId.decode(hash.encode())).isInstanceOf(MalformedException.class);
+    for (String hash : List.of("1114" + "00".repeat(20), "0000", "002b" + "00".repeat(43))) {
+      assertThatThrownBy(() -> PeerId.decode(HexFormat.of().parseHex(hash)))
+          .isInstanceOf(MalformedException.class);
     }
   }
 
