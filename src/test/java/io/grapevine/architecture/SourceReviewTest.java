@@ -80,7 +80,13 @@ class SourceReviewTest {
   private void run(List<String> tool, Path... folders) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-XX:+UseSerialGC", "-Xms1g"));
+    // The second compiler would take more processor time than it saves.
+    command.addAll(
+        List.of(
+            "-XX:TieredStopAtLevel=1",
+            "-XX:ReservedCodeCacheSize=200m",
+            "-XX:+UseSerialGC",
+            "-Xms1g"));
     for (String name : COMPILER_PACKAGES) {
       command.add("--add-opens=jdk.compiler/com.sun.tools.javac." + name + "=ALL-UNNAMED");
     }

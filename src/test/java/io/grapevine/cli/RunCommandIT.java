@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -93,7 +94,7 @@ class RunCommandIT {
 
   @Test
   void machineThatIsLentOnlyToOthersAnnouncesTheWorkType() {
-    Peer laptop = peers.get("laptop").getBean(Peer.class);
+    Peer laptop = Objects.requireNonNull(peers.get("laptop")).getBean(Peer.class);
 
     await()
         .atMost(PATIENCE)
