@@ -9,6 +9,7 @@ import io.grapevine.work.http.HttpEndpoint;
 import io.grapevine.work.http.HttpForwardHandler;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.models.InferenceHandler;
+import io.grapevine.work.models.RecentModels;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.web.NameResolver;
 import io.grapevine.work.web.WebScrapeHandler;
@@ -66,12 +67,17 @@ class HandlerConfiguration {
 
   @Bean
   InferenceHandler inferenceHandler(
-      InferenceProperties properties, BoundedHttpClient client, Environment environment) {
+      InferenceProperties properties,
+      BoundedHttpClient client,
+      RecentModels recent,
+      Environment environment) {
     return new InferenceHandler(
         client,
         properties.urls(),
         properties.keyForServers(),
         properties.slotsOr(environment.getProperty("OLLAMA_NUM_PARALLEL", "")),
+        properties.modelsByAlias(),
+        recent,
         MODEL_ANSWER_SIZE_MAX,
         look -> Thread.ofVirtual().name("grapevine-models").start(look));
   }

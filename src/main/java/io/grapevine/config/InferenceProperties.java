@@ -1,10 +1,13 @@
 package io.grapevine.config;
 
+import io.grapevine.job.Variant;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.HttpUrl;
 import jakarta.validation.constraints.Min;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -19,12 +22,14 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param key API key that the named model servers need
  * @param slots requests that a model answers at once, for servers that do not report it, such as
  *     Ollama and LM Studio; by default the variable OLLAMA_NUM_PARALLEL, or else 1
+ * @param aliases further names for models of this machine, each as ALIAS=MODEL
  */
 @ConfigurationProperties("grapevine.inference")
 public record InferenceProperties(
     @DefaultValue({OLLAMA, LLAMA_CPP, LM_STUDIO, VLLM}) List<String> servers,
     @Nullable String key,
-    @Min(1) @Nullable Integer slots) {
+    @Min(1) @Nullable Integer slots,
+    @DefaultValue List<String> aliases) {
   private static final String OLLAMA = "http://127.0.0.1:11434";
   private static final String LLAMA_CPP = "http://127.0.0.1:8080";
   private static final String LM_STUDIO = "http://127.0.0.1:1234";
@@ -86,6 +91,25 @@ public record InferenceProperties(
       return COUNT.matcher(parallel).matches() ? Integer.parseInt(parallel) : 1;
     }
     return slots;
+  }
+
+  /**
+   * The aliases, each with the name of its model.
+   *
+   * @throws StartupException if one is malformed
+   */
+  Map<String, String> modelsByAlias() {
+    Map<String, String> models = new HashMap<>();
+    for (String alias : aliases) {
+      String[] names = alias.split("=", 2);
+      if (names.length < 2 || !Variant.isName(names[0]) || !Variant.isName(names[1])) {
+        throw new StartupException(
+            "grapevine.inference.aliases has '%s'; write ALIAS=MODEL, without spaces"
+                .formatted(alias));
+      }
+      models.put(names[0], names[1]);
+    }
+    return models;
   }
 
   /** Without the key. */

@@ -14,33 +14,45 @@ import org.jspecify.annotations.Nullable;
  *     in a printer
  * @param slots most jobs at once among those that get the same attributes, such as the jobs of one
  *     {@link Variant}; 0 if only the limit of the work type applies
+ * @param variant jobs with the same one share these slots, whatever their attributes; may be empty
  */
 public record Readiness(
     @Nullable String obstacle,
     boolean isFault,
     @Nullable Duration runTime,
     Attributes attributes,
-    int slots) {
+    int slots,
+    String variant) {
   /** The worker can do the job. */
   public static final Readiness READY = new Readiness(null, Attributes.NONE);
 
   /** The worker can do the job. */
   public Readiness(@Nullable Duration runTime, Attributes attributes) {
-    this(null, false, runTime, attributes, 0);
+    this(null, false, runTime, attributes, 0, "");
   }
 
   /** The same with a limit for such jobs. */
   public Readiness withSlots(int limit) {
-    return new Readiness(obstacle, isFault, runTime, attributes, limit);
+    return withSlots(limit, "");
+  }
+
+  /** The same with a limit for all jobs of a variant, which may have several names. */
+  public Readiness withSlots(int limit, String ofVariant) {
+    return new Readiness(obstacle, isFault, runTime, attributes, limit, ofVariant);
+  }
+
+  /** Whether the limit of slots holds for the jobs of both together. */
+  public boolean sharesSlotsWith(Readiness other) {
+    return variant.isEmpty() ? attributes.equals(other.attributes) : variant.equals(other.variant);
   }
 
   /** The worker cannot do the job now. */
   public static Readiness unavailable(String obstacle) {
-    return new Readiness(obstacle, true, null, Attributes.NONE, 0);
+    return new Readiness(obstacle, true, null, Attributes.NONE, 0, "");
   }
 
   /** This machine does not have what such jobs need, and nothing is wrong with that. */
   public static Readiness unequipped(String obstacle) {
-    return new Readiness(obstacle, false, null, Attributes.NONE, 0);
+    return new Readiness(obstacle, false, null, Attributes.NONE, 0, "");
   }
 }

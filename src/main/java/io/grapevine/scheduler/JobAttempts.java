@@ -307,7 +307,8 @@ final class JobAttempts implements WaitingJob {
     if (!isTimeLeft()) {
       expire();
     } else if (live.isEmpty() && isPast(lastChance)) {
-      lastChance = Instant.MAX;
+      // The client of a live job must not wait for a worker that has gone meanwhile.
+      lastChance = spec.isLive() ? now.plus(LAST_CHANCE) : Instant.MAX;
       backoff
           .end(now)
           .filter(end -> !end.isBefore(deadline) && !mayAnyoneStart())

@@ -139,7 +139,7 @@ final class Bidder {
     return other ->
         demand.needs.overlaps(other.needs)
             || (capacity.areShared(demand.type(), other.type())
-                && (own.slots() == 0 || own.attributes().equals(other.readiness.attributes())));
+                && (own.slots() == 0 || own.sharesSlotsWith(other.readiness)));
   }
 
   /** How many more slots there are for these jobs. */

@@ -89,6 +89,9 @@ class LineBudgetTest {
       work             250  a schema checks a large payload without loading it
       cli             3050  run with files, sweeps, retry, lend, and files that come back by themselves
       files             50  a peer knows from where each block came, so a digest alone gets no file
+      rest             350  requests for models outlast restarts and silence; Anthropic's calls and audio
+      work             350  a hung model server is left, and one model has many names
+      config            50  aliases of models
       """;
 
   @ParameterizedTest

@@ -21,8 +21,8 @@ import org.springframework.security.oauth2.server.resource.web.DefaultBearerToke
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
- * Finds the client of a request. Only the header {@code Authorization} has a key: a browser would
- * send a cookie to every port of the host, and so to the servers of other users.
+ * Finds the client of a request. Only a header has a key: a browser would send a cookie to every
+ * port of the host, and so to the servers of other users.
  */
 final class KeyFilter extends OncePerRequestFilter {
   /** The client of all who use language models without a key. No key has such a name. */
@@ -85,7 +85,11 @@ final class KeyFilter extends OncePerRequestFilter {
 
   private @Nullable Authentication byKey(HttpServletRequest request) {
     String key = header.resolve(request);
-    return key == null
+    if (key == null && Api.isForModels(request)) {
+      // Anthropic's clients send it here.
+      key = request.getHeader("X-Api-Key");
+    }
+    return key == null || key.isBlank()
         ? withoutKey(request)
         : keyCheck.authenticate(new BearerTokenAuthenticationToken(key));
   }

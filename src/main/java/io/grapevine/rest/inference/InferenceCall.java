@@ -15,6 +15,7 @@ import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.work.models.InferenceHandler;
+import io.grapevine.work.models.ModelCall;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -31,9 +32,11 @@ import tools.jackson.core.json.JsonFactory;
  *
  * @param conversation the same for all calls of a conversation at this peer; absent if the call has
  *     no message of a user
+ * @param isStreamed whether the client wants the answer piece by piece
  * @param payload of the job: the path, and the body as the client sent it
  */
-record InferenceCall(String url, String model, @Nullable Digest conversation, Content payload) {
+record InferenceCall(
+    String url, String model, @Nullable Digest conversation, boolean isStreamed, Content payload) {
   private static final JsonFactory JSON =
       JsonFactory.builder()
           .streamReadConstraints(
@@ -50,6 +53,8 @@ record InferenceCall(String url, String model, @Nullable Digest conversation, Co
   static InferenceCall read(String url, byte[] body, Bytes key) {
     String model = "";
     Bytes opening = null;
+    ModelCall call = ModelCall.at(url).orElseThrow();
+    boolean isStreamed = call.isOllama();
     try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), body)) {
       if (parser.nextToken() != JsonToken.START_OBJECT || isWide(body)) {
         throw malformed("The body is not a JSON object in UTF-8.");
@@ -63,6 +68,7 @@ record InferenceCall(String url, String model, @Nullable Digest conversation, Co
           case "name" -> // Ollama's /api/show allows that instead.
               model = model.isEmpty() ? textOr("", value, parser) : model;
           case "messages", "input" -> opening = opening(parser, body);
+          case "stream" -> isStreamed = value.isBoolean() ? parser.getBooleanValue() : isStreamed;
           default -> {}
         }
         parser.skipChildren();
@@ -81,6 +87,7 @@ record InferenceCall(String url, String model, @Nullable Digest conversation, Co
           url,
           model,
           conversation,
+          isStreamed && call.kind() == ModelCall.Kind.GENERATION,
           payload(url, conversation, ByteBuffer.wrap(body, start, end - start)));
     } catch (JacksonException notJson) {
       throw JsonBody.malformed(notJson);
@@ -94,10 +101,16 @@ record InferenceCall(String url, String model, @Nullable Digest conversation, Co
   Requirements requirements() {
     Requirement ofModel = InferenceHandler.requirementFor(model);
     return new Requirements(
-        url.equals("/api/show") ? List.of(ofModel, InferenceHandler.SHOW) : List.of(ofModel),
+        call().kind() == ModelCall.Kind.LOOKUP
+            ? List.of(ofModel, InferenceHandler.SHOW)
+            : List.of(ofModel),
         conversation == null
             ? List.of()
             : List.of(new Requirement("conversation", Comparison.EQUALS, conversation.hex())));
+  }
+
+  ModelCall call() {
+    return ModelCall.at(url).orElseThrow();
   }
 
   private static String textOr(String other, JsonToken value, JsonParser parser) {

@@ -2,6 +2,7 @@ package io.grapevine.rest.inference;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.rest.problem.Api;
+import io.grapevine.work.models.RecentModels;
 import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -21,9 +22,14 @@ import org.springframework.web.servlet.function.ServerResponse;
 class InferenceConfiguration {
   private static final String HEADER = "Grapevine-Peer";
 
+  @Bean
+  RecentModels recentModels() {
+    return new RecentModels(System::nanoTime);
+  }
+
   /**
-   * Adds the name of this peer to all responses of OpenAI's and Ollama's APIs, also to errors. So a
-   * worker does not take this peer for a model server.
+   * Adds the name of this peer to all responses of the APIs for models, also to errors. So a worker
+   * does not take this peer for a model server.
    *
    * @param service absent when the web server starts
    */

@@ -1,6 +1,7 @@
 package io.grapevine.rest.inference;
 
 import static io.grapevine.limits.Comparables.min;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
@@ -15,15 +16,23 @@ import io.grapevine.rest.jobs.Submissions;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.work.models.InferenceHandler;
+import io.grapevine.work.models.ModelCall;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.annotation.Value;
-import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.http.MediaType;
+import org.springframework.web.bind.annotation.RequestMethod;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.servlet.mvc.method.RequestMappingInfo;
+import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandlerMapping;
 
 /**
  * Has language models answer. A machine that has served the conversation before is preferred, since
@@ -38,11 +47,21 @@ final class InferenceController {
   /** After a start, a machine may bid before its models are known here. */
   private static final Duration SEARCH_TIME = Duration.ofSeconds(2);
 
+  /** The wait for a model that was there a while ago. Proxies hang up after a minute. */
+  private static final Duration RETURN_TIME = Duration.ofSeconds(45);
+
+  /** Attempts for a request whose servers restart or hang, even if only one has the model. */
+  private static final int ATTEMPTS_MIN = 3;
+
+  private static final Bytes USAGE_COMMENT =
+      Bytes.wrap(InferenceHandler.USAGE_COMMENT.getBytes(UTF_8));
+
   private final CoordinationService service;
   private final Submissions submissions;
   private final LiveResponses responses;
   private final ModelDirectory models;
   private final Duration timeout;
+  private final int attemptsMax;
   private final Bytes conversationKey;
 
   InferenceController(
@@ -50,7 +69,9 @@ final class InferenceController {
       Submissions submissions,
       LiveResponses responses,
       ModelDirectory models,
-      @Value("${grapevine.jobs.max-timeout:1h}") Duration timeoutMax) {
+      @Value("${grapevine.jobs.max-timeout:1h}") Duration timeoutMax,
+      @Value("${grapevine.jobs.max-attempts:10}") int attemptsMax) {
+    this.attemptsMax = attemptsMax;
     this.service = service;
     this.submissions = submissions;
     this.responses = responses;
@@ -61,55 +82,102 @@ final class InferenceController {
     this.conversationKey = Bytes.wrap(key);
   }
 
-  @PostMapping({
-    "/v1/chat/completions",
-    "/v1/completions",
-    "/v1/embeddings",
-    "/v1/responses",
-    "/api/chat",
-    "/api/generate",
-    "/api/embed",
-    "/api/embeddings",
-    "/api/show"
-  })
+  /** An annotation would have to repeat the table of the calls. */
+  @Autowired
+  void register(@Qualifier("requestMappingHandlerMapping") RequestMappingHandlerMapping mapping)
+      throws NoSuchMethodException {
+    mapping.registerMapping(
+        RequestMappingInfo.paths(ModelCall.paths().toArray(String[]::new))
+            .methods(RequestMethod.POST)
+            .options(mapping.getBuilderConfiguration())
+            .build(),
+        this,
+        InferenceController.class.getDeclaredMethod(
+            "answer", HttpServletRequest.class, HttpServletResponse.class));
+  }
+
   void answer(HttpServletRequest request, HttpServletResponse response) throws IOException {
-    // Not through Spring, which changes a body that is declared as a form, as curl does.
-    byte[] body = request.getInputStream().readAllBytes();
-    InferenceCall call = InferenceCall.read(request.getServletPath(), body, conversationKey);
+    InferenceCall call =
+        InferenceCall.read(request.getServletPath(), body(request), conversationKey);
     JobId job = submissions.accept(toJob(call, submissions.client(request))).id();
-    try {
-      responses.send(
-          job,
-          waited -> {
-            if (waited.compareTo(SEARCH_TIME) >= 0
-                && models.find(call.model()).isEmpty()
-                && !hasWorker(job)) {
-              service.cancel(job, "No machine has the model " + call.model() + ".");
-              throw models.notFound(call.model());
-            }
-          },
-          request,
-          response);
-    } catch (ProblemException failed) {
-      boolean isWithoutWorker =
-          failed.type() == ProblemType.JOB_REFUSED || failed.type() == ProblemType.JOB_FAILED;
-      throw isWithoutWorker && models.find(call.model()).isEmpty()
-          ? models.notFound(call.model())
-          : failed;
+    responses.send(job, new Answer(call, job, response), request, response);
+  }
+
+  private static byte[] body(HttpServletRequest request) throws IOException {
+    if (ModelCall.at(request.getServletPath()).orElseThrow().kind() == ModelCall.Kind.FORM) {
+      ByteArrayOutputStream json = new ByteArrayOutputStream();
+      FormBody.toJson(request, json);
+      return json.toByteArray();
+    }
+    // Not through Spring, which changes a body that is declared as a form, as curl does.
+    return request.getInputStream().readAllBytes();
+  }
+
+  /** The answer to one call. */
+  private final class Answer implements LiveResponses.Listener {
+    private final InferenceCall call;
+    private final JobId job;
+    private final HttpServletResponse response;
+    private Duration servedAt = Duration.ZERO;
+    private boolean hasOutput;
+
+    Answer(InferenceCall call, JobId job, HttpServletResponse response) {
+      this.call = call;
+      this.job = job;
+      this.response = response;
+    }
+
+    /**
+     * Without a machine the stream does not begin, since clients repeat a request by its status.
+     */
+    @Override
+    public Optional<MediaType> waited(Duration time) {
+      String model = call.model();
+      if (models.find(model).isPresent()
+          || service.find(job).flatMap(Job::liveAttempt).isPresent()) {
+        servedAt = time;
+        return Optional.of(
+                call.call().isOllama() ? MediaType.APPLICATION_NDJSON : MediaType.TEXT_EVENT_STREAM)
+            .filter(_ -> call.isStreamed());
+      }
+      Duration patience = models.wasServed(model) ? RETURN_TIME : SEARCH_TIME;
+      if (time.minus(servedAt).compareTo(patience) >= 0) {
+        service.cancel(job, "No machine has the model " + model + ".");
+        throw models.missing(model);
+      }
+      return Optional.empty();
+    }
+
+    @Override
+    public boolean passes(Bytes piece) {
+      hasOutput = true;
+      return !piece.slice(0, Math.min(piece.size(), USAGE_COMMENT.size())).equals(USAGE_COMMENT);
+    }
+
+    @Override
+    public ProblemException explained(ProblemException problem) {
+      boolean hasFailed = problem.type() == ProblemType.JOB_FAILED;
+      if ((hasFailed || problem.type() == ProblemType.JOB_REFUSED)
+          && !hasOutput
+          && models.find(call.model()).isEmpty()) {
+        return models.missing(call.model());
+      }
+      if (hasFailed) {
+        // Each machine has had its try. OpenAI's and Anthropic's clients obey this.
+        response.setHeader("X-Should-Retry", "false");
+      }
+      return problem;
     }
   }
 
-  /** Whether a worker has the job now. */
-  private boolean hasWorker(JobId job) {
-    return service.find(job).flatMap(Job::liveAttempt).isPresent();
-  }
-
   private JobRequest toJob(InferenceCall call, String client) {
+    int machines = models.find(call.model()).map(entry -> entry.machines().size()).orElse(0);
     return new JobRequest(
         InferenceHandler.TYPE,
         call.payload(),
         JobOptions.builder()
             .timeout(timeout)
+            .maxAttempts(Math.min(attemptsMax, Math.max(ATTEMPTS_MIN, machines)))
             .labels(Map.of("model", call.model()))
             .delivery(Delivery.LIVE)
             .requirements(call.requirements())

@@ -83,7 +83,7 @@ final class ModelController {
         .put("id", entry.model().name())
         .put("object", "model")
         .put("created", entry.announcedAt().getEpochSecond())
-        .put("owned_by", entry.machines());
+        .put("owned_by", String.join(", ", entry.machines()));
   }
 
   private static ObjectNode forOllama(ModelDirectory.Entry entry) {

@@ -10,26 +10,57 @@ import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.work.models.InferenceHandler;
 import io.grapevine.work.models.Model;
+import io.grapevine.work.models.ModelNames;
+import io.grapevine.work.models.RecentModels;
+import java.time.Duration;
 import java.time.Instant;
-import java.util.Collection;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.springframework.stereotype.Component;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The language models of all machines, as their latest announcements say. */
 @Component
-public final class ModelDirectory {
+public final class ModelDirectory implements AutoCloseable {
   /** Most models that a sentence names. */
   private static final int NAMED_MAX = 20;
 
-  private final CoordinationService service;
+  private static final Duration RETRY_AFTER = Duration.ofSeconds(20);
+  private static final long READ_INTERVAL_SECONDS = 2;
 
-  ModelDirectory(CoordinationService service) {
+  private final CoordinationService service;
+  private final RecentModels recent;
+  private final ScheduledExecutorService timer =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofVirtual().name("grapevine-models").factory());
+
+  private List<KnownPeer> peers = List.of();
+  private List<Entry> served = List.of();
+
+  /** What is served, by each key of a name and by digest. */
+  private Map<String, List<Entry>> index = Map.of();
+
+  /**
+   * Reads the announcements from time to time, so that it knows models that no client asked for.
+   */
+  ModelDirectory(CoordinationService service, RecentModels recent) {
     this.service = service;
+    this.recent = recent;
+    Future<?> _ =
+        timer.scheduleWithFixedDelay(this::read, 1, READ_INTERVAL_SECONDS, TimeUnit.SECONDS);
   }
 
   /**
@@ -38,38 +69,63 @@ public final class ModelDirectory {
    * @param machines names of those that serve it
    * @param announcedAt when one of them announced it last
    */
-  public record Entry(Model model, String machines, Instant announcedAt) {
+  public record Entry(Model model, Set<String> machines, Instant announcedAt) {
     private Entry and(Entry other) {
       Model known = model.digest().isEmpty() ? other.model : model;
+      boolean isLoaded = model.isLoaded() || other.model.isLoaded();
+      Set<String> both = new TreeSet<>(machines);
+      both.addAll(other.machines);
       return new Entry(
-          model.isLoaded() || other.model.isLoaded() ? known.loaded() : known,
-          machines + ", " + other.machines,
+          new Model(model.name(), known.size(), known.digest(), isLoaded),
+          both,
           max(announcedAt, other.announcedAt));
     }
   }
 
-  /** All models, sorted by name. */
-  public Collection<Entry> all() {
-    return entries().values();
-  }
-
-  private Map<String, Entry> entries() {
-    Map<String, Entry> entries = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    for (KnownPeer peer : service.workers()) {
-      String machine = service.names().label(peer.announcement().peer());
+  private synchronized void read() {
+    List<KnownPeer> now = List.copyOf(service.workers());
+    if (now.equals(peers)) {
+      return;
+    }
+    peers = now;
+    served = new ArrayList<>();
+    index = new HashMap<>();
+    for (KnownPeer peer : now) {
+      Set<String> machine = Set.of(service.names().label(peer.announcement().peer()));
       for (Model model : Model.allOf(peer.announcement())) {
-        entries.merge(model.name(), new Entry(model, machine, peer.lastSeen()), Entry::and);
+        Entry entry = new Entry(model, machine, peer.lastSeen());
+        served.add(entry);
+        Stream.concat(ModelNames.keysOf(model.name()), Stream.of(":" + model.digest()))
+            .forEach(key -> index.computeIfAbsent(key, _ -> new ArrayList<>()).add(entry));
       }
     }
-    return entries;
+    recent.record(served.stream().map(Entry::model).toList());
   }
 
-  /** The model that a client means by this name. */
-  public Optional<Entry> find(String name) {
-    Map<String, Entry> entries = entries();
-    return Model.namesFor(name)
-        .flatMap(each -> Optional.ofNullable(entries.get(each)).stream())
-        .findFirst();
+  /** All models, each under one of its spellings, sorted by name. */
+  public synchronized List<Entry> all() {
+    read();
+    Set<String> keys = new HashSet<>();
+    return served.stream()
+        .map(entry -> entry.model().name())
+        .sorted(String.CASE_INSENSITIVE_ORDER)
+        .filter(name -> keys.add(ModelNames.key(name)))
+        .flatMap(name -> serving(name).stream())
+        .toList();
+  }
+
+  /** The model that a client means by this name, with all machines that would answer. */
+  public synchronized Optional<Entry> find(String name) {
+    read();
+    return serving(name);
+  }
+
+  private Optional<Entry> serving(String name) {
+    String key = ModelNames.key(name);
+    return Stream.concat(Stream.of(key), recent.digestOf(name).map(it -> ":" + it).stream())
+        .flatMap(each -> index.getOrDefault(each, List.of()).stream())
+        .sorted(Comparator.comparing(entry -> !entry.model().name().equalsIgnoreCase(name)))
+        .reduce(Entry::and);
   }
 
   /** The same work type, with a model in its example that a machine serves now. */
@@ -89,6 +145,27 @@ public final class ModelDirectory {
     body.put("model", suggested);
     return new WorkTypeDescription(
         type.type(), type.description(), type.payloadSchema(), example.toString());
+  }
+
+  /** Whether a machine has served the model of late, so that it may come back. */
+  boolean wasServed(String name) {
+    return recent.has(name);
+  }
+
+  /** The problem for a call whose model is not there. Clients never repeat a call after a 404. */
+  ProblemException missing(String model) {
+    return wasServed(model)
+        ? ProblemException.temporary(
+            ProblemType.JOB_REFUSED,
+            "The model '%s' was served a while ago, but its server or machine is off or starting. Retry later."
+                .formatted(model),
+            RETRY_AFTER)
+        : notFound(model);
+  }
+
+  @Override
+  public void close() {
+    timer.shutdownNow();
   }
 
   /** The problem for clients that want a model that is not there; it names those that there are. */

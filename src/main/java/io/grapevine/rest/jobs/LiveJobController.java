@@ -26,6 +26,6 @@ final class LiveJobController {
     JobId job =
         submissions.accept(reader.liveJob(reader.body(request), submissions.client(request))).id();
     response.setHeader("Location", request.getContextPath() + JobController.PATH + "/" + job);
-    responses.send(job, _ -> {}, request, response);
+    responses.send(job, new LiveResponses.Listener() {}, request, response);
   }
 }

@@ -1,5 +1,7 @@
 package io.grapevine.rest.jobs;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.LiveJob.Step;
@@ -13,6 +15,8 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.ClientConnection;
+import io.grapevine.rest.RestProperties;
+import io.grapevine.rest.model.Views;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
@@ -21,8 +25,9 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
-import java.util.function.Consumer;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.springframework.http.MediaType;
 import org.springframework.stereotype.Component;
 
 /**
@@ -35,66 +40,103 @@ public final class LiveResponses {
   /** How often a silent connection is checked. */
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
 
-  private final CoordinationService service;
+  private static final Bytes COMMENT = Bytes.wrap(": waiting\n\n".getBytes(UTF_8));
 
-  LiveResponses(CoordinationService service) {
+  /** Lines of JSON have no comments, and clients fail at an empty line. */
+  private static final Bytes SPACE = Bytes.wrap(" ".getBytes(UTF_8));
+
+  private final CoordinationService service;
+  private final Duration heartbeat;
+
+  /** Follows the response to one request, on its thread. */
+  public interface Listener {
+    /**
+     * Called several times a second until output comes.
+     *
+     * @return the media type of the stream if it may begin without output, with the status 200
+     * @throws ProblemException to cancel the job
+     */
+    default Optional<MediaType> waited(Duration time) {
+      return Optional.empty();
+    }
+
+    /** Sees a piece of the output, or the whole result; false keeps it from the client. */
+    default boolean passes(Bytes piece) {
+      return true;
+    }
+
+    /** Sees the job when it is over. */
+    default void ended(Job job) {}
+
+    /** The problem that the client gets in place of this one. */
+    default ProblemException explained(ProblemException problem) {
+      return problem;
+    }
+  }
+
+  LiveResponses(CoordinationService service, RestProperties properties) {
     this.service = service;
+    this.heartbeat = properties.eventStreamHeartbeat();
   }
 
   /**
    * Sends the output of a job that was just submitted. Returns when the job is over, or cancelled
    * because the client has gone.
    *
-   * @param beforeOutput is called several times a second until output comes, with the time that has
-   *     passed; an exception cancels the job
-   * @throws ProblemException if the job fails before its first output
+   * @throws ProblemException if the job fails before the response has begun
    * @throws IOException if the client is gone
    */
   public void send(
-      JobId job,
-      Consumer<Duration> beforeOutput,
-      HttpServletRequest request,
-      HttpServletResponse response)
+      JobId job, Listener listener, HttpServletRequest request, HttpServletResponse response)
       throws IOException {
     response.setHeader("Grapevine-Job", job.toString());
     ClientConnection client = ClientConnection.of(request);
+    Duration waited = Duration.ZERO;
     Duration silence = Duration.ZERO;
     Bytes latest = null;
     try (LiveJob live = service.follow(job)) {
       while (!client.isClosed()) {
         switch (live.next(CHECK_INTERVAL).orElse(null)) {
           case Step.Output(PeerId worker, String mediaType, Bytes piece) -> {
-            if (latest == null) {
+            if (listener.passes(piece)) {
               begin(worker, mediaType, response);
+              latest = piece;
+              silence = Duration.ZERO;
+              write(piece, response);
             }
-            latest = piece;
-            write(piece, response);
           }
-          case Step.Over(Job ended, Content result) when ended.status() == JobStatus.SUCCEEDED -> {
-            if (latest == null && result != null) {
+          case Step.Over(Job ended, Content result) -> {
+            listener.ended(ended);
+            if (ended.status() != JobStatus.SUCCEEDED) {
+              throw listener.explained(problem(ended));
+            }
+            if (latest == null && result != null && listener.passes(result.bytes())) {
               begin(ended.worker(), result.mediaType(), response);
               response.setContentLengthLong(result.size());
               write(result.bytes(), response);
             }
             return;
           }
-          case Step.Over(Job ended, _) -> {
-            ProblemException problem = problem(ended);
-            if (latest == null) {
-              throw problem;
-            }
-            if (!endsLine(latest) || !ProblemWriter.writeInStream(request, response, problem)) {
-              client.abort();
-            }
-            return;
-          }
           case null -> {
-            if (latest == null) {
-              silence = silence.plus(CHECK_INTERVAL);
-              beforeOutput.accept(silence);
+            waited = waited.plus(CHECK_INTERVAL);
+            silence = silence.plus(CHECK_INTERVAL);
+            Optional<MediaType> stream =
+                latest == null ? listener.waited(waited) : Optional.empty();
+            if (stream.isPresent() && silence.compareTo(heartbeat) >= 0) {
+              // Proxies hang up on a silent response. Another worker can still take over.
+              begin(null, stream.get().toString(), response);
+              write(stream.get().equals(MediaType.TEXT_EVENT_STREAM) ? COMMENT : SPACE, response);
+              silence = Duration.ZERO;
             }
           }
         }
+      }
+    } catch (ProblemException problem) {
+      if (!response.isCommitted()) {
+        throw problem;
+      }
+      if (!endsLine(latest) || !ProblemWriter.writeInStream(request, response, problem)) {
+        client.abort();
       }
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
@@ -103,6 +145,9 @@ public final class LiveResponses {
   }
 
   private void begin(@Nullable PeerId worker, String mediaType, HttpServletResponse response) {
+    if (response.isCommitted()) {
+      return;
+    }
     if (worker != null) {
       response.setHeader("Grapevine-Worker", service.names().label(worker));
     }
@@ -117,30 +162,34 @@ public final class LiveResponses {
     out.flush();
   }
 
-  private static boolean endsLine(Bytes piece) {
-    return piece.size() > 0 && piece.array()[piece.heapSize() - 1] == '\n';
+  private static boolean endsLine(@Nullable Bytes piece) {
+    return piece == null || (piece.size() > 0 && piece.array()[piece.heapSize() - 1] == '\n');
   }
 
-  private static ProblemException problem(Job job) {
+  private ProblemException problem(Job job) {
     Outcome outcome = job.outcome();
     Failure failure = outcome == null ? null : outcome.failure();
     if (failure == null) {
       return ProblemException.temporary(
           ProblemType.NOT_ACCEPTING, "This peer is stopping. Retry at another peer.");
     }
+    String detail = Views.withNames(service.names(), job, failure.detail());
+    PeerId worker = job.worker();
+    if (failure.code() == FailureCode.WORK_FAILED && worker != null) {
+      detail = "The job failed at %s: %s".formatted(service.names().label(worker), detail);
+    }
     return switch (job.status()) {
       case REFUSED ->
           failure.retryAfter() == null
-              ? ProblemException.temporary(ProblemType.JOB_REFUSED, failure.detail())
-              : ProblemException.temporary(
-                  ProblemType.JOB_REFUSED, failure.detail(), failure.retryAfter());
-      case EXPIRED -> ProblemException.of(ProblemType.JOB_EXPIRED, failure.detail());
+              ? ProblemException.temporary(ProblemType.JOB_REFUSED, detail)
+              : ProblemException.temporary(ProblemType.JOB_REFUSED, detail, failure.retryAfter());
+      case EXPIRED -> ProblemException.of(ProblemType.JOB_EXPIRED, detail);
       default ->
           ProblemException.of(
               failure.code() == FailureCode.INPUT_REJECTED
                   ? ProblemType.JOB_REJECTED
                   : ProblemType.JOB_FAILED,
-              failure.detail());
+              detail);
     };
   }
 }

@@ -92,7 +92,7 @@ public record JobView(
         job.attempts().stream().map(attempt -> AttemptView.of(attempt, names)).toList(),
         job.attempts().stream().flatMap(attempt -> BidView.of(attempt, names)).toList(),
         refusals.stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
-        outcome == null ? null : FailureView.of(outcome.failure()),
+        outcome == null ? null : FailureView.of(outcome.failure(), job, names),
         result,
         false);
   }
@@ -217,6 +217,13 @@ public record JobView(
   }
 
   public record FailureView(FailureCode code, String detail, boolean retryable) {
+    static @Nullable FailureView of(@Nullable Failure failure, Job job, PeerNames names) {
+      return failure == null
+          ? null
+          : new FailureView(
+              failure.code(), Views.withNames(names, job, failure.detail()), failure.retryable());
+    }
+
     static @Nullable FailureView of(@Nullable Failure failure) {
       return failure == null
           ? null

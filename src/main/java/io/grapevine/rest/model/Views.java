@@ -1,6 +1,7 @@
 package io.grapevine.rest.model;
 
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.Job;
 import io.grapevine.libp2p.peer.PeerId;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,18 @@ public final class Views {
   /** What a peer calls itself, if that is known. */
   static @Nullable String name(PeerNames names, @Nullable PeerId peer) {
     return peer == null ? null : names.find(peer).orElse(null);
+  }
+
+  /** The text of a failure, with the names of machines in place of the ends of their ids. */
+  public static String withNames(PeerNames names, Job job, String detail) {
+    String text = detail;
+    for (Job.Attempt attempt : job.attempts()) {
+      PeerId worker = attempt.worker();
+      if (names.find(worker).isPresent()) {
+        text = text.replace("…" + worker.toShortString(), names.label(worker));
+      }
+    }
+    return text;
   }
 
   /** A peer, a time or the cursor of a page as text. */

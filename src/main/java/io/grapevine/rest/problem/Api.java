@@ -1,5 +1,6 @@
 package io.grapevine.rest.problem;
 
+import io.grapevine.work.models.ModelCall;
 import jakarta.servlet.RequestDispatcher;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.Map;
@@ -13,6 +14,8 @@ public enum Api {
   GRAPEVINE,
   /** OpenAI's, below {@code /v1}. */
   OPENAI,
+  /** Anthropic's, at {@code /v1/messages}. */
+  ANTHROPIC,
   /** Ollama's, below {@code /api}, without a version. */
   OLLAMA;
 
@@ -20,17 +23,15 @@ public enum Api {
   private static final Pattern UNVERSIONED = Pattern.compile("/api/(?!v[0-9])");
 
   private static final Pattern MODELS =
-      Pattern.compile(
-          "/v1/(chat/completions|completions|embeddings|responses|models(/.*)?)"
-              + "|/api/(chat|generate|embed|embeddings|show|tags|ps|version"
-              + "|pull|push|create|copy|delete)");
+      Pattern.compile("/v1/models(/.*)?|/api/(tags|ps|version|pull|push|create|copy|delete)");
 
   /**
    * Whether a request is for language models. These calls show no jobs, so they can be open to
-   * programs that have no key. A new call is closed until it is listed here.
+   * programs that have no key. A new call is closed until it is listed.
    */
   public static boolean isForModels(HttpServletRequest request) {
-    return MODELS.matcher(request.getServletPath()).matches();
+    String path = request.getServletPath();
+    return ModelCall.at(path).isPresent() || MODELS.matcher(path).matches();
   }
 
   /** The API of a request, also when the container dispatches its error. */
@@ -53,7 +54,7 @@ public enum Api {
    */
   public static Api ofPath(String path) {
     if (path.startsWith("/v1/")) {
-      return OPENAI;
+      return path.startsWith("/v1/messages") ? ANTHROPIC : OPENAI;
     }
     return UNVERSIONED.matcher(path).lookingAt() ? OLLAMA : GRAPEVINE;
   }
@@ -62,7 +63,7 @@ public enum Api {
     return this == GRAPEVINE ? MediaType.APPLICATION_PROBLEM_JSON : MediaType.APPLICATION_JSON;
   }
 
-  /** The status of an error. The other two APIs know no 422. */
+  /** The status of an error. The other APIs know no 422. */
   int status(Problem problem) {
     return this != GRAPEVINE && problem.status() == 422 ? 400 : problem.status();
   }
@@ -71,8 +72,26 @@ public enum Api {
     return switch (this) {
       case GRAPEVINE -> problem;
       case OPENAI -> Map.of("error", OpenAiError.of(problem));
+      case ANTHROPIC -> Map.of("type", "error", "error", AnthropicError.of(problem));
       case OLLAMA -> Map.of("error", problem.detail());
     };
+  }
+
+  /** An error as Anthropic's clients expect it. */
+  record AnthropicError(String type, String message) {
+    static AnthropicError of(Problem problem) {
+      String type =
+          switch (problem.status()) {
+            case 401 -> "authentication_error";
+            case 403 -> "permission_error";
+            case 404 -> "not_found_error";
+            case 413 -> "request_too_large";
+            case 429 -> "rate_limit_error";
+            case 503 -> "overloaded_error";
+            default -> problem.status() >= 500 ? "api_error" : "invalid_request_error";
+          };
+      return new AnthropicError(type, problem.detail());
+    }
   }
 
   /** An error as OpenAI's clients expect it. */

@@ -7,7 +7,7 @@ import java.util.Optional;
 /**
  * A model server that has the wanted model, as it is now.
  *
- * @param model the server's own name of it
+ * @param model under the server's own name
  * @param isWarm whether the conversation is in the server's cache
  * @param running requests in progress at the server
  * @param runTime until a typical answer is complete; empty if none was measured
@@ -15,7 +15,7 @@ import java.util.Optional;
 record Candidate(
     ModelServer server,
     ServerState state,
-    String model,
+    Model model,
     boolean isWarm,
     int running,
     Optional<Duration> runTime) {
@@ -39,6 +39,6 @@ record Candidate(
 
   /** Whether the model is in memory. */
   boolean isLoaded() {
-    return state.loaded().contains(model);
+    return state.loaded().contains(model.name());
   }
 }

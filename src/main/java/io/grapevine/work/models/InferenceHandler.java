@@ -14,7 +14,6 @@ import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,8 +30,8 @@ import tools.jackson.core.filter.TokenFilter;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Asks a language model of this machine. The payload is the path and the body of a call of OpenAI's
- * or Ollama's API. The result is the model server's answer.
+ * Asks a language model of this machine. The payload is the path and the body of a {@link
+ * ModelCall}. The result is the model server's answer.
  *
  * <p>Jobs require the attribute {@code model}. For each model the worker has as many slots as its
  * servers answer requests at once, so further requests wait at their requester.
@@ -41,8 +40,11 @@ public final class InferenceHandler implements WorkHandler {
   /** Name of the work type. */
   public static final WorkType TYPE = new WorkType("inference");
 
-  /** Marks a request for the description of a model. It needs none of the model's slots. */
+  /** Marks a {@linkplain ModelCall.Kind#LOOKUP lookup}, which needs none of the model's slots. */
   public static final Requirement SHOW = new Requirement("call", Comparison.EQUALS, "show");
+
+  /** Begins a comment in a stream, with the usage that its client has not asked for. */
+  public static final String USAGE_COMMENT = ": usage ";
 
   /** Most requests at once for all models together. */
   private static final int CONCURRENCY = 64;
@@ -61,11 +63,10 @@ public final class InferenceHandler implements WorkHandler {
         "properties": {
           "url": {
             "description": "The path of the call.",
-            "enum": ["/v1/chat/completions", "/v1/completions", "/v1/embeddings", "/v1/responses",
-              "/api/chat", "/api/generate", "/api/embed", "/api/embeddings", "/api/show"]
+            "enum": %s
           },
           "body": {
-            "description": "The request, with its model, as OpenAI's or Ollama's API defines it.",
+            "description": "The request, with its model, as the API of the call defines it.",
             "type": "object"
           },
           "conversation": {
@@ -78,12 +79,15 @@ public final class InferenceHandler implements WorkHandler {
       """;
 
   private final List<ModelServer> servers;
+  private final RecentModels recent;
   private final int answerSizeMax;
 
   /**
    * @param servers addresses at which model servers may run
    * @param key that they need, without spaces; absent if they need none
    * @param defaultSlots requests at once for a server that does not report their number
+   * @param aliases further names, each with the name of its model
+   * @param recent the models of all machines
    * @param answerSizeMax most bytes of an answer that is not streamed
    * @param background runs the looks at the servers, which block
    */
@@ -92,19 +96,22 @@ public final class InferenceHandler implements WorkHandler {
       List<HttpUrl> servers,
       @Nullable String key,
       int defaultSlots,
+      Map<String, String> aliases,
+      RecentModels recent,
       int answerSizeMax,
       Executor background) {
     this.servers =
         servers.stream()
-            .map(url -> new ServerClient(client, url, key, defaultSlots))
+            .map(url -> new ServerClient(client, url, key, defaultSlots, aliases))
             .map(server -> new ModelServer(server, background))
             .toList();
+    this.recent = recent;
     this.answerSizeMax = answerSizeMax;
   }
 
-  /** The requirement of a model. It is the same for all spellings, so that they share slots. */
+  /** The requirement of a model. The worker finds the model behind the name. */
   public static Requirement requirementFor(String model) {
-    return new Requirement(MODEL, Comparison.EQUALS, Model.canonicalName(model));
+    return new Requirement(MODEL, Comparison.EQUALS, ModelNames.plain(model));
   }
 
   @Override
@@ -114,12 +121,12 @@ public final class InferenceHandler implements WorkHandler {
 
   @Override
   public String description() {
-    return "Asks a language model: chat, completions and embeddings.";
+    return "Asks a language model: chat, completions, embeddings, reranking and transcription.";
   }
 
   @Override
   public String payloadSchema() {
-    return SCHEMA;
+    return SCHEMA.replace("%s", JsonMapper.shared().writeValueAsString(ModelCall.paths()));
   }
 
   @Override
@@ -136,16 +143,21 @@ public final class InferenceHandler implements WorkHandler {
 
   @Override
   public List<Variant> variants() {
-    return models().stream().map(Model::toVariant).toList();
+    return models().stream().limit(Variant.COUNT_MAX).map(Model::toVariant).toList();
   }
 
+  /** Those that can be asked now. */
   List<Model> models() {
     Map<String, Model> models = new LinkedHashMap<>();
-    servers.stream()
-        .map(ModelServer::models)
-        .flatMap(Collection::stream)
+    states()
+        .filter(state -> state.slots() > 0)
+        .flatMap(state -> state.all().stream())
         .forEach(model -> models.putIfAbsent(model.name(), model));
     return List.copyOf(models.values());
+  }
+
+  private Stream<ServerState> states() {
+    return servers.stream().flatMap(server -> server.state().stream());
   }
 
   @Override
@@ -168,7 +180,7 @@ public final class InferenceHandler implements WorkHandler {
 
   @Override
   public Readiness readiness(Requirements wanted) {
-    if (models().isEmpty()) {
+    if (states().allMatch(state -> state.models().isEmpty())) {
       return NO_SERVER;
     }
     return wanted.hard().stream()
@@ -193,17 +205,18 @@ public final class InferenceHandler implements WorkHandler {
     }
     Candidate best = Collections.min(candidates, Candidate.BEST_FIRST);
     return new Readiness(best.runTime().orElse(null), Attributes.of(Map.of(MODEL, model)))
-        .withSlots(slots);
+        .withSlots(slots, candidates.getFirst().model().identity());
   }
 
   private Stream<Candidate> candidates(String model, String conversation) {
-    return servers.stream().flatMap(server -> server.candidate(model, conversation).stream());
+    return servers.stream()
+        .flatMap(server -> server.candidate(model, conversation, recent).stream());
   }
 
   @Override
   public WorkResult run(JobContext job) throws WorkException, InterruptedException {
     ModelRequest request = ModelRequest.of(job.payloadTree());
-    if (request.isShow()) {
+    if (request.call().kind() == ModelCall.Kind.LOOKUP) {
       return new ServerCall(find(request), request, job, answerSizeMax).answer();
     }
     Candidate server = begin(request);
@@ -222,10 +235,16 @@ public final class InferenceHandler implements WorkHandler {
   }
 
   private Candidate find(ModelRequest request) throws WorkException {
-    return candidates(request.model(), request.conversation())
-        .min(Candidate.BEST_FIRST)
-        .orElseThrow(
-            () ->
-                WorkException.retryable("this worker does not have the model " + request.model()));
+    Candidate best =
+        candidates(request.model(), request.conversation())
+            .min(Candidate.BEST_FIRST)
+            .orElseThrow(
+                () ->
+                    WorkException.retryable(
+                        "this worker does not have the model " + request.model()));
+    if (!best.isReady()) {
+      throw WorkException.deferred("the model server does not answer yet");
+    }
+    return best;
   }
 }

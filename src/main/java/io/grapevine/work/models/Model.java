@@ -4,10 +4,8 @@ import io.grapevine.job.Announcement;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.Variant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * A language model that a machine serves. Other peers learn of it as a {@link Variant}.
@@ -18,8 +16,6 @@ import java.util.stream.Stream;
  * @param isLoaded whether it is in memory, so that it answers at once
  */
 public record Model(String name, long size, String digest, boolean isLoaded) {
-
-  private static final String DEFAULT_TAG = ":latest";
 
   private static final Pattern DIGEST = Pattern.compile("[0-9a-f]{64}");
   private static final Pattern SIZE = Pattern.compile("[0-9]{1,18}");
@@ -59,17 +55,8 @@ public record Model(String name, long size, String digest, boolean isLoaded) {
     return new Model(name, size, digest, true);
   }
 
-  /**
-   * The names under which servers may have a wanted model, the best one first. As for Ollama, a
-   * name without a tag also means the tag latest, and the case of letters does not matter.
-   */
-  public static Stream<String> namesFor(String wanted) {
-    String untagged = wanted.replaceFirst(DEFAULT_TAG + "$", "");
-    return Stream.of(wanted, untagged, untagged + DEFAULT_TAG);
-  }
-
-  /** One spelling for all names of a model: in lower case, and without the tag latest. */
-  public static String canonicalName(String name) {
-    return name.toLowerCase(Locale.ROOT).replaceFirst("(?<=.)" + DEFAULT_TAG + "$", "");
+  /** The same for all names that a machine has for this model. */
+  String identity() {
+    return digest.isEmpty() ? name : digest;
   }
 }

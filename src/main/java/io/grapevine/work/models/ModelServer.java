@@ -4,7 +4,6 @@ import io.grapevine.job.Variant;
 import io.grapevine.limits.BoundedMap;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 
@@ -24,16 +23,18 @@ final class ModelServer {
    */
   ModelServer(ServerClient client, Executor background) {
     this.client = client;
-    this.watch = new ServerWatch(client.toString(), client::look, background, System::nanoTime);
+    this.watch =
+        new ServerWatch(
+            client.toString(), client::look, client::abortAll, background, System::nanoTime);
   }
 
   ServerClient client() {
     return client;
   }
 
-  /** The models that it has at the moment; none if it is not there. */
-  List<Model> models() {
-    return watch.state().map(ServerState::all).orElse(List.of());
+  /** What it offers at the moment; empty if it is not there. */
+  Optional<ServerState> state() {
+    return watch.state();
   }
 
   /**
@@ -41,17 +42,21 @@ final class ModelServer {
    *
    * @param conversation key of the conversation, or empty
    */
-  Optional<Candidate> candidate(String model, String conversation) {
+  Optional<Candidate> candidate(String name, String conversation, RecentModels recent) {
     return watch
         .state()
-        .flatMap(state -> state.nameOf(model).map(name -> candidate(state, name, conversation)));
+        .flatMap(
+            state ->
+                state
+                    .find(name, () -> recent.digestOf(name))
+                    .map(model -> candidate(state, model, conversation)));
   }
 
-  private synchronized Candidate candidate(ServerState state, String model, String conversation) {
-    boolean isLoaded = state.loaded().contains(model);
-    boolean isWarm = isLoaded && model.equals(conversations.get(conversation));
+  private synchronized Candidate candidate(ServerState state, Model model, String conversation) {
+    boolean isLoaded = state.loaded().contains(model.name());
+    boolean isWarm = isLoaded && model.name().equals(conversations.get(conversation));
     Optional<Duration> runTime =
-        Optional.ofNullable(paces.get(model)).flatMap(pace -> pace.expected(isLoaded));
+        Optional.ofNullable(paces.get(model.name())).flatMap(pace -> pace.expected(isLoaded));
     return new Candidate(this, state, model, isWarm, running, runTime);
   }
 
@@ -71,17 +76,23 @@ final class ModelServer {
    * @param before this server as it was before the request
    */
   synchronized void answered(Candidate before, String conversation, AnswerTime time) {
+    String name = before.model().name();
     if (!before.isLoaded()) {
-      watch.loaded(before.model());
+      watch.loaded(name);
     }
     if (before.isFree()) {
       paces
-          .computeIfAbsent(before.model(), model -> new ModelPace())
+          .computeIfAbsent(name, _ -> new ModelPace())
           .learn(time, before.isLoaded(), before.isWarm());
     }
     if (!conversation.isEmpty()) {
-      conversations.putLast(conversation, before.model());
+      conversations.putLast(conversation, name);
     }
+  }
+
+  /** A piece of an answer has come. */
+  void heard() {
+    watch.heard();
   }
 
   /** A request failed. */

@@ -2,6 +2,7 @@ package io.grapevine.work.models;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.job.Failure;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
@@ -14,12 +15,14 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpEntity;
 import org.apache.hc.core5.http.HttpHeaders;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -33,7 +36,7 @@ import tools.jackson.databind.node.ObjectNode;
  * take over.
  */
 final class ServerCall {
-  /** Longest line of a streamed answer that is translated, in bytes. */
+  /** Longest line of a streamed answer that is changed, in bytes. */
   static final int LINE_LENGTH_MAX = 1 << 20;
 
   private static final int PIECE_SIZE = 8 << 10;
@@ -42,7 +45,11 @@ final class ServerCall {
 
   /** An answer that begins with an error, although its status is 200. */
   private static final Pattern ERROR =
-      Pattern.compile("(?:data: ?)?(\\{\"error\":.*)", Pattern.DOTALL);
+      Pattern.compile("^(?:event: ?error\\s+(?:data: ?)|(?:data: ?)?(?=\\{\"error\":))");
+
+  /** The event of OpenAI's streams that has no text, but the numbers of tokens. */
+  private static final Pattern USAGE =
+      Pattern.compile("data:(?=.*\"choices\": ?\\[\\])(?=.*\"usage\": ?\\{)");
 
   private final Candidate server;
   private final ModelRequest request;
@@ -61,7 +68,7 @@ final class ServerCall {
     this.job = job;
     this.answerSizeMax = answerSizeMax;
     this.translation =
-        request.isOllama() && !server.state().isOllama() ? new OllamaAnswer(request) : null;
+        request.call().isOllama() && !server.state().isOllama() ? new OllamaAnswer(request) : null;
   }
 
   WorkResult answer() throws WorkException, InterruptedException {
@@ -70,7 +77,7 @@ final class ServerCall {
       return WorkResult.json(known.get());
     }
     ModelRequest sent = translation == null ? request : OllamaRequest.toOpenAi(request);
-    byte[] body = sent.bodyFor(server.model());
+    HttpEntity body = sent.bodyFor(server);
     try {
       Optional<EndpointResponse> whole =
           server.server().client().send(sent.url(), body, job.timeLeft(), this::read);
@@ -78,10 +85,16 @@ final class ServerCall {
     } catch (BodyTooLargeException tooLarge) {
       throw WorkException.permanent("the model server: " + tooLarge.getMessage());
     } catch (AnswerErrorException failed) {
-      throw WorkException.retryable("the model server failed: " + failed.getMessage());
+      throw lasting("the model server failed: " + failed.getMessage());
+    } catch (ServerClient.HangException silent) {
+      throw WorkException.retryable("the model server has stopped answering");
     } catch (IOException fault) {
       server.server().failed(fault);
-      throw WorkException.retryable("the model server " + BoundedHttpClient.describe(fault));
+      String detail = "the model server " + BoundedHttpClient.describe(fault);
+      // Such a server has done nothing, and may be back soon.
+      throw fault instanceof ConnectException
+          ? WorkException.deferred(detail)
+          : WorkException.retryable(detail);
     }
   }
 
@@ -91,11 +104,14 @@ final class ServerCall {
       return Optional.of(EndpointResponse.read(response, answerSizeMax, job));
     }
     TokenMeter answer = new TokenMeter(Responses.content(response), System::nanoTime, began);
-    if (translation == null) {
-      String mediaType = Responses.header(response, HttpHeaders.CONTENT_TYPE);
-      copy(answer, EndpointResponse.isPresentable(mediaType) ? mediaType : "text/event-stream");
-    } else {
+    String named = Responses.header(response, HttpHeaders.CONTENT_TYPE);
+    String mediaType = EndpointResponse.isPresentable(named) ? named : "text/event-stream";
+    if (translation != null) {
       translate(answer, translation);
+    } else if (request.lacksUsage()) {
+      copyEvents(answer, mediaType);
+    } else {
+      copy(answer, mediaType);
     }
     if (output == null) {
       throw new AnswerErrorException("its answer was empty");
@@ -109,6 +125,21 @@ final class ServerCall {
     for (int count = answer.read(piece); count >= 0; count = answer.read(piece)) {
       write(mediaType, Arrays.copyOf(piece, count));
     }
+  }
+
+  /** The client has not asked for the event with the usage, so that becomes a comment. */
+  private void copyEvents(InputStream answer, String mediaType) throws IOException {
+    InputStream buffered = new BufferedInputStream(answer, PIECE_SIZE);
+    StringBuilder event = new StringBuilder();
+    for (String line = line(buffered); line != null; line = line(buffered)) {
+      event.append(USAGE.matcher(line).lookingAt() ? InferenceHandler.USAGE_COMMENT : "");
+      event.append(line).append('\n');
+      if (line.isBlank() || event.length() > LINE_LENGTH_MAX) {
+        write(mediaType, event.toString().getBytes(UTF_8));
+        event.setLength(0);
+      }
+    }
+    write(mediaType, event.toString().getBytes(UTF_8));
   }
 
   private void translate(InputStream answer, OllamaAnswer translation) throws IOException {
@@ -137,6 +168,7 @@ final class ServerCall {
   }
 
   private void write(String mediaType, byte[] piece) throws IOException {
+    server.server().heard();
     if (piece.length == 0) {
       return;
     }
@@ -184,10 +216,17 @@ final class ServerCall {
     server.server().answered(server, request.conversation(), time);
   }
 
-  private static WorkException failure(EndpointResponse response) {
+  /** The same request would fail here again, so only other machines get it. A batch has time. */
+  private WorkException lasting(String detail) {
+    return job.share().isPresent()
+        ? WorkException.retryable(detail)
+        : WorkException.unreachable(detail).after(Failure.RETRY_AFTER_MAX);
+  }
+
+  private WorkException failure(EndpointResponse response) {
     if (KEY_REFUSED.contains(response.status())) {
       // The text may quote the key.
-      return WorkException.retryable(
+      return lasting(
           "the model server answered %d: it needs another grapevine.inference.key at this worker"
               .formatted(response.status()));
     }
@@ -195,15 +234,17 @@ final class ServerCall {
     if (!response.isRetryable()) {
       return WorkException.badInput(message(body));
     }
-    return response.retry(
-        "the model server answered %d: %s".formatted(response.status(), message(body)), false);
+    String detail = "the model server answered %d: %s".formatted(response.status(), message(body));
+    return response.isLimit() || response.status() == 503
+        ? response.retry(detail, false)
+        : lasting(detail);
   }
 
   /** The text of an error, which OpenAI's and Ollama's servers wrap differently. */
   private static String message(String body) {
     try {
       JsonNode error =
-          JsonMapper.shared().readTree(ERROR.matcher(body).replaceFirst("$1")).path("error");
+          JsonMapper.shared().readTree(ERROR.matcher(body).replaceFirst("")).path("error");
       return error.path("message").stringValue(error.stringValue(body));
     } catch (JacksonException notJson) {
       return body.isBlank() ? "without a reason" : body.strip();

@@ -1,6 +1,5 @@
 package io.grapevine.work.models;
 
-import io.grapevine.job.Content;
 import io.grapevine.job.Variant;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
@@ -11,14 +10,17 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpEntity;
 import org.apache.hc.core5.http.HttpHeaders;
 import org.apache.hc.core5.http.io.HttpClientResponseHandler;
-import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,36 +49,63 @@ final class ServerClient {
   private final String base;
   private final @Nullable String key;
   private final int defaultSlots;
+  private final Map<String, String> aliases;
+  private final Set<HttpUriRequestBase> open = ConcurrentHashMap.newKeySet();
   private volatile boolean isKeyMissing;
+
+  /** The server answers neither a request nor any question. */
+  static final class HangException extends IOException {}
 
   /**
    * @param url of the server; a path {@code /v1} at its end, as OpenAI's clients want it, is
    *     dropped
    * @param key that the server needs; absent if it needs none
    * @param defaultSlots requests at once, if the server does not report their number
+   * @param aliases further names, each with the name of its model
    */
-  ServerClient(BoundedHttpClient client, HttpUrl url, @Nullable String key, int defaultSlots) {
+  ServerClient(
+      BoundedHttpClient client,
+      HttpUrl url,
+      @Nullable String key,
+      int defaultSlots,
+      Map<String, String> aliases) {
+    this.aliases = aliases;
     this.defaultSlots = defaultSlots;
     this.client = client;
     this.key = key;
     this.base = url.toString().replaceFirst("(/v1)?/*$", "");
   }
 
-  /** Posts JSON to a path, or gets the path if there is none. */
+  /** Posts a body to a path, or gets the path if there is none. */
   <T> T send(
-      String path, byte @Nullable [] json, Duration limit, HttpClientResponseHandler<T> reader)
+      String path, @Nullable HttpEntity body, Duration limit, HttpClientResponseHandler<T> reader)
       throws IOException, InterruptedException {
     HttpUrl url = new HttpUrl(URI.create(base + path));
-    HttpUriRequestBase request = url.request(json == null ? "GET" : "POST");
-    if (json != null) {
-      request.setHeader(HttpHeaders.CONTENT_TYPE, Content.JSON);
-      request.setEntity(new ByteArrayEntity(json, null));
-    }
+    HttpUriRequestBase request = url.request(body == null ? "GET" : "POST");
+    request.setEntity(body);
     if (key != null) {
       request.setHeader(HttpHeaders.AUTHORIZATION, "Bearer " + key);
     }
-    return client.exchange(
-        url, List.of(InetAddress.getAllByName(url.host())), request, limit, reader);
+    List<InetAddress> addresses = List.of(InetAddress.getAllByName(url.host()));
+    open.add(request);
+    try {
+      return client.exchange(url, addresses, request, limit, reader);
+    } catch (IOException | IllegalStateException fault) {
+      if (open.contains(request)) {
+        throw fault;
+      }
+      throw new HangException();
+    } finally {
+      open.remove(request);
+    }
+  }
+
+  /** Ends all open requests with a {@link HangException}. */
+  void abortAll() {
+    for (HttpUriRequestBase request : List.copyOf(open)) {
+      open.remove(request);
+      request.cancel();
+    }
   }
 
   /** Asks the server, as a {@link ServerWatch.Probe}. */
@@ -93,15 +122,19 @@ final class ServerClient {
       String name = entry.path(isOllama ? "name" : "id").stringValue("");
       // Ollama lists models that run at its makers, too; prompts must not leave the network.
       if (Variant.isName(name) && !entry.has("remote_host") && models.size() < Variant.COUNT_MAX) {
-        models.put(name, model(name, entry));
+        Model model = model(name, entry);
+        models.put(name, model);
         // The other names that llama.cpp gives to its model.
         for (JsonNode alias : entry.path("aliases")) {
           if (Variant.isName(alias.stringValue("")) && models.size() < Variant.COUNT_MAX) {
-            models.put(alias.stringValue(""), model(alias.stringValue(""), entry));
+            models.put(alias.stringValue(""), model);
           }
         }
       }
     }
+    ServerState own = new ServerState(isOllama, 0, models, Set.of());
+    aliases.forEach(
+        (alias, name) -> own.find(name, Optional::empty).ifPresent(it -> models.put(alias, it)));
     if (isOllama) {
       return new ServerState(
           true, defaultSlots, models, loaded(get("/api/ps").path("models"), "name", models));

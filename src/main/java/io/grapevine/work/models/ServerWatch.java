@@ -31,6 +31,7 @@ final class ServerWatch {
 
   private final String server;
   private final Probe probe;
+  private final Runnable hangs;
   private final Executor executor;
   private final LongSupplier nanoTime;
   private @Nullable ServerState state;
@@ -53,10 +54,13 @@ final class ServerWatch {
 
   /**
    * @param server its address, for the log
+   * @param hangs runs when the server is gone although it takes connections
    */
-  ServerWatch(String server, Probe probe, Executor executor, LongSupplier nanoTime) {
+  ServerWatch(
+      String server, Probe probe, Runnable hangs, Executor executor, LongSupplier nanoTime) {
     this.server = server;
     this.probe = probe;
+    this.hangs = hangs;
     this.executor = executor;
     this.nanoTime = nanoTime;
     this.nextLook = nanoTime.getAsLong();
@@ -67,39 +71,47 @@ final class ServerWatch {
     if (!isLooking && nanoTime.getAsLong() - nextLook >= 0) {
       isLooking = true;
       ServerState before = state;
-      int failedBefore = failures;
-      executor.execute(() -> look(before, failedBefore));
+      executor.execute(() -> look(before));
     }
     return Optional.ofNullable(state);
   }
 
-  private void look(@Nullable ServerState before, int failedBefore) {
+  private void look(@Nullable ServerState before) {
     ServerState found = null;
     Duration pause = PAUSE;
-    int failed = 0;
     try {
       found = probe.look(before);
       pause = found == null && before == null ? OTHER_PAUSE : PAUSE;
+      heard();
     } catch (StartingException loading) {
-      found = after(loading, before);
+      found = before == null ? null : before.starting();
       pause = found == null ? PAUSE : STARTING_PAUSE;
+      heard();
     } catch (IOException fault) {
-      failed = failedBefore + 1;
-      found = failed < FAILURES_MAX ? after(fault, before) : null;
+      if (countFailure() < FAILURES_MAX) {
+        found = before == null ? null : before.starting();
+      } else if (!(fault instanceof ConnectException)) {
+        // A server that has closed its port may still finish its requests.
+        hangs.run();
+      }
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     } finally {
-      looked(found, failed, pause);
+      looked(found, pause);
     }
   }
 
-  private static @Nullable ServerState after(IOException fault, @Nullable ServerState before) {
-    boolean isStarting = fault instanceof StartingException || fault instanceof ConnectException;
-    return before != null && isStarting ? before.starting() : before;
+  private synchronized int countFailure() {
+    failures = Math.min(failures + 1, FAILURES_MAX);
+    return failures;
   }
 
-  private synchronized void looked(@Nullable ServerState next, int failed, Duration pause) {
-    failures = failed;
+  /** The server has sent something, so it does not hang. */
+  synchronized void heard() {
+    failures = 0;
+  }
+
+  private synchronized void looked(@Nullable ServerState next, Duration pause) {
     isLooking = false;
     nextLook = nanoTime.getAsLong() + pause.toNanos();
     if (next != null && state == null) {
@@ -117,7 +129,8 @@ final class ServerWatch {
 
   /** A request failed, so the server may have changed. */
   synchronized void failed(IOException fault) {
-    state = after(fault, state);
+    boolean isStarting = fault instanceof StartingException || fault instanceof ConnectException;
+    state = state != null && isStarting ? state.starting() : state;
     nextLook = nanoTime.getAsLong();
   }
 }

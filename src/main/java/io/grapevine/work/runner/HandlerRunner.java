@@ -5,7 +5,6 @@ import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Attributes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -104,7 +103,7 @@ public final class HandlerRunner implements JobRunner, Consoles {
         handler ->
             requester == null ? handler.readiness(wanted) : handler.readiness(wanted, requester);
     return offDuty()
-        .map(why -> new Readiness(why, false, null, Attributes.NONE, 0))
+        .map(Readiness::unequipped)
         .or(() -> catalog.handler(type).map(ask))
         .orElse(Readiness.READY);
   }

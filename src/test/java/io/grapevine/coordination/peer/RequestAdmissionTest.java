@@ -24,10 +24,12 @@ import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.models.InferenceHandler;
+import io.grapevine.work.models.RecentModels;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
@@ -49,7 +51,16 @@ class RequestAdmissionTest {
         new RequestAdmission(
             CONFIG,
             new HandlerCatalog(
-                List.of(new InferenceHandler(client, List.of(), null, 1, 1, Runnable::run))));
+                List.of(
+                    new InferenceHandler(
+                        client,
+                        List.of(),
+                        null,
+                        1,
+                        Map.of(),
+                        new RecentModels(() -> 0),
+                        1,
+                        Runnable::run))));
   }
 
   private Submission submit(String mediaType, String payload, Requirement... own) {

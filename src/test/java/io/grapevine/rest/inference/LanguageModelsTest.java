@@ -25,6 +25,7 @@ import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobStories;
 import io.grapevine.work.models.Model;
+import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Autowired;
 import tools.jackson.databind.JsonNode;
 
 /** OpenAI's and Ollama's calls, at a peer that knows two machines with models. */
@@ -45,9 +47,11 @@ class LanguageModelsTest extends RestTest {
   private static final String CHAT = "/v1/chat/completions";
   private static final String DIGEST = "0123456789abcdef".repeat(4);
 
+  @Autowired private ModelDirectory models;
+
   @BeforeEach
   void knowMachines() {
-    know(1, new Model("llama3:latest", 0, "", false), new Model("org/tiny:1b", 5, DIGEST, false));
+    know(1, new Model("llama3:latest", 0, "", false), new Model("org/tiny:1b", 5, "", false));
     know(2, new Model("llama3:latest", 7, DIGEST, false));
   }
 
@@ -232,6 +236,85 @@ class LanguageModelsTest extends RestTest {
   }
 
   @Test
+  void modelThatWasThereAWhileAgoIsWorthARetry() throws Exception {
+    know(3, new Model("restarts", 0, "", false));
+    get("/v1/models");
+    service.reset();
+    service.happensLive(List.of(failure(JobStatus.FAILED, FailureCode.ATTEMPTS_EXHAUSTED)));
+
+    HttpResponse<String> response = post(CHAT, "{\"model\":\"restarts\"}");
+
+    openAiError(response, 503);
+    assertThat(header(response, "Retry-After")).isEqualTo("20");
+    assertThat(header(response, "X-Should-Retry")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"/v1/messages, ': waiting', event: error", "/api/chat, ' ', '{\"error\"'"})
+  void silentStreamGetsSignsOfLifeAndThenItsError(String path, String sign, String error)
+      throws Exception {
+    service.happensLive(List.of(_ -> null, failure(JobStatus.FAILED, FailureCode.WORK_FAILED)));
+
+    HttpResponse<String> response = post(path, "{\"model\":\"llama3\",\"stream\":true}");
+
+    assertThat(response.statusCode()).isEqualTo(200);
+    assertThat(response.body()).startsWith(sign).contains(error, "the reason");
+  }
+
+  @Test
+  void failureOnEveryMachineIsNotWorthARetry() throws Exception {
+    service.happensLive(
+        List.of(_ -> null, failure(JobStatus.FAILED, FailureCode.ATTEMPTS_EXHAUSTED)));
+
+    HttpResponse<String> response = post("/v1/messages?beta=true", "{\"model\":\"llama3\"}");
+
+    assertThat(response.statusCode()).isEqualTo(502);
+    assertThat(header(response, "X-Should-Retry")).isEqualTo("false");
+    assertThat(json(response))
+        .isEqualTo(
+            JSON.readTree(
+                """
+                {"type": "error", "error": {"type": "api_error", "message": "the reason"}}
+                """));
+  }
+
+  @Test
+  void formBecomesJson() throws Exception {
+    service.happensLive(List.of(success()));
+    String part = "--b\r\nContent-Disposition: form-data; name=%s\r\n\r\n%s\r\n";
+    String form =
+        part.formatted("file; filename=a.wav", "RIFF")
+            + part.formatted("model", "llama3")
+            + part.formatted("\"x[]\"", "a").repeat(2)
+            + "--b--\r\n";
+    HttpRequest.Builder request =
+        to("/v1/audio/transcriptions").header("Content-Type", "multipart/form-data; boundary=b");
+
+    assertThat(send(request.POST(BodyPublishers.ofString(form))).statusCode()).isEqualTo(200);
+
+    assertThat(JSON.readTree(service.requests().getFirst().payload().bytes().array()).path("body"))
+        .isEqualTo(
+            JSON.readTree(
+                """
+                {"file": {"name": "a.wav", "data": "UklGRg=="}, "model": "llama3", "x[]": ["a", "a"]}
+                """));
+    openAiError(send(request.POST(BodyPublishers.ofString(form.substring(0, 70)))), 400);
+    openAiError(post("/v1/audio/transcriptions", "{}"), 400);
+  }
+
+  @Test
+  void namesOfOneModelListAllItsMachines() throws Exception {
+    know(3, new Model("Llama-3.gguf", 0, "", false), new Model("copy", 0, DIGEST, false));
+
+    assertThat(models.all())
+        .map(entry -> entry.model().name())
+        .containsExactly("copy", "Llama-3.gguf", "org/tiny:1b");
+    assertThat(models.find("llama3").orElseThrow().machines()).hasSize(3);
+    assertThat(models.find("copy").orElseThrow().machines())
+        .containsExactly("machine-2", "machine-3");
+  }
+
+  @Test
   void quotaIsAnErrorOfTheCalledApi() throws Exception {
     service.answerNext(new Submission.OverQuota("too fast", Duration.ofSeconds(3)));
 
@@ -304,8 +387,7 @@ class LanguageModelsTest extends RestTest {
     WorkTypeDescription type =
         new WorkTypeDescription(new WorkType("inference"), "", "true", example.formatted(model));
 
-    assertThat(new ModelDirectory(service).suggestingModel(type).example())
-        .isEqualTo(example.formatted(suggested));
+    assertThat(models.suggestingModel(type).example()).isEqualTo(example.formatted(suggested));
   }
 
   @Test

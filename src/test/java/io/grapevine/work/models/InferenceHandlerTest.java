@@ -2,6 +2,7 @@ package io.grapevine.work.models;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grapevine.job.Comparison;
@@ -19,6 +20,7 @@ import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
+import io.grapevine.work.http.Responses;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
 import io.grapevine.worker.WorkerEffect.StartRun;
@@ -66,7 +68,15 @@ class InferenceHandlerTest {
     for (FakeServer each : servers) {
       urls.add(each.url());
     }
-    return new InferenceHandler(client, urls, "sk-1", 1, ANSWER_SIZE_MAX, Runnable::run);
+    return new InferenceHandler(
+        client,
+        urls,
+        "sk-1",
+        1,
+        Map.of("gpt", "llama"),
+        new RecentModels(() -> 0),
+        ANSWER_SIZE_MAX,
+        Runnable::run);
   }
 
   private static String payload(String url, String body) {
@@ -211,6 +221,7 @@ class InferenceHandlerTest {
     Failure failure = failure(streamed());
     assertThat(failure.retryable()).isTrue();
     assertThat(failure.detail()).endsWith(status + ": not now");
+    assertThat(failure.rulesOutWorker()).isEqualTo(status == 404 || status == 500);
   }
 
   @ParameterizedTest
@@ -218,6 +229,7 @@ class InferenceHandlerTest {
       strings = {
         "",
         "data: {\"error\":{\"message\":\"out of memory\"}}\n\n",
+        "event: error\ndata: {\"type\":\"error\"}\n\n",
         "{\"error\":\"x\"}\n"
       })
   void streamWithoutAnAnswerMovesTheJob(String body) throws Exception {
@@ -238,6 +250,7 @@ class InferenceHandlerTest {
       delimiter = ';',
       value = {
         "messages; {'type':'image_url','image_url':{'url':'http://10.0.0.1/'}}",
+        "messages; {'type':'tool_result','content':[{'source':{'type':'url','url':'http://a/'}}]}",
         "input; {'type':'input_image','image_url':'file:///etc/passwd'}"
       })
   void modelServerFetchesNoImages(String member, String part) throws Exception {
@@ -274,7 +287,69 @@ class InferenceHandlerTest {
         catchThrowableOfType(WorkException.class, () -> handler.run(streamed())).failure();
     assertThat(failure.retryable()).isTrue();
     assertThat(handler.readiness(wanted("m")).obstacle()).contains("starting");
-    assertThat(handler.models()).hasSize(1);
+    assertThat(handler.models()).isEmpty();
+  }
+
+  @Test
+  void ollamaGetsTheLimitOfTokensByItsOlderName() throws Exception {
+    server
+        .json("/api/version", "{\"version\":\"1\"}")
+        .json("/api/tags", "{\"models\":[{\"name\":\"m\"}]}")
+        .json(CHAT, "{}");
+    handler(server).run(job(CHAT, "{'model':'m','max_completion_tokens':3}"));
+    assertThat(server.requests().getLast()).contains("\"max_tokens\":3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void usageIsACommentUnlessTheClientAsksForIt(boolean asks) throws Exception {
+    String usage = "data: {\"choices\":[],\"usage\":{\"prompt_tokens\":2}}\n\n";
+    server.stream(CHAT, out -> out.write((EVENT + usage).getBytes(UTF_8)));
+    TestContext job =
+        job(CHAT, "{'model':'m','stream':true,'stream_options':{'include_usage':" + asks + "}}");
+    handler(server).run(job);
+    assertThat(server.requests().getLast()).contains("\"include_usage\":true");
+    assertThat(job.written()).hasToString(EVENT + (asks ? "" : ": usage ") + usage);
+  }
+
+  @Test
+  void aliasSharesTheSlotsOfItsModel() throws Exception {
+    try (FakeServer llama = FakeServer.withModel("llama").json(CHAT, "{}")) {
+      InferenceHandler handler = handler(server, llama);
+      assertThat(handler.models()).map(Model::name).containsExactly("m", "gpt", "llama");
+      Readiness ofAlias = handler.readiness(wanted("gpt"));
+      assertThat(ofAlias.sharesSlotsWith(handler.readiness(wanted("llama")))).isTrue();
+      assertThat(ofAlias.sharesSlotsWith(handler.readiness(wanted("m")))).isFalse();
+      handler.run(job(CHAT, "{'model':'gpt'}"));
+      assertThat(llama.requests().getLast()).contains("\"llama\"");
+    }
+  }
+
+  @Test
+  void audioLeavesAsAForm() throws Exception {
+    String path = "/v1/audio/transcriptions";
+    server.answer(path, 200, Map.of("Content-Type", "text/plain"), "Hello");
+    String body =
+        "{'model':'M','x[]':['a','b'],'a\\r\\nb':1,'file':{'name':'../my.wav','data':'UklGRg=='}}";
+    assertThat(handler(server).run(job(path, body)).content().bytes().text()).isEqualTo("Hello");
+    assertThat(server.requests().getLast())
+        .containsSubsequence("name=\"model\"", "\r\nm\r\n", "x[]", "\r\na\r\n", "x[]", "\r\nb\r\n")
+        .containsSubsequence("filename=\"audio.wav\"", "RIFF")
+        .doesNotContain("name=\"a\r", "\r\n1\r\n");
+  }
+
+  @Test
+  void abortEndsARequestThatHasNoAnswer() throws Exception {
+    ServerClient hung = new ServerClient(client, server.url(), null, 1, Map.of());
+    server.stream(
+        CHAT,
+        _ -> {
+          hung.abortAll();
+          end.await();
+        });
+    assertThatThrownBy(
+            () -> hung.send(CHAT, null, Duration.ofMinutes(1), it -> Responses.body(it, 1)))
+        .isInstanceOf(ServerClient.HangException.class);
   }
 
   @Test

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterAll;
@@ -106,6 +107,26 @@ class ModelSlotsIT {
     assertThat(servers).map(server -> chats(server).size()).containsExactly(3, 4, 1);
     answers.release(chats.size());
     chats.forEach(ModelSlotsIT::assertSuccess);
+  }
+
+  @Test
+  void lastingErrorCostsOneCallForEachMachineAndNamesThem() {
+    servers.forEach(server -> server.answer("/v1/rerank", 500, Map.of(), "no ranks"));
+    // The requester must know both machines, however late their bids come.
+    List<CompletableFuture<HttpResponse<String>>> chats = new ArrayList<>();
+    nCopies(SLOTS, chat("m", "Hi")).forEach(chat -> chats.add(post(CHAT, chat)));
+    awaitChats(SLOTS);
+    answers.release(SLOTS);
+    chats.forEach(ModelSlotsIT::assertSuccess);
+
+    HttpResponse<String> response = post("/v1/rerank", "{\"model\":\"m\"}").join();
+
+    assertThat(response.body()).contains("attic", "cellar", "no ranks").doesNotContain("…");
+    assertThat(response.headers().firstValue("X-Should-Retry")).contains("false");
+    assertThat(servers)
+        .flatMap(FakeServer::requests)
+        .filteredOn(one -> one.startsWith("/v1/rerank"))
+        .hasSize(2);
   }
 
   @Test

@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -24,11 +23,13 @@ class ServerWatchTest {
           Set.of());
 
   private final Deque<Runnable> looks = new ArrayDeque<>();
+  private int aborts;
   private Duration now = Duration.ZERO;
   private @Nullable ServerState there = FOUND;
   private @Nullable IOException fault;
   private final ServerWatch watch =
-      new ServerWatch("http://h", before -> look(), looks::add, () -> now.toNanos());
+      new ServerWatch(
+          "http://h", before -> look(), () -> aborts++, looks::add, () -> now.toNanos());
 
   private @Nullable ServerState look() throws IOException {
     if (fault != null) {
@@ -78,15 +79,28 @@ class ServerWatchTest {
   }
 
   @Test
-  void slowServerStaysForSomeLooks() {
+  void silentServerGetsNoRequestsAndLosesItsOwnAfterSomeLooks() {
     looksAfter(Duration.ZERO);
     fault = new SocketTimeoutException("late");
     for (int failure = 1; failure < ServerWatch.FAILURES_MAX; failure++) {
       assertThat(looksAfter(ServerWatch.PAUSE)).isTrue();
-      assertThat(watch.state()).contains(FOUND);
+      assertThat(watch.state()).contains(FOUND.starting());
     }
+    assertThat(aborts).isZero();
     looksAfter(ServerWatch.PAUSE);
     assertThat(watch.state()).isEmpty();
+    assertThat(aborts).isOne();
+  }
+
+  @Test
+  void serverThatSendsTokensKeepsItsRequests() {
+    looksAfter(Duration.ZERO);
+    fault = new SocketTimeoutException("late");
+    for (int look = 0; look < 2 * ServerWatch.FAILURES_MAX; look++) {
+      watch.heard();
+      looksAfter(ServerWatch.PAUSE);
+    }
+    assertThat(aborts).isZero();
   }
 
   @Test
@@ -99,6 +113,7 @@ class ServerWatchTest {
     }
     looksAfter(ServerWatch.PAUSE);
     assertThat(watch.state()).isEmpty();
+    assertThat(aborts).isZero();
   }
 
   @Test
@@ -123,13 +138,5 @@ class ServerWatchTest {
     watch.failed(new ConnectException("refused"));
     assertThat(watch.state()).contains(FOUND.starting());
     assertThat(looks).hasSize(1);
-  }
-
-  @Test
-  void modelIsKnownWithAndWithoutTheUsualTag() {
-    assertThat(FOUND.nameOf("llama3")).contains("llama3:latest");
-    assertThat(FOUND.nameOf("llama3:latest")).contains("llama3:latest");
-    assertThat(FOUND.nameOf("Llama3")).contains("llama3:latest");
-    assertThat(FOUND.nameOf("llama3:8b")).isEqualTo(Optional.empty());
   }
 }
