@@ -13,9 +13,13 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.lang.management.ManagementFactory;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -28,7 +32,7 @@ import java.util.stream.Stream;
  * for programs that run the same code for hours; with them, a peer starts and does its first
  * thousand jobs in twice the time. A jar cannot name such options, so the process replaces itself
  * with the same program and the options (POSIX {@code execv}). It keeps its id, and whatever
- * watches it notices nothing.
+ * watches it notices nothing. It then runs from a copy of the jar, so the jar may be replaced.
  */
 public final class JavaOptions {
   /** Options that decide the same matter. If the operator has set one, the others are left out. */
@@ -63,7 +67,7 @@ public final class JavaOptions {
    */
   public static void apply() {
     ProcessHandle.Info self = ProcessHandle.current().info();
-    List<String> given = List.of(self.arguments().orElse(new String[0]));
+    List<String> given = new ArrayList<>(List.of(self.arguments().orElse(new String[0])));
     int jar = given.indexOf("-jar");
     if (jar < 0 || self.command().isEmpty()) {
       return;
@@ -75,8 +79,14 @@ public final class JavaOptions {
       List<String> command = new ArrayList<>();
       command.add(self.command().get());
       command.addAll(missing);
-      if (!has(chosen, OWN_CLASSES)) {
-        command.addAll(classes(Path.of(given.get(jar + 1))));
+      // The operator's own archive of classes fits the given jar only.
+      Optional<Path> copy =
+          has(chosen, OWN_CLASSES) ? Optional.empty() : copyOf(Path.of(given.get(jar + 1)));
+      if (copy.isPresent()) {
+        given.set(jar + 1, copy.get().toString());
+        // At its first end, the process stores its classes, which saves a third of each start.
+        command.add("-XX:SharedArchiveFile=" + copy.get() + ".jsa");
+        command.addAll(List.of("-XX:+AutoCreateSharedArchive", "-Xlog:cds*=off"));
       }
       command.addAll(given);
       execute(command);
@@ -101,26 +111,50 @@ public final class JavaOptions {
   }
 
   /**
-   * At its first end, the process stores the classes that it has loaded, which saves a third of
-   * each later start. The file is of use for one jar only. Java runs the code in it, so it must not
-   * be one that another user has planted.
+   * The peer's own copy of a jar. Java reads classes as it needs them, and hangs or crashes when a
+   * new version is written into the file. Java runs the copy, so it must not be one that another
+   * user has planted.
    */
-  private static List<String> classes(Path jar) {
+  private static Optional<Path> copyOf(Path jar) {
     try {
       PrivateFiles.createDirectories(DATA);
-      int version = Objects.hash(jar, Files.size(jar), Files.getLastModifiedTime(jar));
-      Path file = DATA.resolve("java-%08x.jsa".formatted(version));
-      try (DirectoryStream<Path> earlier = Files.newDirectoryStream(DATA, "java-*.jsa")) {
-        for (Path other : earlier) {
-          if (!other.equals(file)) {
-            Files.delete(other);
+      String version = versionOf(jar);
+      Path copy = DATA.resolve(version + "-grapevine.jar").toAbsolutePath();
+      // A peer that runs here still needs its own.
+      if (AddressFile.find(DATA.resolve("access.key")).isEmpty()) {
+        deleteAllBut(version);
+      }
+      if (Files.notExists(copy)) {
+        Path part = Files.createTempFile(DATA, "java-", ".part");
+        try (FileChannel file = FileChannel.open(part, StandardOpenOption.WRITE)) {
+          Files.copy(jar, Channels.newOutputStream(file));
+          file.force(true);
+          if (!versionOf(jar).equals(version)) {
+            return Optional.empty();
           }
+          Files.move(part, copy, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+          Files.deleteIfExists(part);
         }
       }
-      return List.of(
-          "-XX:SharedArchiveFile=" + file, "-XX:+AutoCreateSharedArchive", "-Xlog:cds*=off");
+      return Optional.of(copy);
     } catch (IOException unwritableOrUnsafe) {
-      return List.of();
+      return Optional.empty();
+    }
+  }
+
+  /** Two builds can have one size and date, but no program can set the time of the last change. */
+  private static String versionOf(Path jar) throws IOException {
+    return "java-%08x".formatted(Files.readAttributes(jar, "unix:ctime,ino,size").hashCode());
+  }
+
+  private static void deleteAllBut(String version) throws IOException {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(DATA, "java-*.{jar,jsa,part}")) {
+      for (Path file : files) {
+        if (!String.valueOf(file.getFileName()).startsWith(version)) {
+          Files.deleteIfExists(file);
+        }
+      }
     }
   }
 

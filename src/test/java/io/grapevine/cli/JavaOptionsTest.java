@@ -1,18 +1,23 @@
 package io.grapevine.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
 import java.lang.management.ManagementFactory;
 import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.jar.Attributes;
+import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import org.junit.jupiter.api.BeforeEach;
@@ -26,13 +31,19 @@ import org.junit.jupiter.api.io.TempDir;
 class JavaOptionsTest {
   @TempDir private Path directory;
 
-  /** Prints its id, its options and its arguments. */
+  /**
+   * Prints its id and its options; when its input has ended, a file of its jar and its arguments.
+   */
   public static final class Program {
     /** Called by Java. */
-    public static void main(String[] arguments) {
+    public static void main(String[] arguments) throws IOException {
       JavaOptions.apply();
       System.out.println(ProcessHandle.current().pid());
       System.out.println(ManagementFactory.getRuntimeMXBean().getInputArguments());
+      System.in.readAllBytes();
+      try (InputStream file = ClassLoader.getSystemResourceAsStream("release")) {
+        System.out.println(new String(requireNonNull(file).readAllBytes(), UTF_8));
+      }
       System.out.println(Arrays.toString(arguments));
     }
   }
@@ -47,12 +58,18 @@ class JavaOptionsTest {
     Attributes attributes = manifest.getMainAttributes();
     attributes.put(Attributes.Name.MANIFEST_VERSION, "1.0");
     attributes.put(Attributes.Name.MAIN_CLASS, Program.class.getName());
-    attributes.put(Attributes.Name.IMPLEMENTATION_VERSION, version);
+
     attributes.putValue("Enable-Native-Access", "ALL-UNNAMED");
     attributes.put(
         Attributes.Name.CLASS_PATH,
         "%s %s %s".formatted(place(Program.class), place(JavaOptions.class), optionsFolder()));
-    new JarOutputStream(Files.newOutputStream(directory.resolve("program.jar")), manifest).close();
+    Path jar = directory.resolve("program.jar");
+    try (var out = new JarOutputStream(Files.newOutputStream(jar), manifest)) {
+      out.putNextEntry(new JarEntry("release"));
+      out.write(version.getBytes(UTF_8));
+    }
+    // As a reproducible build does.
+    Files.setLastModifiedTime(jar, FileTime.fromMillis(0));
   }
 
   private static URL place(Class<?> type) {
@@ -65,7 +82,7 @@ class JavaOptionsTest {
     return file.substring(0, file.length() - "io/grapevine/cli/options".length());
   }
 
-  private List<String> run(String... options) throws IOException, InterruptedException {
+  private Process start(String... options) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of(options));
@@ -74,11 +91,16 @@ class JavaOptionsTest {
     program.redirectErrorStream(true);
     program.environment().keySet().removeIf(name -> name.endsWith("JAVA_OPTIONS"));
     program.environment().remove("JAVA_TOOL_OPTIONS");
-    Process process = program.start();
+    return program.start();
+  }
+
+  private List<String> run(String... options) throws IOException, InterruptedException {
+    Process process = start(options);
+    process.getOutputStream().close();
     List<String> lines =
         new String(process.getInputStream().readAllBytes(), UTF_8).lines().toList();
     assertThat(process.waitFor()).as("%s", lines).isZero();
-    assertThat(lines).hasSize(3).first().isEqualTo("" + process.pid());
+    assertThat(lines).hasSize(4).first().isEqualTo("" + process.pid());
     assertThat(lines.getLast()).isEqualTo("[--name=a b]");
     return lines;
   }
@@ -119,13 +141,27 @@ class JavaOptionsTest {
   @Test
   void classesAreStoredForTheNextStartOfTheSameJar() throws Exception {
     run();
-    assertThat(stored()).hasSize(1);
+    assertThat(stored()).hasSize(2);
     List<Path> first = stored();
     run();
     assertThat(stored()).isEqualTo(first);
-    makeJar("1.10");
-    run();
-    assertThat(stored()).hasSize(1).isNotEqualTo(first);
+    makeJar("2.0");
+    assertThat(run().get(2)).isEqualTo("2.0");
+    assertThat(stored()).hasSize(2).doesNotContainAnyElementsOf(first);
+  }
+
+  @Test
+  void processGoesOnWhileItsJarIsOverwritten() throws Exception {
+    Process process = start();
+    try (BufferedReader lines = process.inputReader(UTF_8)) {
+      assertThat(lines.readLine()).isEqualTo("" + process.pid());
+
+      Files.writeString(directory.resolve("program.jar"), "the first bytes of another jar");
+      process.getOutputStream().close();
+
+      assertThat(lines.lines().skip(1)).containsExactly("1.9", "[--name=a b]");
+      assertThat(process.waitFor()).isZero();
+    }
   }
 
   @Test
@@ -138,7 +174,7 @@ class JavaOptionsTest {
 
   private List<Path> stored() throws IOException {
     try (var files = Files.list(directory.resolve("data"))) {
-      return files.toList();
+      return files.sorted().toList();
     }
   }
 }
