@@ -2,12 +2,14 @@ package io.grapevine.libp2p.discovery;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.grapevine.libp2p.host.ListenAddresses;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.resources.AddressScope;
 import io.grapevine.libp2p.transport.Sockets;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
@@ -74,14 +76,23 @@ record Gateway(URI control, String service) {
       for (int i = 0; i < ANSWERS_MAX && found.isEmpty(); i++) {
         DatagramPacket answer = new DatagramPacket(new byte[2048], 2048);
         socket.receive(answer);
-        found =
-            describedBy(
-                new String(answer.getData(), 0, answer.getLength(), US_ASCII), answer.getAddress());
+        if (isNeighbour(link, answer.getAddress())) {
+          String text = new String(answer.getData(), 0, answer.getLength(), US_ASCII);
+          found = describedBy(text, answer.getAddress());
+        }
       }
       return found;
     } catch (SocketTimeoutException silence) {
       return List.of();
     }
+  }
+
+  /**
+   * The sender of a datagram can be forged. It must not lead this peer to a server that the forger
+   * cannot reach: one on this machine, or in another network.
+   */
+  static boolean isNeighbour(NetworkInterface link, InetAddress sender) {
+    return ListenAddresses.isOnLink(link, sender) && link.inetAddresses().noneMatch(sender::equals);
   }
 
   /** The services behind the answer to a search; none if it is of no use. */
@@ -114,7 +125,7 @@ record Gateway(URI control, String service) {
   Optional<InetAddress> outerAddress() throws IOException {
     String text = element(call("GetExternalIPAddress", ""), "NewExternalIPAddress");
     try {
-      return Optional.of(InetAddress.ofLiteral(text)).filter(AddressScope::isPublic);
+      return Optional.<InetAddress>of(Inet4Address.ofLiteral(text)).filter(AddressScope::isPublic);
     } catch (IllegalArgumentException offline) {
       return Optional.empty();
     }

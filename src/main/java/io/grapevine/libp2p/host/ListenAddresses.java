@@ -1,6 +1,7 @@
 package io.grapevine.libp2p.host;
 
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.resources.NetworkRange;
 import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -35,6 +36,13 @@ public final class ListenAddresses {
       }
     }
     return List.copyOf(resolved);
+  }
+
+  /** Whether an address is in a subnet of an interface, so that no router is in between. */
+  public static boolean isOnLink(NetworkInterface link, InetAddress ip) {
+    return link.getInterfaceAddresses().stream()
+        .anyMatch(
+            own -> new NetworkRange(own.getAddress(), own.getNetworkPrefixLength()).contains(ip));
   }
 
   /**

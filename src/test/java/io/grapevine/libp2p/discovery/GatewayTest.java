@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -40,6 +41,15 @@ class GatewayTest {
             exchange.getResponseBody().write(answers.remove().getBytes(UTF_8));
           }
         });
+    router.createContext(
+        "/moved",
+        exchange -> {
+          try (exchange) {
+            exchange.getResponseHeaders().add("Location", address.toString());
+            exchange.sendResponseHeaders(307, -1);
+          }
+        });
+    router.createContext("/silent", _ -> {});
     router.start();
   }
 
@@ -60,6 +70,43 @@ class GatewayTest {
     assertThat(Gateway.describedBy(answer, LOOPBACK)).isEmpty();
     assertThat(Gateway.describedBy(answer, InetAddress.ofLiteral("127.0.0.2"))).isEmpty();
     assertThat(requests).hasSize(2);
+  }
+
+  @Test
+  void answerCountsOnlyFromAnotherMachineOnTheLink() throws IOException {
+    NetworkInterface link = NetworkInterface.getByInetAddress(LOOPBACK);
+
+    assertThat(Gateway.isNeighbour(link, InetAddress.ofLiteral("127.0.0.2"))).isTrue();
+    assertThat(Gateway.isNeighbour(link, LOOPBACK)).isFalse();
+    assertThat(Gateway.isNeighbour(link, InetAddress.ofLiteral("10.8.0.1"))).isFalse();
+  }
+
+  @Test
+  void redirectsAndEntitiesAreNotFollowed() throws IOException {
+    assertThat(new Gateway(address.resolve("/moved"), SERVICE).outerAddress()).isEmpty();
+    answers.add(
+        "<!DOCTYPE a [<!ENTITY e SYSTEM '%s'>]><NewExternalIPAddress>&e;</NewExternalIPAddress>"
+            .formatted(address));
+    assertThat(new Gateway(address, SERVICE).outerAddress()).isEmpty();
+
+    assertThat(requests).hasSize(1);
+  }
+
+  @Test
+  void routerThatIsEndlessSilentOrAtNoPortFails() {
+    answers.add("x".repeat(100_000));
+
+    for (String place : List.of("/", "/silent", "//127.0.0.1:99999/")) {
+      assertThatThrownBy(new Gateway(address.resolve(place), SERVICE)::outerAddress)
+          .isInstanceOf(IOException.class);
+    }
+  }
+
+  @Test
+  void outerAddressIsOneOfIpv4() throws IOException {
+    answers.add("<NewExternalIPAddress>2001:db8::1</NewExternalIPAddress>");
+
+    assertThat(new Gateway(address, SERVICE).outerAddress()).isEmpty();
   }
 
   @Test
