@@ -2688,7 +2688,7 @@ components:
         lastSeen:
           type: [string, "null"]
           format: date-time
-          description: Time of its last announcement; null if that was before this peer started.
+          description: Time of its last announcement, also before a restart; null for this peer, and if none came.
       required: [administrator, connected, invitedBy, lastSeen, name, peerId, self]
 
     MemberPage:

@@ -3,6 +3,7 @@ package io.grapevine.cli;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.time.Instant;
 import java.util.List;
 import tools.jackson.databind.JsonNode;
 
@@ -36,7 +37,7 @@ record MemberCommands(PeerClient peer, PrintStream out) {
 
   private static void print(JsonNode member, PrintStream out) {
     String role = member.path("administrator").asBoolean() ? "administrator" : "";
-    out.printf("%-24s %-14s %-14s %s%n", name(member), state(member), role, id(member));
+    out.printf("%-24s %-27s %-14s %s%n", name(member), state(member), role, id(member));
   }
 
   static String id(JsonNode member) {
@@ -51,7 +52,13 @@ record MemberCommands(PeerClient peer, PrintStream out) {
     if (member.path("self").asBoolean()) {
       return "this machine";
     }
-    return member.path("connected").asBoolean() ? "connected" : "not connected";
+    if (member.path("connected").asBoolean()) {
+      return "connected";
+    }
+    JsonNode seen = member.path("lastSeen");
+    return seen.isString()
+        ? "last seen %tF %<tR".formatted(Instant.parse(seen.asString()).toEpochMilli())
+        : "not connected";
   }
 
   void appoint(String wanted) throws IOException {

@@ -6,9 +6,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.OutcomeLedger;
-import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -86,9 +84,6 @@ public interface CoordinationService {
 
   /** The known peers, this one included, in the order of their ids. */
   List<KnownPeer> workers();
-
-  /** When a peer, on or off, last announced itself; empty if not since this one started. */
-  Optional<Instant> lastSeen(PeerId peer);
 
   /** The connections of this peer. */
   NetworkSnapshot network();

@@ -1,6 +1,8 @@
 package io.grapevine.coordination;
 
 import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -10,12 +12,16 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names of all peers, also of those that are off. Each peer chooses its own name, so a name is
- * no proof of identity and no permission may depend on it. Safe for use by many threads.
+ * The names of all peers, also of those that are off, and when they were last seen. Each peer
+ * chooses its own name, so a name is no proof of identity and no permission may depend on it. Safe
+ * for use by many threads.
  */
 public final class PeerNames {
   /** Most names that are kept. The peer that has been silent longest is removed first. */
   public static final int SIZE_MAX = 10_000;
+
+  /** After a crash, the time at which a peer was last seen is early by this at most. */
+  private static final Duration STORE_INTERVAL = Duration.ofMinutes(10);
 
   private final PeerId self;
   private final String own;
@@ -31,7 +37,18 @@ public final class PeerNames {
    * @param isHeard whether the peer was heard since the start. A machine that is installed again
    *     leaves its old identity behind, which must not make its name ambiguous.
    */
-  private record Known(String name, boolean isHeard) {}
+  private record Known(Entry latest, Entry stored, boolean isHeard) {
+    String name() {
+      return latest.name();
+    }
+  }
+
+  /**
+   * What is stored of a peer.
+   *
+   * @param lastSeen when its latest announcement came; null if that is unknown
+   */
+  public record Entry(String name, @Nullable Instant lastSeen) {}
 
   /**
    * Port: stores names over restarts. Must not block for long. A name that it cannot store is lost.
@@ -39,10 +56,10 @@ public final class PeerNames {
   public interface Archive {
 
     /** All stored names, the oldest first. */
-    Map<PeerId, String> load();
+    Map<PeerId, Entry> load();
 
-    /** Keeps the name of a peer in place of its earlier one. */
-    void keep(PeerId peer, String name);
+    /** Keeps the entry of a peer in place of its earlier one. */
+    void keep(PeerId peer, Entry entry);
 
     /** Forgets a peer. */
     void remove(PeerId peer);
@@ -57,7 +74,7 @@ public final class PeerNames {
     this.self = self;
     this.own = own;
     this.archive = archive;
-    archive.load().forEach((peer, name) -> names.put(peer, new Known(name, false)));
+    archive.load().forEach((peer, entry) -> names.put(peer, new Known(entry, entry, false)));
     heard(self, own);
   }
 
@@ -69,6 +86,11 @@ public final class PeerNames {
   /** The latest name of a peer; empty if it is unknown. */
   public synchronized Optional<String> find(PeerId peer) {
     return Optional.ofNullable(names.get(peer)).map(Known::name);
+  }
+
+  /** When a peer last announced itself, maybe before the start; empty if that is unknown. */
+  public synchronized Optional<Instant> lastSeen(PeerId peer) {
+    return Optional.ofNullable(names.get(peer)).map(known -> known.latest().lastSeen());
   }
 
   /** The peers with this name: those that were heard since the start, or the others if none was. */
@@ -107,20 +129,27 @@ public final class PeerNames {
     return others > 0 ? known.name() + " (" + peer.toShortString() + ")" : known.name();
   }
 
+  /** Notes the name of a peer, without a time. */
+  public void heard(PeerId peer, String name) {
+    heard(peer, name, lastSeen(peer).orElse(null));
+  }
+
   /**
    * A peer announced its name.
    *
    * @param name empty if it has none
    */
-  public synchronized void heard(PeerId peer, String name) {
+  public synchronized void heard(PeerId peer, String name, @Nullable Instant at) {
     if (name.isEmpty()) {
       return;
     }
     Known before = forget(peer);
-    names.put(peer, new Known(name, true));
+    Entry latest = new Entry(name, peer.equals(self) ? null : at);
+    Entry stored = before == null ? new Entry("", null) : before.stored();
+    names.put(peer, new Known(latest, stored, true));
     counts.merge(name, 1, Integer::sum);
-    if (before == null || !before.name().equals(name)) {
-      archive.keep(peer, name);
+    if (!stored.name().equals(name) || isLater(latest.lastSeen(), stored.lastSeen())) {
+      store(peer);
     }
     if (names.size() > SIZE_MAX) {
       names.keySet().stream()
@@ -131,6 +160,19 @@ public final class PeerNames {
                 forget(oldest);
                 archive.remove(oldest);
               });
+    }
+  }
+
+  private static boolean isLater(@Nullable Instant seen, @Nullable Instant stored) {
+    return seen != null && (stored == null || seen.isAfter(stored.plus(STORE_INTERVAL)));
+  }
+
+  /** Stores the latest time of a peer, since no later one may come. */
+  public synchronized void store(PeerId peer) {
+    Known known = names.get(peer);
+    if (known != null && !known.latest().equals(known.stored())) {
+      archive.keep(peer, known.latest());
+      names.put(peer, new Known(known.latest(), known.latest(), known.isHeard()));
     }
   }
 

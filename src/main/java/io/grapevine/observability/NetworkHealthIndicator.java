@@ -48,8 +48,7 @@ public final class NetworkHealthIndicator implements HealthIndicator {
       health.withDetail(
           "advice",
           view.connections().isEmpty()
-              ? "no peer is connected; if there are others, check the log and the bootstrap"
-                  + " addresses"
+              ? "no peer is connected; if another one is on, run grapevine doctor"
               : "peers are connected and none of them gossips with this one yet");
     }
     return health.build();

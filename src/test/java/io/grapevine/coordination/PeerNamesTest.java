@@ -4,6 +4,7 @@ import static io.grapevine.testing.CoordinationSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.libp2p.peer.PeerId;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -60,6 +61,20 @@ class PeerNamesTest {
   }
 
   @Test
+  void timeLastSeenIsWrittenSeldomAndSurvivesARestart() {
+    Instant start = Instant.parse("2026-03-01T12:00:00Z");
+    for (int minute = 0; minute <= 15; minute++) {
+      names.heard(peer(1), "laptop", start.plusSeconds(60L * minute));
+    }
+    assertThat(kept.writes).as("the own name, minute 0 and minute 11").isEqualTo(3);
+
+    names.store(peer(1));
+
+    assertThat(new PeerNames(peer(0), "me", kept).lastSeen(peer(1)))
+        .contains(start.plusSeconds(900));
+  }
+
+  @Test
   void peerThatWasSilentLongestIsRemovedAboveTheLimitButNeverThisOne() {
     for (int number = 1; number <= PeerNames.SIZE_MAX; number++) {
       names.heard(peer(number), "host-" + number);
@@ -73,18 +88,18 @@ class PeerNamesTest {
 
   /** A store in memory. */
   private static final class Kept implements PeerNames.Archive {
-    private final Map<PeerId, String> names = new LinkedHashMap<>();
+    private final Map<PeerId, PeerNames.Entry> names = new LinkedHashMap<>();
     private int writes;
 
     @Override
-    public Map<PeerId, String> load() {
+    public Map<PeerId, PeerNames.Entry> load() {
       return Map.copyOf(names);
     }
 
     @Override
-    public void keep(PeerId peer, String name) {
+    public void keep(PeerId peer, PeerNames.Entry entry) {
       writes++;
-      names.put(peer, name);
+      names.put(peer, entry);
     }
 
     @Override

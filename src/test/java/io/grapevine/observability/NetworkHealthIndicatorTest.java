@@ -28,7 +28,7 @@ class NetworkHealthIndicatorTest {
     Health health = indicator.health();
 
     assertThat(health.getStatus()).isEqualTo(Status.UP);
-    assertThat(String.valueOf(health.getDetails().get("advice"))).contains("bootstrap");
+    assertThat(String.valueOf(health.getDetails().get("advice"))).contains("doctor");
   }
 
   @Test

@@ -359,14 +359,6 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
   }
 
   @Override
-  public Optional<Instant> lastSeen(PeerId peer) {
-    return workers().stream()
-        .filter(known -> known.announcement().peer().equals(peer))
-        .map(KnownPeer::lastSeen)
-        .findAny();
-  }
-
-  @Override
   public List<Activity> activity() {
     return List.of(new Activity(Instant.EPOCH, 3, 5, 2, Duration.ofSeconds(1)));
   }

@@ -7,12 +7,12 @@ import java.util.Map;
 /** Stores no names. */
 public final class NoArchive implements PeerNames.Archive {
   @Override
-  public Map<PeerId, String> load() {
+  public Map<PeerId, PeerNames.Entry> load() {
     return Map.of();
   }
 
   @Override
-  public void keep(PeerId peer, String name) {}
+  public void keep(PeerId peer, PeerNames.Entry entry) {}
 
   @Override
   public void remove(PeerId peer) {}

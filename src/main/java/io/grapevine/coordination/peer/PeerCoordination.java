@@ -47,7 +47,6 @@ import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.SchedulerLoad;
 import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -344,11 +343,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   @Override
-  public Optional<Instant> lastSeen(PeerId peer) {
-    return directory.lastSeen(peer);
-  }
-
-  @Override
   public OtherRequesters others() {
     return others;
   }
@@ -438,6 +432,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     } catch (InterruptedException now) {
       interrupted = true;
     }
+    names().peers().forEach(names()::store);
     components.network().close();
     try {
       // Handlers may take seconds to end. Without the network, the workers of jobs would seem lost.

@@ -5,7 +5,6 @@ import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.limits.BoundedMap;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -14,7 +13,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * The peers that have announced themselves recently, without those that have disconnected since.
@@ -36,9 +34,6 @@ final class PeerDirectory {
   /** When the connections of these known peers ended, and no later sign of them came. */
   private final Map<PeerId, Instant> disconnected = new HashMap<>();
 
-  /** Times of the latest announcements, also of peers that are not listed any more. */
-  private final BoundedMap<PeerId, Instant> lastSeen;
-
   private final Map<WorkType, Integer> counts = new HashMap<>();
   private Instant recountAt = Instant.MIN;
 
@@ -53,14 +48,12 @@ final class PeerDirectory {
     this.self = self;
     this.sizeMax = sizeMax;
     this.timeToLive = timeToLive;
-    this.lastSeen = new BoundedMap<>(sizeMax);
   }
 
   /** Adds or updates a peer; true if it was not listed. */
   synchronized boolean heard(Announcement announcement, Instant now) {
     PeerId peer = announcement.peer();
-    names.heard(peer, announcement.name());
-    lastSeen.putLast(peer, now);
+    names.heard(peer, announcement.name(), now);
     forgetSilent(now);
     boolean isNew = !isListed(peer, now);
     if (isNew) {
@@ -90,6 +83,7 @@ final class PeerDirectory {
   synchronized void disconnected(PeerId peer, Instant now) {
     if (peers.containsKey(peer)) {
       disconnected.put(peer, now);
+      names.store(peer);
     }
   }
 
@@ -99,6 +93,7 @@ final class PeerDirectory {
   }
 
   private void remove(PeerId peer) {
+    names.store(peer);
     peers.remove(peer);
     disconnected.remove(peer);
   }
@@ -110,10 +105,6 @@ final class PeerDirectory {
     all.removeIf(known -> !isListed(known.announcement().peer(), now));
     all.sort(Comparator.comparing(known -> known.announcement().peer()));
     return all;
-  }
-
-  synchronized Optional<Instant> lastSeen(PeerId peer) {
-    return Optional.ofNullable(lastSeen.get(peer));
   }
 
   /** The number of peers that announce a work type, counted at most once a second. */

@@ -61,7 +61,7 @@ final class MemberController {
                         administrators.contains(peer),
                         members.inviterOf(peer).map(PeerId::toString).orElse(null),
                         connected.contains(peer),
-                        service.lastSeen(peer).orElse(null)))
+                        service.names().lastSeen(peer).orElse(null)))
             .sorted(
                 Comparator.comparing(MemberView::self)
                     .thenComparing(MemberView::connected)

@@ -1,10 +1,12 @@
 package io.grapevine.storage.jobs;
 
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.PeerNames.Entry;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.StoreException;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import org.springframework.dao.DataAccessException;
@@ -24,15 +26,17 @@ public final class SqlPeerNames implements PeerNames.Archive {
    * @throws StoreException if the database does not work
    */
   @Override
-  public Map<PeerId, String> load() {
-    Map<PeerId, String> names = new HashMap<>();
+  public Map<PeerId, Entry> load() {
+    Map<PeerId, Entry> names = new HashMap<>();
     try {
       database
           .reads()
-          .sql("SELECT peer, name FROM peer_names LIMIT " + PeerNames.SIZE_MAX)
+          .sql("SELECT peer, name, last_seen FROM peer_names LIMIT " + PeerNames.SIZE_MAX)
           .query(
               row -> {
-                names.put(Columns.peer(row.getString(1)), row.getString(2));
+                long millis = row.getLong(3);
+                Instant seen = millis == 0 ? null : Instant.ofEpochMilli(millis);
+                names.put(Columns.peer(row.getString(1)), new Entry(row.getString(2), seen));
               });
       return names;
     } catch (DataAccessException broken) {
@@ -42,12 +46,15 @@ public final class SqlPeerNames implements PeerNames.Archive {
   }
 
   @Override
-  public void keep(PeerId peer, String name) {
+  public void keep(PeerId peer, Entry entry) {
     write(
-        "INSERT INTO peer_names (peer, name) VALUES (?, ?)"
-            + " ON CONFLICT (peer) DO UPDATE SET name = excluded.name",
+        "INSERT INTO peer_names (peer, name, last_seen) VALUES (?, ?, ?)"
+            + " ON CONFLICT (peer) DO UPDATE SET name = excluded.name, last_seen = CASE"
+            + " WHEN peer_names.last_seen > excluded.last_seen THEN peer_names.last_seen"
+            + " ELSE excluded.last_seen END",
         peer.toString(),
-        name);
+        entry.name(),
+        entry.lastSeen() == null ? 0L : entry.lastSeen().toEpochMilli());
   }
 
   @Override

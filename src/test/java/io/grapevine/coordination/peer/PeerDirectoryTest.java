@@ -35,16 +35,6 @@ class PeerDirectoryTest {
   }
 
   @Test
-  void directoryRemembersWhenARemovedPeerWasLastSeen() {
-    PeerDirectory directory = directory(10, Duration.ofSeconds(10));
-    directory.heard(announcement(1), T0);
-
-    assertThat(peers(directory, 120)).isEmpty();
-    assertThat(directory.lastSeen(peer(1))).contains(T0);
-    assertThat(directory.lastSeen(peer(2))).isEmpty();
-  }
-
-  @Test
   void directoryListsADisconnectedPeerOnlyWhileItMayConnectAgain() {
     PeerDirectory directory = directory(10, Duration.ofMinutes(1));
     directory.heard(announcement(1), T0);

@@ -8,6 +8,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.jobs.SqlPeerNames;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -44,11 +45,13 @@ abstract class DatabaseContract {
     PeerId self = peer(1);
     PeerNames names = new PeerNames(self, "me", new SqlPeerNames(database));
     names.heard(peer(2), "gpu");
-    names.heard(peer(2), "gpu-box");
+    Instant seen = Instant.parse("2026-03-01T12:00:00Z");
+    names.heard(peer(2), "gpu-box", seen);
     database.writer().submit(key("behind them")).join();
 
     PeerNames restarted = new PeerNames(self, "me", new SqlPeerNames(database));
     assertThat(restarted.find(peer(2))).contains("gpu-box");
+    assertThat(restarted.lastSeen(peer(2))).contains(seen);
   }
 
   private static PeerId peer(int number) {
