@@ -931,20 +931,20 @@ final class JobAttempts implements WaitingJob {
   }
 
   /**
-   * A timer that is a whole search late shows that this machine was asleep. Its workers may have
-   * finished in time, so they are asked first, as after a restart.
+   * A timer that is seconds late shows that this machine was asleep. Its workers may have finished
+   * in time, so they are asked first, as after a restart.
    *
    * @return whether that was the case
    */
   private boolean wakeUp() {
-    Duration search = config.reconnect().limit();
+    Duration late = config.reconnect().grace();
     if (spec.isLive()
-        || live.stream().noneMatch(each -> isPast(min(each.timer(), deadline).plus(search)))
+        || live.stream().noneMatch(each -> isPast(min(each.timer(), deadline).plus(late)))
         || live.stream().anyMatch(Dialing.class::isInstance)) {
       return false;
     }
     // The network takes some seconds to come back.
-    deadline = max(deadline, now.plus(search));
+    deadline = max(deadline, now.plus(config.reconnect().limit()));
     for (AttemptState each : live) {
       put(search(each.attempt(), timesOutAt(startedAt), "its requester was asleep"));
     }

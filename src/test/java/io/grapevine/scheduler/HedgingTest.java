@@ -61,7 +61,7 @@ class HedgingTest {
   @Test
   void jobWaitsForAnotherSlotWhenBothAttemptsAreLost() {
     assertThat(hedged().declined(2, DeclineReason.NO_BID).invalidResult(1).isWaiting()).isTrue();
-    assertThat(hedged().after(Duration.ofSeconds(5)).isWaiting()).as("both are silent").isTrue();
+    assertThat(hedged().during(Duration.ofSeconds(5)).isWaiting()).as("both are silent").isTrue();
   }
 
   @Test

@@ -262,7 +262,7 @@ class JobAttemptsTest {
   void atMostOnceJobIsNotRetriedAfterALostWorker() {
     List<Consumer<JobFixture>> losses =
         List.of(
-            fixture -> fixture.connectionLost(1).dialFailed(1).after(Duration.ofSeconds(5)),
+            fixture -> fixture.connectionLost(1).dialFailed(1).during(Duration.ofSeconds(5)),
             JobFixture::whenDue,
             fixture -> fixture.invalidResult(1),
             fixture -> fixture.declined(1, DeclineReason.ALREADY_ENDED),

@@ -181,6 +181,15 @@ final class JobFixture {
     return step(attempts::deadlineReached);
   }
 
+  /** Time passes for a requester that is awake: each timer goes off in its turn. */
+  JobFixture during(Duration wait) {
+    Instant end = now.plus(wait);
+    while (attempts.nextDeadline().filter(due -> !due.isAfter(end)).isPresent()) {
+      whenDue();
+    }
+    return this;
+  }
+
   /** The timer goes off at the instant for which it was set. */
   JobFixture whenDue() {
     return after(Duration.between(now, attempts.nextDeadline().orElseThrow()));

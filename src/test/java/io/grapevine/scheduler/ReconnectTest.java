@@ -88,6 +88,14 @@ class ReconnectTest {
   }
 
   @Test
+  void requesterThatSleptLittleLongerThanTheLeaseAsksToo() {
+    JobFixture fixture = JobFixture.running();
+
+    assertThat(fixture.after(fixture.config.lease().plusSeconds(3)).lines())
+        .containsExactly("dial #1 worker 1");
+  }
+
+  @Test
   void requesterThatWakesUpToABrokenConnectionAsksToo() {
     JobFixture fixture = JobFixture.running();
     fixture.now = fixture.now.plus(Duration.ofHours(8));
