@@ -48,10 +48,8 @@ public final class SqlPeerNames implements PeerNames.Archive {
   @Override
   public void keep(PeerId peer, Entry entry) {
     write(
-        "INSERT INTO peer_names (peer, name, last_seen) VALUES (?, ?, ?)"
-            + " ON CONFLICT (peer) DO UPDATE SET name = excluded.name, last_seen = CASE"
-            + " WHEN peer_names.last_seen > excluded.last_seen THEN peer_names.last_seen"
-            + " ELSE excluded.last_seen END",
+        "INSERT INTO peer_names (peer, name, last_seen) VALUES (?, ?, ?) ON CONFLICT (peer) DO"
+            + " UPDATE SET name = excluded.name, last_seen = excluded.last_seen",
         peer.toString(),
         entry.name(),
         entry.lastSeen() == null ? 0L : entry.lastSeen().toEpochMilli());
