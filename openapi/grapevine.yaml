@@ -1119,8 +1119,8 @@ paths:
       tags: [network]
       summary: Find out what is wrong with this peer
       description: >-
-        Dials known peers, compares clocks, and checks the store, the disk and the endpoints of work types. Takes up to
-        ten seconds.
+        Dials known peers, compares clocks and names, and checks the store, the disk and the servers of work types. It
+        looks anew at each call, which takes up to 15 seconds. A machine that is off is no fault.
       security: [{key: [read]}]
       responses:
         "200":

@@ -87,9 +87,9 @@ export async function show(view) {
 
 const TONES = { ERROR: 'bad', WARNING: 'warn', OK: 'plain' };
 
-/** Those with advice, which also what is in order may have. */
+/** Those with advice, which also what is in order may have. The cards show machines that are off or relayed. */
 function findings(all) {
-  const shown = all.filter(one => one.advice);
+  const shown = all.filter(one => one.advice && !(one.severity === 'OK' && /^(peer |bootstrap)/.test(one.subject)));
   return shown.length > 0 && h('ul', { class: 'findings', 'aria-label': 'Findings' }, shown.map(one =>
     h('li', { class: `note ${TONES[one.severity]}` },
       h('strong', null, one.subject), ' ', one.message, h('span', { class: 'advice' }, one.advice))));

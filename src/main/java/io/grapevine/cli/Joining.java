@@ -2,6 +2,8 @@ package io.grapevine.cli;
 
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.coordination.UnsafeFileException;
+import io.grapevine.doctor.FailedJoin;
+import io.grapevine.libp2p.host.DialException;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.libp2p.multiformats.MalformedException;
@@ -15,6 +17,7 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /** The command {@code join}. It stands apart, since it loads the network stack. */
 final class Joining {
@@ -44,7 +47,7 @@ final class Joining {
       Invitation invitation = Invitation.parse(line == null ? "" : line);
       Path keyFile = Path.of(settings.find("grapevine.identity.key-file").orElse("data/peer.key"));
       PrivateFiles.createDirectoryOf(keyFile);
-      Newcomer.join(invitation, KeyFile.loadOrCreate(keyFile), MembershipFile.beside(keyFile));
+      redeem(invitation, keyFile);
       terminal
           .out()
           .println("This machine has joined. Next time, start its peer with: grapevine start");
@@ -58,5 +61,24 @@ final class Joining {
           "The network cannot be stored: %s. Correct that, and join again with the same line."
               .formatted(unwritable));
     }
+  }
+
+  private static void redeem(Invitation invitation, Path keyFile)
+      throws IOException, MembershipException {
+    FailedJoin latest = new FailedJoin(keyFile.toAbsolutePath().resolveSibling(""));
+    try {
+      Newcomer.join(invitation, KeyFile.loadOrCreate(keyFile), MembershipFile.beside(keyFile));
+      latest.forget();
+    } catch (MembershipException | DialException failed) {
+      latest.record(
+          String.valueOf(failed.getMessage()),
+          failed instanceof DialException ? invitation.addresses() : List.of());
+      throw new MembershipException(failure(latest.data()).orElseThrow());
+    }
+  }
+
+  /** Why the latest join failed, and what to do; empty if it did not. */
+  static Optional<String> failure(Path data) {
+    return new FailedJoin(data).examine().map(why -> why.message() + " " + why.advice());
   }
 }

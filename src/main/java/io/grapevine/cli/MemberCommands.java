@@ -120,7 +120,15 @@ record MemberCommands(PeerClient peer, PrintStream out) {
   }
 
   void doctor() throws IOException {
-    JsonNode findings = peer.call("GET", "/api/v1/doctor").path("findings");
+    JsonNode findings;
+    try {
+      findings = peer.call("GET", "/api/v1/doctor").path("findings");
+    } catch (PeerException off) {
+      throw Joining.failure(peer.data())
+          .filter(_ -> off.status() == PeerException.NO_ANSWER)
+          .map(why -> new PeerException(off.status(), why))
+          .orElse(off);
+    }
     int wrong = 0;
     for (JsonNode finding : findings) {
       String severity = finding.path("severity").asString();

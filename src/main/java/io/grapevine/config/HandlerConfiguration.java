@@ -114,7 +114,7 @@ class HandlerConfiguration {
     }
   }
 
-  private static HttpEndpoint endpoint(String name, HttpProperties.Endpoint configured) {
+  static HttpEndpoint endpoint(String name, HttpProperties.Endpoint configured) {
     String setting = "grapevine.http.endpoints." + name;
     String schema = configured.payloadSchema();
     String example = configured.example();

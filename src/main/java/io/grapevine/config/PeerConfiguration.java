@@ -4,16 +4,20 @@ import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.Consoles;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.Finding;
-import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.doctor.EndpointCheck;
+import io.grapevine.doctor.EndpointCheck.Server;
+import io.grapevine.doctor.FailedJoin;
 import io.grapevine.doctor.MachineCheck;
 import io.grapevine.doctor.NetworkCheck;
 import io.grapevine.doctor.PeerDoctor;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -21,12 +25,13 @@ import io.grapevine.network.membership.Membership;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.work.run.RunHandler;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -105,22 +110,45 @@ class PeerConfiguration {
   }
 
   @Bean
-  Finding.Doctor doctor(Peer peer, Membership membership, IdentityProperties identity) {
-    Path key = identity.keyFile().toAbsolutePath();
+  Finding.Doctor doctor(
+      Peer peer,
+      Membership membership,
+      IdentityProperties identity,
+      NetworkProperties network,
+      PeerProperties own,
+      HttpProperties http,
+      InferenceProperties inference) {
+    Path data = identity.keyFile().toAbsolutePath().resolveSibling("");
+    PeerCoordination service = peer.coordination();
+    List<Server> servers = new ArrayList<>();
+    if (own.roles().contains(Role.WORKER)) {
+      for (var one : http.endpoints().entrySet()) {
+        URI url = HandlerConfiguration.endpoint(one.getKey(), one.getValue()).url().uri();
+        servers.add(new Server("work type " + one.getKey(), url, true));
+      }
+      inference.urls().forEach(url -> servers.add(new Server("model server", url.uri(), false)));
+    }
     return new PeerDoctor(
         List.of(
             new NetworkCheck(
-                peer.coordination(),
-                peer.http(),
-                peer.discovery()::unreached,
-                membership::isRemoved,
+                peer.host(),
+                membership,
+                service.names(),
+                () -> service.workers().stream().map(one -> one.announcement().peer()).toList(),
+                network.bootstrap(),
+                new FailedJoin(data),
                 InstantSource.system()),
+            new EndpointCheck(servers),
             new MachineCheck(
                 peer.journal()::health,
-                Objects.requireNonNullElse(key.getParent(), key),
-                peer.coordination()::offDuty,
-                peer.coordination()::obstacles)),
-        new MonotonicClock());
+                data,
+                service::offDuty,
+                () -> {
+                  // What the worker knows of its endpoints may be seconds old.
+                  Map<WorkType, String> obstacles = service.obstacles();
+                  obstacles.keySet().removeIf(type -> http.endpoints().containsKey(type.name()));
+                  return obstacles;
+                })));
   }
 
   @Bean

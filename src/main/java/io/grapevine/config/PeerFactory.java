@@ -8,6 +8,7 @@ import io.grapevine.coordination.Spool;
 import io.grapevine.coordination.peer.JobFiles;
 import io.grapevine.coordination.peer.PeerComponents;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.doctor.Checkups;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.Digest;
@@ -46,6 +47,7 @@ import io.grapevine.worker.WorkerConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.security.SecureRandom;
+import java.time.InstantSource;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -200,6 +202,7 @@ final class PeerFactory {
     LedgerSync ledgerSync =
         LedgerSync.start(peers, ledger, new MonotonicClock(), observers.network());
     membership.serve(host, names);
+    Checkups.serve(host, InstantSource.system(), membership.isPrivate());
     var requesters = requesters(coordination, host, journal, names, config(work, location));
     discovery.start(observers.network()::peerDialled);
     if (network.portMapping() && membership.isPrivate() && location.announce().isEmpty()) {

@@ -40,7 +40,7 @@ public record Finding(Severity severity, String subject, String message, @Nullab
   /** Port: examines this peer. */
   public interface Doctor {
     /**
-     * Examines the peer; the worst findings come first. Dials other peers, which can need ten
+     * Examines the peer; the worst findings come first. Dials other peers, which can need 15
      * seconds.
      */
     List<Finding> examine();

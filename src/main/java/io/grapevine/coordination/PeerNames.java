@@ -75,7 +75,7 @@ public final class PeerNames {
     this.own = own;
     this.archive = archive;
     archive.load().forEach((peer, entry) -> names.put(peer, new Known(entry, entry, false)));
-    heard(self, own);
+    heard(self, own, null);
   }
 
   /** The name of this peer. */
@@ -127,11 +127,6 @@ public final class PeerNames {
     }
     int others = counts.getOrDefault(known.name(), 0) - (known.isHeard() ? 1 : 0);
     return others > 0 ? known.name() + " (" + peer.toShortString() + ")" : known.name();
-  }
-
-  /** Notes the name of a peer, without a time. */
-  public void heard(PeerId peer, String name) {
-    heard(peer, name, lastSeen(peer).orElse(null));
   }
 
   /**

@@ -17,6 +17,9 @@ public final class MachineCheck implements Supplier<List<Finding>> {
   /** Jobs and results fill less within hours. */
   static final long FREE_BYTES_MIN = 1L << 30;
 
+  /** One large job needs more. */
+  private static final long FULL_BYTES = 16L << 20;
+
   private final Supplier<JobJournal.Health> store;
   private final Path data;
   private final Supplier<Optional<String>> offDuty;
@@ -66,8 +69,7 @@ public final class MachineCheck implements Supplier<List<Finding>> {
                     Finding.error(
                         "work type " + type.name(),
                         "This worker accepts no %s jobs: %s.".formatted(type.name(), why),
-                        "If it should accept them now, remove the cause: for example, start the"
-                            + " server behind the endpoint, or correct its URL in the settings.")));
+                        "If it should accept them now, remove that cause.")));
     return found;
   }
 
@@ -75,11 +77,13 @@ public final class MachineCheck implements Supplier<List<Finding>> {
     try {
       long free = Files.getFileStore(data).getUsableSpace();
       String message = "%s has %.1f GB of free disk space.".formatted(data, free / 1e9);
+      String advice =
+          "Free some space, or keep fewer jobs: grapevine.storage.kept-for and kept-size-max.";
+      if (free < FULL_BYTES) {
+        return Finding.error("disk", "The disk of %s is full.".formatted(data), advice);
+      }
       return free < FREE_BYTES_MIN
-          ? Finding.warning(
-              "disk",
-              message,
-              "Free some, or keep fewer jobs: grapevine.storage.kept-for and kept-size-max.")
+          ? Finding.warning("disk", message, advice)
           : Finding.ok("disk", message);
     } catch (IOException unreadable) {
       return Finding.warning(

@@ -1,203 +1,327 @@
 package io.grapevine.doctor;
 
-import io.grapevine.coordination.CoordinationService;
+import static java.util.function.Predicate.not;
+import static java.util.stream.Collectors.groupingBy;
+
 import io.grapevine.coordination.Finding;
-import io.grapevine.coordination.NetworkSnapshot;
-import io.grapevine.coordination.PeerHttp;
+import io.grapevine.coordination.Finding.Severity;
+import io.grapevine.coordination.PeerNames;
+import io.grapevine.doctor.Diagnosis.Cause;
+import io.grapevine.libp2p.host.DialException;
+import io.grapevine.libp2p.host.DialException.Reason;
+import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.host.Reachability;
+import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.resources.AddressScope;
+import io.grapevine.network.membership.Membership;
+import io.grapevine.network.wire.Checkup;
 import java.io.IOException;
-import java.time.DateTimeException;
+import java.net.Inet4Address;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.function.BooleanSupplier;
+import java.util.Set;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
- * Checks whether this peer reaches the others, and whether its clock agrees with theirs. It dials
- * peers from its directory and reads the date in their HTTP answers.
+ * Checks how this peer and the others reach each other, their clocks and their names. A machine
+ * that is off is no fault, so silence alone never leads to a warning.
+ *
+ * @param heard the peers that have announced themselves recently, so that they are on
+ * @param bootstrap the configured addresses of others
  */
-public final class NetworkCheck implements Supplier<List<Finding>> {
-  /** Most peers that are dialled. */
-  static final int PEERS_MAX = 16;
+public record NetworkCheck(
+    Host host,
+    Membership membership,
+    PeerNames names,
+    Supplier<List<PeerId>> heard,
+    List<Multiaddr> bootstrap,
+    FailedJoin join,
+    InstantSource clock)
+    implements Supplier<List<Finding>> {
+  /** Most peers that are asked. */
+  private static final int PEERS_MAX = 16;
 
   /** A larger difference of two clocks confuses people who compare times. */
-  static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(10);
+  private static final long CLOCK_TOLERANCE_SECONDS = 10;
 
-  private static final Duration LIMIT = Duration.ofSeconds(4);
-
-  /** Each response has a date, also that for an unknown job. */
-  private static final String TARGET = "/api/v1/jobs/00000000-0000-7000-8000-000000000000";
-
-  /** Docker's own networks, among others (RFC 1918). */
-  private static final Pattern CONTAINER_ADDRESS =
-      Pattern.compile("/ip4/(172\\.(?:1[6-9]|2\\d|3[01])\\.\\d+\\.\\d+)/");
-
-  private final CoordinationService service;
-  private final PeerHttp peers;
-  private final Supplier<Map<String, String>> unreached;
-  private final BooleanSupplier isRemoved;
-  private final InstantSource clock;
-
-  /** The answer of a peer, with a failure or a clock difference, or neither if it has no clock. */
-  private record Answer(PeerId peer, Optional<IOException> failure, Optional<Duration> ahead) {}
+  private static final Duration DIAL_LIMIT = Duration.ofSeconds(3);
+  private static final Set<Reason> STRANGER =
+      Set.of(Reason.FOREIGN_NETWORK, Reason.IDENTITY_MISMATCH, Reason.UPGRADE_FAILED);
 
   /**
-   * @param unreached dials configured addresses; those where no peer answers, and why
-   * @param isRemoved whether an administrator removed this peer from the network
+   * @param ahead seconds by which the clock of the peer is surely ahead of this one
    */
-  public NetworkCheck(
-      CoordinationService service,
-      PeerHttp peers,
-      Supplier<Map<String, String>> unreached,
-      BooleanSupplier isRemoved,
-      InstantSource clock) {
-    this.isRemoved = isRemoved;
-    this.service = service;
-    this.peers = peers;
-    this.unreached = unreached;
-    this.clock = clock;
-  }
+  private record Answer(PeerId peer, Checkup said, long ahead) {}
 
   @Override
   public List<Finding> get() {
+    // The dials may connect this peer, or tell it that it was removed.
+    List<Finding> missed = host.connectedPeers().isEmpty() ? dialAll() : List.of();
     List<Finding> found = new ArrayList<>();
-    Map<String, String> failed = unreached.get(); // may connect this peer
-    if (isRemoved.getAsBoolean()) {
-      return List.of(
+    if (membership.isRemoved() || others().findAny().isEmpty()) {
+      join.examine().ifPresent(found::add);
+    }
+    if (membership.isRemoved()) {
+      found.add(
           Finding.error(
               "network",
               "This machine was removed from its network.",
-              "To bring it back, run `java -jar grapevine.jar invite` on an administrator, and here"
-                  + " the command that it prints."));
+              "To bring it back, run invite on an administrator, and here the command that it"
+                  + " prints."));
+      return found;
     }
-    boolean isAlone = service.network().connections().isEmpty();
-    failed.forEach((address, why) -> found.add(bootstrap(address, why, isAlone)));
-    List<Answer> answers = askAll();
-    answers.forEach(
-        answer -> answer.failure().ifPresent(why -> found.add(undialable(answer.peer(), why))));
-    found.add(connections(service.network()));
-    clock(answers).ifPresent(found::add);
+    found.addAll(host.connectedPeers().isEmpty() ? missed : askAll());
+    found.addAll(namesakes());
+    found.add(summary());
     return found;
   }
 
-  private List<Answer> askAll() {
-    List<PeerId> others =
-        service.workers().stream()
-            .filter(known -> !known.self())
-            .map(known -> known.announcement().peer())
-            .collect(Collectors.toCollection(ArrayList::new));
-    Collections.shuffle(others);
-    List<Callable<Answer>> calls = new ArrayList<>();
-    others.stream().limit(PEERS_MAX).forEach(peer -> calls.add(() -> ask(peer)));
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      return threads.invokeAll(calls).stream().map(Future::resultNow).toList();
-    } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-      return List.of();
+  private Stream<PeerId> others() {
+    return membership.members().stream().filter(peer -> !peer.equals(host.peerId()));
+  }
+
+  private Set<PeerId> on() {
+    Set<PeerId> on = new LinkedHashSet<>(host.connectedPeers());
+    on.addAll(heard.get());
+    on.removeIf(peer -> peer.equals(host.peerId()) || !membership.isMember(peer));
+    return on;
+  }
+
+  private Finding summary() {
+    int count = host.connectedPeers().size();
+    if (count > 0) {
+      return Finding.ok("network", "This peer is connected with %s.".formatted(peers(count)));
     }
-  }
-
-  private Answer ask(PeerId peer) {
-    try (PeerHttp.Response response = peers.call(peer, "HEAD", TARGET, Map.of(), LIMIT)) {
-      return new Answer(peer, Optional.empty(), ahead(response.headers().get("Date")));
-    } catch (IOException unreachable) {
-      // A connected peer without an HTTP API is reachable too.
-      return new Answer(
-          peer, isConnected(peer) ? Optional.empty() : Optional.of(unreachable), Optional.empty());
+    if (others().findAny().isPresent()) {
+      return Finding.ok("network", "No other member is connected. That is normal if all are off.");
     }
+
+    String nat =
+        publicIpv4().isPresent()
+            ? ""
+            : " It is behind a NAT, so invite works in its LAN or VPN only.";
+    return Finding.ok("network", "This is the only machine of its network." + nat);
   }
 
-  private boolean isConnected(PeerId peer) {
-    return service.network().connections().stream()
-        .anyMatch(connection -> connection.peerId().equals(peer));
-  }
-
-  /** How far the other peer's clock is ahead of this one's, to the second. */
-  private Optional<Duration> ahead(@Nullable String date) {
-    try {
-      return Optional.ofNullable(date)
-          .map(text -> ZonedDateTime.parse(text, DateTimeFormatter.RFC_1123_DATE_TIME))
-          .map(there -> Duration.between(clock.instant(), there.toInstant()));
-    } catch (DateTimeException malformed) {
-      return Optional.empty();
-    }
-  }
-
-  /** Only a warning while other members are connected. */
-  private static Finding bootstrap(String address, String why, boolean isAlone) {
-    return new Finding(
-        isAlone ? Finding.Severity.ERROR : Finding.Severity.WARNING,
-        "bootstrap",
-        "No peer of this network answers at %s: %s.".formatted(address, why),
-        "Start the machine there. If it has moved, correct grapevine.network.bootstrap or join"
-            + " again.");
-  }
-
-  private Finding undialable(PeerId peer, IOException why) {
-    String name = service.names().label(peer);
-    String reason = String.valueOf(why.getMessage());
-    Matcher container = CONTAINER_ADDRESS.matcher(reason);
-    String advice =
-        container.find()
-            ? ("%s is an address of a container network. On %s set grapevine.network.announce to"
-                    + " the address of its host, such as /ip4/192.168.1.20/tcp/4001.")
-                .formatted(container.group(1), name)
-            : ("Open the port in the firewall of %s. If others see it at another address, set"
-                    + " grapevine.network.announce there.")
-                .formatted(name);
-    return Finding.warning(
-        "peer " + name,
-        "This peer hears %s and cannot dial it: %s.".formatted(name, reason),
-        advice);
-  }
-
-  private static Finding connections(NetworkSnapshot view) {
-    long count =
-        view.connections().stream().map(NetworkSnapshot.Connection::peerId).distinct().count();
-    return count == 0
-        ? Finding.warning(
-            "network",
-            "No other peer is connected.",
-            "To add a machine, run `java -jar grapevine.jar invite` here, and there the command"
-                + " that it prints. If the network has other machines, start one of them.")
-        : Finding.ok("network", "This peer is connected with %s.".formatted(others(count)));
-  }
-
-  private static String others(long count) {
+  private static String peers(int count) {
     return count == 1 ? "one other peer" : count + " other peers";
   }
 
-  /** Compares with the median, so that one wrong clock elsewhere has no effect. */
-  private static Optional<Finding> clock(List<Answer> answers) {
-    List<Duration> ahead =
-        answers.stream().flatMap(answer -> answer.ahead().stream()).sorted().toList();
-    if (ahead.isEmpty()) {
+  private Optional<String> publicIpv4() {
+    return host.addresses().stream()
+        .flatMap(address -> address.ip().stream())
+        .filter(ip -> ip instanceof Inet4Address && AddressScope.isPublic(ip))
+        .map(ip -> ip.getHostAddress())
+        .findFirst();
+  }
+
+  // While no peer is connected
+
+  private List<Finding> dialAll() {
+    Map<Optional<PeerId>, List<Multiaddr>> known =
+        Stream.concat(bootstrap.stream(), membership.addresses().stream())
+            .filter(Multiaddr::isPlainTcp)
+            .collect(groupingBy(PeerId::at));
+    known.keySet().removeIf(peer -> !peer.map(membership::isMember).orElse(true));
+    return PeerDoctor.found(
+        List.copyOf(known.entrySet()), one -> dial(one.getKey(), one.getValue()));
+  }
+
+  /** Dials a member, or whichever peer is at the configured addresses. */
+  private Optional<Finding> dial(Optional<PeerId> peer, List<Multiaddr> addresses) {
+    List<IOException> failures = PeerDoctor.found(addresses, this::connect);
+    if (failures.size() < addresses.size()) {
       return Optional.empty();
     }
-    Duration median = ahead.get(ahead.size() / 2);
+    String name = peer.map(names::label).orElse("the bootstrap peer");
+    String subject = peer.isPresent() ? "peer " + name : "bootstrap";
+    Diagnosis why = Diagnosis.of(name, addresses.stream().map(Multiaddr::withoutPeer).toList());
+    if (why.cause() == Cause.OPEN) {
+      String lead = "The address of " + name + " has changed, or it has another network now: ";
+      String advice = "Run invite there and join here, or give both the same key file.";
+      return failures.stream()
+          .filter(one -> one instanceof DialException dial && STRANGER.contains(dial.reason()))
+          .findFirst()
+          .map(one -> Finding.warning(subject, lead + one.getMessage() + ".", advice));
+    }
+    List<Multiaddr> former = membership.formerAddresses();
+    boolean hasMet = others().anyMatch(other -> names.find(other).isPresent());
+    boolean isCutOff = !former.isEmpty() && Set.of(Cause.NAT, Cause.NO_ROUTE).contains(why.cause());
+    String message = why.message();
+    if (!former.isEmpty()) {
+      message += " The address of this machine has changed: it was " + former.getFirst() + ".";
+    }
+    message +=
+        peer.flatMap(names::lastSeen)
+            .map(at -> " Last seen at " + at.truncatedTo(ChronoUnit.SECONDS) + ".")
+            .orElse("");
+    Severity severity = isCutOff || why.cause() == Cause.FIREWALL ? Severity.WARNING : Severity.OK;
     return Optional.of(
-        median.abs().compareTo(CLOCK_TOLERANCE) <= 0
-            ? Finding.ok("clock", "The clock agrees with %s.".formatted(others(ahead.size())))
-            : Finding.warning(
-                "clock",
-                "The clock of this machine is %d s %s the clocks of the others."
-                    .formatted(
-                        median.abs().toSeconds(), median.isNegative() ? "ahead of" : "behind"),
-                "Turn on time synchronisation (NTP) on this machine."));
+        new Finding(hasMet ? severity : Severity.ERROR, subject, message, why.advice()));
+  }
+
+  private Optional<IOException> connect(Multiaddr address) {
+    try {
+      PeerId _ = host.connect(address, DIAL_LIMIT);
+      return Optional.empty();
+    } catch (IOException failed) {
+      return failed instanceof DialException dial && dial.reason() == Reason.SELF
+          ? Optional.empty()
+          : Optional.of(failed);
+    }
+  }
+
+  // While peers are connected
+
+  private List<Finding> askAll() {
+    List<PeerId> on = new ArrayList<>(on());
+    Collections.shuffle(on);
+    List<Finding> found = Collections.synchronizedList(new ArrayList<>());
+    List<Answer> answers =
+        PeerDoctor.found(on.stream().limit(PEERS_MAX).toList(), peer -> ask(peer, found));
+    ownPort(answers).ifPresent(found::add);
+    announced().ifPresent(found::add);
+    found.addAll(clocks(answers));
+    return found;
+  }
+
+  private Optional<Answer> ask(PeerId peer, List<Finding> found) {
+    try {
+      long before = clock.millis();
+      Checkup said = Checkups.ask(host, peer);
+      long inTime = Math.clamp(said.getTime(), before, Math.max(before, clock.millis()));
+      way(peer).ifPresent(found::add);
+      return Optional.of(new Answer(peer, said, said.getTime() / 1000 - inTime / 1000));
+    } catch (IOException failed) {
+      // A connected peer is of another version, or was switched off a moment ago.
+      if (!host.isConnected(peer)) {
+        diagnose(peer)
+            .filter(why -> why.cause() != Cause.STOPPED && on().contains(peer))
+            .map(why -> about(peer, Severity.WARNING, "It is on, and no job reaches it.", why))
+            .ifPresent(found::add);
+      }
+      return Optional.empty();
+    }
+  }
+
+  /** What is in the way to a peer that is connected all the same. */
+  private Optional<Finding> way(PeerId peer) {
+    if (Checkups.observed(host, peer).isEmpty()) {
+      String effect = "Jobs pass through another member, which is slower.";
+      return diagnose(peer).map(why -> about(peer, Severity.OK, effect, why));
+    }
+    return Checkups.port(host, peer)
+        .filter(port -> membership.isPrivate() && Knock.at(port) != Knock.OPEN)
+        .map(port -> about(peer, Severity.OK, "Jobs pass all the same.", blocked(peer, port)));
+  }
+
+  private Diagnosis blocked(PeerId peer, Multiaddr port) {
+    String message = "A firewall keeps this machine from dialling %s.".formatted(names.label(peer));
+    return new Diagnosis(Cause.FIREWALL, message, Diagnosis.firewall(names.label(peer), port));
+  }
+
+  /** Why a peer that is on cannot be dialled at the addresses that it states. */
+  private Optional<Diagnosis> diagnose(PeerId peer) {
+    List<Multiaddr> stated =
+        AddressScope.of(host.addresses()).admitted(host.peerStore().addresses(peer));
+    stated = stated.stream().filter(Multiaddr::isPlainTcp).toList();
+    if (stated.isEmpty() || !membership.isPrivate()) {
+      return Optional.empty();
+    }
+    Diagnosis why = Diagnosis.of(names.label(peer), stated);
+    String nat = publicIpv4().isEmpty() ? "Two NATs are in between." : "It is behind a NAT.";
+    return switch (why.cause()) {
+      case OPEN -> Optional.empty();
+      case NAT, ABSENT -> Optional.of(new Diagnosis(Cause.NAT, nat, Diagnosis.FORWARD));
+      case SILENT -> Optional.of(blocked(peer, stated.getFirst()));
+      case STOPPED, FIREWALL, NO_ROUTE -> Optional.of(why);
+    };
+  }
+
+  private Finding about(PeerId peer, Severity severity, String effect, Diagnosis why) {
+    String subject = "peer " + names.label(peer);
+    return new Finding(severity, subject, why.message() + " " + effect, why.advice());
+  }
+
+  private Optional<Finding> ownPort(List<Answer> answers) {
+    List<Answer> tried = answers.stream().filter(one -> one.said().hasOpen()).toList();
+    if (tried.isEmpty() || tried.stream().anyMatch(one -> one.said().getOpen())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Finding.warning(
+            "port",
+            "A firewall keeps %s from dialling this machine. Only its own dials connect it."
+                .formatted(names.label(tried.getFirst().peer())),
+            Diagnosis.firewall("this machine", host.addresses().getFirst())));
+  }
+
+  /** Others see a NAT at another address than the public one that this peer announces. */
+  private Optional<Finding> announced() {
+    Reachability self = host.reachability().get(host.peerId());
+    if (self == null || self.kind() == Reachability.Kind.DIRECT) {
+      return Optional.empty();
+    }
+    String lead = "The address of this machine has changed. " + self.detail() + " It announces ";
+    String advice = "Correct grapevine.network.announce.";
+    return publicIpv4().map(ip -> Finding.warning("address", lead + ip + ".", advice));
+  }
+
+  /** If all others disagree with this clock, it is the wrong one. */
+  private List<Finding> clocks(List<Answer> answers) {
+    List<Answer> wrong =
+        answers.stream().filter(one -> Math.abs(one.ahead()) > CLOCK_TOLERANCE_SECONDS).toList();
+    if (wrong.isEmpty()) {
+      String message = "The clock agrees with %s.".formatted(peers(answers.size()));
+      return answers.isEmpty() ? List.of() : List.of(Finding.ok("clock", message));
+    }
+    if (wrong.size() < answers.size()) {
+      return wrong.stream()
+          .map(one -> clock(names.label(one.peer()), one.ahead(), "this one", "there"))
+          .toList();
+    }
+    Answer one = wrong.getFirst();
+    String where = wrong.size() == 1 ? "on both" : "here";
+    return List.of(
+        clock("this machine", -one.ahead(), "that of " + names.label(one.peer()), where));
+  }
+
+  private static Finding clock(String owner, long ahead, String other, String where) {
+    return Finding.warning(
+        "clock",
+        "The clock of %s is %d s %s %s."
+            .formatted(owner, Math.abs(ahead), ahead > 0 ? "ahead of" : "behind", other),
+        "Turn on time synchronisation (NTP) %s.".formatted(where));
+  }
+
+  /** Without a list of members, the former identity of a machine cannot be removed. */
+  private List<Finding> namesakes() {
+    Set<PeerId> on = on();
+    boolean isListed = !membership.administrators().isEmpty();
+    on.add(host.peerId());
+    Map<Optional<String>, List<PeerId>> byName =
+        (isListed ? membership.members() : on).stream().collect(groupingBy(names::find));
+    List<Finding> found = new ArrayList<>();
+    for (List<PeerId> bearers : byName.values()) {
+      if (bearers.size() > 1 && names.find(bearers.getFirst()).isPresent()) {
+        String advice = "Start one of them with another grapevine.name.";
+        for (PeerId off : bearers.stream().filter(not(on::contains)).limit(1).toList()) {
+          advice += " If one is a former installation: grapevine remove " + off;
+        }
+        String name = names.find(bearers.getFirst()).orElseThrow();
+        String message = "%d machines have the name %s.".formatted(bearers.size(), name);
+        found.add(Finding.warning("name", message, advice));
+      }
+    }
+    return found;
   }
 }

@@ -1,44 +1,60 @@
 package io.grapevine.doctor;
 
 import io.grapevine.coordination.Finding;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Runs all checks of a peer, and keeps the findings for some seconds, so that frequent calls do not
- * make the peer dial all the time.
+ * Runs all checks of a peer, anew for each call. Calls that arrive during an examination share the
+ * next one, so that many calls do not multiply the dials.
  */
 public final class PeerDoctor implements Finding.Doctor {
-  private static final Duration FRESH = Duration.ofSeconds(10);
-
   private final List<Supplier<List<Finding>>> checks;
-  private final InstantSource clock;
   private List<Finding> latest = List.of();
-  private Instant examinedAt = Instant.MIN;
+  private long latestBegan = System.nanoTime();
 
   /**
    * @param checks each looks at one part of the peer
    */
-  public PeerDoctor(List<Supplier<List<Finding>>> checks, InstantSource clock) {
+  public PeerDoctor(List<Supplier<List<Finding>>> checks) {
     this.checks = List.copyOf(checks);
-    this.clock = clock;
   }
 
   @Override
-  public synchronized List<Finding> examine() {
-    if (clock.instant().isBefore(examinedAt.plus(FRESH))) {
+  public List<Finding> examine() {
+    long asked = System.nanoTime();
+    synchronized (this) {
+      if (asked - latestBegan >= 0) {
+        latestBegan = System.nanoTime();
+        latest =
+            atOnce(checks, Supplier::get).stream()
+                .flatMap(List::stream)
+                .sorted(Comparator.comparing(Finding::severity).thenComparing(Finding::subject))
+                .toList();
+      }
       return latest;
     }
-    latest =
-        checks.stream()
-            .flatMap(check -> check.get().stream())
-            .sorted(Comparator.comparing(Finding::severity))
+  }
+
+  /** The results of {@link #atOnce} that are present. */
+  static <T, R> List<R> found(List<T> items, Function<T, Optional<R>> function) {
+    return atOnce(items, function).stream().flatMap(Optional::stream).toList();
+  }
+
+  /** Applies a function that waits to all items at the same time. The results keep their order. */
+  static <T, R> List<R> atOnce(List<T> items, Function<T, R> function) {
+    // A ping or a look-up blocks in native code, which would occupy the carrier of a virtual
+    // thread.
+    Executor threads = Thread.ofPlatform().daemon().name("grapevine-doctor")::start;
+    List<CompletableFuture<R>> all =
+        items.stream()
+            .map(item -> CompletableFuture.supplyAsync(() -> function.apply(item), threads))
             .toList();
-    examinedAt = clock.instant();
-    return latest;
+    return all.stream().map(CompletableFuture::join).toList();
   }
 }

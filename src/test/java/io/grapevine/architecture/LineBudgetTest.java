@@ -92,6 +92,7 @@ class LineBudgetTest {
       rest             350  requests for models outlast restarts and silence; Anthropic's calls and audio
       work             350  a hung model server is left, and one model has many names
       config            50  aliases of models
+      doctor           550  firewalls, NATs, changed addresses, failed joins and hung servers are named
       """;
 
   @ParameterizedTest

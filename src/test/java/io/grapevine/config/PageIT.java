@@ -210,7 +210,7 @@ class PageIT extends PageFixture {
     Invitation invitation = peer("laptop").getBean(NetworkMembers.class).invite();
     Newcomer.join(invitation, phone, new MembershipFile(folder.resolve("network.keys")));
     PeerNames names = peer("laptop").getBean(PeerNames.class);
-    names.heard(phone.peerId(), "stolen-phone");
+    names.heard(phone.peerId(), "stolen-phone", null);
     browser.open(page("laptop") + "#/add");
     browser.see("stolen-phone not connected");
 

@@ -15,27 +15,27 @@ class PeerNamesTest {
 
   @Test
   void labelOfAUniqueNameIsTheName() {
-    names.heard(peer(1), "gpu-box");
+    names.heard(peer(1), "gpu-box", null);
     assertThat(names.label(peer(1))).isEqualTo("gpu-box");
 
-    names.heard(peer(2), "gpu-box");
+    names.heard(peer(2), "gpu-box", null);
     assertThat(names.label(peer(1)))
         .isEqualTo("gpu-box (" + peer(1).toShortString() + ")")
         .isNotEqualTo(names.label(peer(2)));
 
-    names.heard(peer(2), "laptop");
+    names.heard(peer(2), "laptop", null);
     assertThat(names.label(peer(1))).isEqualTo("gpu-box");
   }
 
   @Test
   void labelOfAnUnknownPeerIsTheEndOfItsId() {
-    names.heard(peer(1), "");
+    names.heard(peer(1), "", null);
     assertThat(names.label(peer(1))).isEqualTo(peer(1).toShortString());
   }
 
   @Test
   void restartKeepsTheNamesOfPeersThatAreOff() {
-    names.heard(peer(1), "gpu-box");
+    names.heard(peer(1), "gpu-box", null);
 
     PeerNames restarted = new PeerNames(peer(0), "me", kept);
     assertThat(restarted.find(peer(1))).contains("gpu-box");
@@ -44,9 +44,9 @@ class PeerNamesTest {
 
   @Test
   void reinstalledMachineKeepsItsUniqueName() {
-    names.heard(peer(1), "gpu-box");
+    names.heard(peer(1), "gpu-box", null);
     PeerNames restarted = new PeerNames(peer(0), "me", kept);
-    restarted.heard(peer(2), "gpu-box");
+    restarted.heard(peer(2), "gpu-box", null);
 
     assertThat(restarted.label(peer(2))).isEqualTo("gpu-box");
     assertThat(restarted.label(peer(1))).isEqualTo("gpu-box (" + peer(1).toShortString() + ")");
@@ -55,8 +55,8 @@ class PeerNamesTest {
 
   @Test
   void unchangedNameIsWrittenOnce() {
-    names.heard(peer(1), "gpu-box");
-    names.heard(peer(1), "gpu-box");
+    names.heard(peer(1), "gpu-box", null);
+    names.heard(peer(1), "gpu-box", null);
     assertThat(kept.writes).as("the own name and this one").isEqualTo(2);
   }
 
@@ -77,7 +77,7 @@ class PeerNamesTest {
   @Test
   void peerThatWasSilentLongestIsRemovedAboveTheLimitButNeverThisOne() {
     for (int number = 1; number <= PeerNames.SIZE_MAX; number++) {
-      names.heard(peer(number), "host-" + number);
+      names.heard(peer(number), "host-" + number, null);
     }
     assertThat(names.find(peer(0))).contains("me");
     assertThat(names.find(peer(1))).isEmpty();

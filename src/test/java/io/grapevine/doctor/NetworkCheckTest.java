@@ -1,117 +1,166 @@
 package io.grapevine.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.Finding.Severity;
-import io.grapevine.coordination.KnownPeer;
-import io.grapevine.coordination.PeerHttp;
-import io.grapevine.job.Announcement;
-import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.testing.FakeCoordinationService;
-import java.io.IOException;
-import java.io.InputStream;
+import io.grapevine.coordination.PeerNames;
+import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.network.membership.Membership;
+import io.grapevine.network.membership.MembershipFile;
+import io.grapevine.network.membership.Newcomer;
+import io.grapevine.testing.NoArchive;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
+/** Real hosts with real lists of members. src/test/nat/life has what needs firewalls and NATs. */
 class NetworkCheckTest {
-  private static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
-  private static final PeerId ATTIC = PeerId.ofPublicKey(new byte[] {1, 2, 3});
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-  private final FakeCoordinationService service = new FakeCoordinationService();
-  private boolean isRemoved;
+  @TempDir private Path folder;
+  private final List<Machine> machines = new ArrayList<>();
 
-  NetworkCheckTest() {
-    service.know(
-        new KnownPeer(
-            new Announcement(ATTIC, "attic", new TreeSet<>(), null, "1", List.of()), NOW, false));
-    service.names().heard(ATTIC, "attic");
-  }
+  private final class Machine {
+    private final KeyPair keys = KeyPair.generate(new SecureRandom());
+    private final MembershipFile file = new MembershipFile(folder.resolve("" + keys.peerId()));
+    private final Membership membership;
+    private final PeerNames names;
+    private final Host host;
+    private volatile Duration clockError = Duration.ZERO;
+    private final InstantSource clock = () -> Instant.now().plus(clockError);
+    private List<Multiaddr> bootstrap = List.of();
 
-  @Test
-  void peerAtAnAddressOfItsContainerNetworkIsNamedWithTheSettingThatHelps() {
-    List<Finding> found =
-        examine(
-            Map.of(),
-            () -> {
-              throw new IOException("/ip4/172.17.0.2/tcp/4001 does not answer");
-            });
-
-    assertThat(found)
-        .filteredOn(finding -> finding.subject().equals("peer attic"))
-        .singleElement()
-        .satisfies(
-            finding -> {
-              assertThat(finding.severity()).isEqualTo(Severity.WARNING);
-              assertThat(finding.message()).contains("attic", "/ip4/172.17.0.2/tcp/4001");
-              assertThat(finding.advice())
-                  .contains(
-                      "172.17.0.2 is an address of a container", "grapevine.network.announce");
-            });
-  }
-
-  @Test
-  void clockThatIsBehindTheOthersIsFound() {
-    assertThat(examine(Map.of(), () -> "Sun, 01 Mar 2026 12:03:00 GMT"))
-        .filteredOn(finding -> finding.subject().equals("clock"))
-        .singleElement()
-        .satisfies(
-            finding -> {
-              assertThat(finding.severity()).isEqualTo(Severity.WARNING);
-              assertThat(finding.message()).contains("180 s behind");
-            });
-    assertThat(examine(Map.of(), () -> "Sun, 01 Mar 2026 12:00:01 GMT"))
-        .filteredOn(finding -> finding.subject().equals("clock"))
-        .singleElement()
-        .satisfies(finding -> assertThat(finding.severity()).isEqualTo(Severity.OK));
-  }
-
-  @Test
-  void bootstrapAddressWithoutAPeerIsAnError() {
-    assertThat(examine(Map.of("/ip4/10.0.0.5/tcp/4001", "it does not answer"), () -> ""))
-        .first()
-        .satisfies(
-            finding -> {
-              assertThat(finding.severity()).isEqualTo(Severity.ERROR);
-              assertThat(finding.message()).contains("/ip4/10.0.0.5/tcp/4001");
-              assertThat(finding.advice()).contains("grapevine.network.bootstrap");
-            });
-  }
-
-  @Test
-  void removedMachineIsToldSo() {
-    isRemoved = true;
-
-    assertThat(examine(Map.of("/ip4/10.0.0.5/tcp/4001", "it refuses"), () -> ""))
-        .extracting(Finding::message)
-        .containsExactly("This machine was removed from its network.");
-  }
-
-  /** The date that the other peer sends. */
-  private interface Date {
-    String read() throws IOException;
-  }
-
-  private List<Finding> examine(Map<String, String> unreached, Date date) {
-    return new NetworkCheck(service, new OnePeer(date), () -> unreached, () -> isRemoved, () -> NOW)
-        .get();
-  }
-
-  private record OnePeer(Date date) implements PeerHttp {
-    @Override
-    public Response call(
-        PeerId peer, String method, String target, Map<String, String> headers, Duration limit)
-        throws IOException {
-      return new Response(
-          404, Map.of("Date", date.read()), InputStream.nullInputStream(), () -> {});
+    /** Joins the first machine, if there is one. */
+    Machine(String name) throws Exception {
+      if (machines.isEmpty()) {
+        Membership.found(keys, file);
+      } else {
+        Newcomer.join(machines.getFirst().membership.invite(), keys, file);
+      }
+      membership = Membership.load(keys, file, clock);
+      names = new PeerNames(keys.peerId(), name, new NoArchive());
+      List<Multiaddr> listen = List.of(Multiaddr.parse("/ip4/127.0.0.1/tcp/0"));
+      host = Host.builder().keyPair(keys).listenAddresses(listen).network(membership).build();
+      host.start();
+      membership.serve(host, names);
+      Checkups.serve(host, clock, true);
+      for (Machine other : machines) {
+        names.heard(other.keys.peerId(), other.names.own(), Instant.EPOCH);
+        other.names.heard(keys.peerId(), name, Instant.EPOCH);
+        host.connect(other.keys.peerId(), other.host.addresses(), PATIENCE);
+      }
+      machines.add(this);
     }
 
-    @Override
-    public void serve(Path socket, String contextPath) {}
+    List<Finding> examine() {
+      FailedJoin join = new FailedJoin(folder);
+      return new NetworkCheck(host, membership, names, List::of, bootstrap, join, clock).get();
+    }
+
+    List<String> faults() {
+      return examine().stream()
+          .filter(finding -> finding.severity() != Severity.OK)
+          .map(finding -> finding.message() + " " + finding.advice())
+          .toList();
+    }
+
+    void finds(String pattern) {
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(() -> assertThat(faults()).singleElement().asString().matches(pattern));
+    }
+  }
+
+  @AfterEach
+  void stop() {
+    machines.forEach(machine -> machine.host.close());
+    for (Machine machine : machines) {
+      synchronized (machine.membership) {
+        // It has stopped writing into the folder.
+      }
+    }
+  }
+
+  private static void until(Callable<Boolean> condition) {
+    await().atMost(PATIENCE).until(condition);
+  }
+
+  @Test
+  void machinesThatAreOffOrRemovedAreNoFault() throws Exception {
+    Machine nas = new Machine("nas");
+    assertThat(nas.faults()).isEmpty();
+    Machine laptop = new Machine("laptop");
+    Machine stolen = new Machine("stolen");
+
+    nas.membership.remove(stolen.keys.peerId());
+    stolen.finds("This machine was removed.*invite.*");
+    until(() -> !laptop.membership.isMember(stolen.keys.peerId()));
+    nas.host.close();
+    until(() -> laptop.host.connectedPeers().isEmpty());
+
+    assertThat(laptop.examine())
+        .noneMatch(finding -> finding.subject().contains("stolen"))
+        .anyMatch(finding -> finding.message().contains("Last seen at 1970"))
+        // Another process may have been given the port.
+        .allMatch(one -> one.severity() == Severity.OK || one.message().contains("has changed"));
+  }
+
+  @Test
+  void wrongClockIsBlamedOnItsOwnerByBothSides() throws Exception {
+    Machine nas = new Machine("nas");
+    Machine pc = new Machine("pc");
+    new Machine("laptop");
+
+    pc.clockError = Duration.ofHours(-1);
+
+    pc.finds("The clock of this machine is 3... s behind.*NTP. here.");
+    nas.finds("The clock of pc is 3... s behind.*NTP. there.");
+    pc.clockError = Duration.ZERO;
+    await().atMost(PATIENCE).until(() -> nas.faults().isEmpty());
+  }
+
+  @Test
+  void twoMachinesOfOneNameAreFoundUntilOneIsRemoved() throws Exception {
+    Machine first = new Machine("debian");
+    Machine second = new Machine("debian");
+    first.finds("2 machines have the name debian.*grapevine.name.");
+
+    second.host.close();
+    first.finds(".*grapevine remove " + second.keys.peerId());
+
+    first.membership.remove(second.keys.peerId());
+    assertThat(first.faults()).isEmpty();
+  }
+
+  @Test
+  void failedJoinIsExplainedWhileTheMachineIsAlone() throws Exception {
+    Machine nas = new Machine("nas");
+
+    new FailedJoin(folder).record("The invitation was used already. Run invite again.", List.of());
+    nas.finds("This machine could not join. The invitation was used already. Run invite again.");
+
+    new Machine("pc");
+    await().atMost(PATIENCE).until(() -> nas.faults().isEmpty());
+  }
+
+  @Test
+  void bootstrapAddressIsAFaultWhileNoPeerWasEverMet() throws Exception {
+    Machine nas = new Machine("nas");
+
+    nas.bootstrap = List.of(Multiaddr.parse("/ip4/127.0.0.1/tcp/1"));
+
+    nas.finds(".*/ip4/127.0.0.1/tcp/1.*Start the peer there.*");
   }
 }

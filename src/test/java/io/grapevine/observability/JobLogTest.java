@@ -55,7 +55,7 @@ class JobLogTest {
 
   @Test
   void jobHasOneLineAtItsStartAndOneAtItsEnd() {
-    service.names().heard(Peers.numbered(1), "gpu-box");
+    service.names().heard(Peers.numbered(1), "gpu-box", null);
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "application/json", "{}");
     service.history(job.id()).forEach(log::jobEvent);
@@ -72,7 +72,7 @@ class JobLogTest {
 
   @Test
   void peerThatJoinsIsNamedWithWhatItDoes() {
-    service.names().heard(Peers.numbered(1), "gpu-box");
+    service.names().heard(Peers.numbered(1), "gpu-box", null);
     log.peerJoined(
         new Announcement(
             Peers.numbered(1),

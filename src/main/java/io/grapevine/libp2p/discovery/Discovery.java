@@ -33,7 +33,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -69,9 +68,6 @@ public final class Discovery implements AutoCloseable {
 
   private static final String PROTECTED_AS = "bootstrap";
 
-  /** Longest wait for another look at the addresses that failed. */
-  private static final Duration UNREACHED_WAIT = Duration.ofSeconds(4);
-
   private final DiscoveryConfig config;
   private final Host host;
   private final Function<String, Set<PeerId>> subscribers;
@@ -83,14 +79,8 @@ public final class Discovery implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private final Set<Thread> dials = ConcurrentHashMap.newKeySet();
 
-  /** The latest failures of configured addresses. */
-  private final Map<Target, Failure> unreached = new ConcurrentHashMap<>();
-
-  private record Failure(DialCandidate candidate, String why) {
-    String places() {
-      return candidate.addresses().stream().map(String::valueOf).collect(Collectors.joining(", "));
-    }
-  }
+  /** The configured addresses whose latest dial failed. */
+  private final Set<Target> unreached = ConcurrentHashMap.newKeySet();
 
   /** Has a permit after a change that may lead to a dial. */
   private final Semaphore changes = new Semaphore(0);
@@ -185,26 +175,6 @@ public final class Discovery implements AutoCloseable {
     if (fits && recentTopics.put(topic, clock.instant()) == null) {
       changes.release();
     }
-  }
-
-  /**
-   * The configured addresses at which no peer of this network answers, and why. Those that failed
-   * are dialled again first, since their next regular dial may be 40 seconds away. Waits some
-   * seconds at most.
-   */
-  public Map<String, String> unreached() {
-    List<Thread> again =
-        unreached.values().stream().map(failure -> startDial(failure.candidate())).toList();
-    long deadline = System.nanoTime() + UNREACHED_WAIT.toNanos();
-    try {
-      for (Thread dial : again) {
-        dial.join(Duration.ofNanos(deadline - System.nanoTime()));
-      }
-    } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-    }
-    return unreached.values().stream()
-        .collect(Collectors.toMap(Failure::places, Failure::why, (one, _) -> one, TreeMap::new));
   }
 
   /** Stops discovery; connections stay. Waits some seconds at most. */
@@ -352,11 +322,10 @@ public final class Discovery implements AutoCloseable {
     }
   }
 
-  private Thread startDial(DialCandidate candidate) {
+  private void startDial(DialCandidate candidate) {
     Thread thread = Thread.ofVirtual().name("discovery-dial-one").unstarted(() -> dial(candidate));
     dials.add(thread);
     thread.start();
-    return thread;
   }
 
   private void dial(DialCandidate candidate) {
@@ -409,10 +378,8 @@ public final class Discovery implements AutoCloseable {
 
   private synchronized void failed(DialCandidate candidate, Exception cause) {
     observer.accept(false);
-    Failure failure = new Failure(candidate, String.valueOf(cause.getMessage()));
-    boolean isNews =
-        candidate.source() == Source.BOOTSTRAP
-            && unreached.put(candidate.target(), failure) == null;
+
+    boolean isNews = candidate.source() == Source.BOOTSTRAP && unreached.add(candidate.target());
     // An announcement may lie about its address, so that is no reason for a warning.
     if (candidate.source() != Source.ANNOUNCED
         && cause instanceof DialException refused
@@ -423,13 +390,16 @@ public final class Discovery implements AutoCloseable {
               "{} belongs to another network: {}. Give both machines the same key file, or run"
                   + " `java -jar grapevine.jar invite` on one and join on the other.",
               describe(candidate),
-              failure.why());
+              cause.getMessage());
       loggedForeign = true;
       return;
     }
     table.failed(candidate, clock.instant());
     LOG.atLevel(isNews ? Level.INFO : Level.DEBUG)
-        .log("{} was not reached and will be tried again: {}", describe(candidate), failure.why());
+        .log(
+            "{} was not reached and will be tried again: {}",
+            describe(candidate),
+            cause.getMessage());
   }
 
   private static String describe(DialCandidate candidate) {

@@ -22,6 +22,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -229,8 +230,16 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
       open.put(Digest.of(ticket.secret().toBytes()), clock.instant().plus(INVITATION_LIFE));
       commit(state.withList(list).withInvitations(open));
     }
-    List<Multiaddr> own = MemberAddresses.reachable(exchanges.getFirst().host().addresses());
-    return new Invitation(keys().getFirst(), identity.peerId(), own, ticket);
+    return new Invitation(keys().getFirst(), identity.peerId(), own(), ticket);
+  }
+
+  private List<Multiaddr> own() {
+    return MemberAddresses.reachable(exchanges.getFirst().host().addresses());
+  }
+
+  /** The addresses that this peer had when it last met a member, if it has lost all of them. */
+  public List<Multiaddr> formerAddresses() {
+    return Collections.disjoint(state.own(), own()) ? state.own() : List.of();
   }
 
   /**
@@ -347,9 +356,13 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
 
   /** Stores the address of a member, so that a restart does not depend on a single one. */
   private synchronized void remember(Host host, PeerId peer) {
+    if (!host.isConnected(peer)) {
+      return;
+    }
     List<Multiaddr> addresses = MemberAddresses.with(state.addresses(), host, peer);
-    if (!Set.copyOf(addresses).equals(Set.copyOf(state.addresses()))) {
-      keep(state.withAddresses(addresses));
+    if (!Set.copyOf(addresses).equals(Set.copyOf(state.addresses()))
+        || !own().equals(state.own())) {
+      keep(state.withAddresses(addresses, own()));
     }
   }
 

@@ -76,13 +76,16 @@ public record MembershipFile(Path path) {
         statements.isEmpty() ? null : MemberList.of(statements),
         changes,
         invitations,
-        decode(file.getAddressesList(), Multiaddr::decode));
+        decode(file.getAddressesList(), Multiaddr::decode),
+        decode(file.getOwnAddressesList(), Multiaddr::decode));
   }
 
   /** Replaces the file atomically. */
   void save(NetworkState state) throws IOException {
     NetworkFile.Builder file =
-        NetworkFile.newBuilder().addAllAddresses(encode(state.addresses(), Multiaddr::toBytes));
+        NetworkFile.newBuilder()
+            .addAllAddresses(encode(state.addresses(), Multiaddr::toBytes))
+            .addAllOwnAddresses(encode(state.own(), Multiaddr::toBytes));
     if (state.changes() == null) {
       file.addAllKeys(encode(state.keys(), PreSharedKey::toBytes));
     } else {

@@ -18,16 +18,18 @@ import org.jspecify.annotations.Nullable;
  * @param changes null unless the network is of an earlier version and still waits for its list
  * @param invitations the end of each invitation of this peer, by the digest of its secret
  * @param addresses of members to dial at a start, with their ids
+ * @param own the addresses that this peer had when it last met a member
  */
 record NetworkState(
     List<PreSharedKey> keys,
     @Nullable MemberList list,
     @Nullable KeyChanges changes,
     Map<Digest, Instant> invitations,
-    List<Multiaddr> addresses) {
+    List<Multiaddr> addresses,
+    List<Multiaddr> own) {
 
   static NetworkState of(List<PreSharedKey> keys) {
-    return new NetworkState(keys, null, null, Map.of(), List.of());
+    return new NetworkState(keys, null, null, Map.of(), List.of(), List.of());
   }
 
   /** Whether the network has a list of members, or can get one. */
@@ -43,14 +45,14 @@ record NetworkState(
   }
 
   NetworkState withList(MemberList next) {
-    return new NetworkState(keys, next, null, invitations, addresses);
+    return new NetworkState(keys, next, null, invitations, addresses, own);
   }
 
   NetworkState withInvitations(Map<Digest, Instant> next) {
-    return new NetworkState(keys, list, changes, Map.copyOf(next), addresses);
+    return new NetworkState(keys, list, changes, Map.copyOf(next), addresses, own);
   }
 
-  NetworkState withAddresses(List<Multiaddr> next) {
-    return new NetworkState(keys, list, changes, invitations, next);
+  NetworkState withAddresses(List<Multiaddr> next, List<Multiaddr> nextOwn) {
+    return new NetworkState(keys, list, changes, invitations, next, nextOwn);
   }
 }

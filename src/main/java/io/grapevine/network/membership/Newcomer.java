@@ -1,6 +1,8 @@
 package io.grapevine.network.membership;
 
 import com.google.protobuf.ByteString;
+import io.grapevine.libp2p.host.DialException;
+import io.grapevine.libp2p.host.DialException.Reason;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
@@ -20,18 +22,23 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Redeems an invitation at the machine that made it, before the peer of this machine starts. */
 public final class Newcomer {
   private static final Duration LIMIT = Duration.ofSeconds(20);
 
+  private static final Set<Reason> SILENT =
+      Set.of(Reason.NO_ADDRESS, Reason.TIMEOUT, Reason.REFUSED);
+
   private Newcomer() {}
 
   /**
    * Replaces the network in a file by that of an invitation. The file stays as it is on a failure.
    *
-   * @throws MembershipException if the inviter refuses or is not reached within 20 seconds
+   * @throws MembershipException if the inviter refuses, or another peer answers
+   * @throws DialException if no peer answers within 20 seconds
    * @throws IOException if the file cannot be written
    */
   public static void join(Invitation invitation, KeyPair identity, MembershipFile file)
@@ -45,12 +52,12 @@ public final class Newcomer {
         invitation.addresses().stream()
             .map(address -> address.withPeer(invitation.inviter().toMultihash()))
             .toList();
-    file.save(state.withAddresses(addresses));
+    file.save(state.withAddresses(addresses, List.of()));
   }
 
   private static MemberMessage ask(
       Invitation invitation, Invitation.Ticket ticket, KeyPair identity)
-      throws MembershipException {
+      throws MembershipException, DialException {
     if (invitation.inviter().equals(identity.peerId())) {
       throw new MembershipException(
           "This machine made the invitation, or has a copy of its data. Run join on the new"
@@ -62,14 +69,19 @@ public final class Newcomer {
       host.start();
       host.connect(invitation.inviter(), invitation.addresses(), LIMIT);
     } catch (IOException failed) {
+      if (request.answer == null
+          && failed instanceof DialException dial
+          && SILENT.contains(dial.reason())) {
+        throw dial;
+      }
       failure = failed.getMessage();
     }
     MemberMessage answer = request.answer;
     if (answer == null) {
       throw new MembershipException(
-          ("The inviting machine does not answer at %s (%s). Start it, open its port in the"
-                  + " firewall, and join again with the same line.")
-              .formatted(invitation.addresses(), failure));
+          ("The address of the inviting machine has changed, or it has a new network (%s). Run"
+                  + " invite again.")
+              .formatted(failure));
     }
     return answer;
   }

@@ -134,22 +134,6 @@ class DiscoveryTest {
   }
 
   @Test
-  void unreachedAddressIsForgottenOnceItAnswers() throws IOException {
-    // Not 127.0.0.1, where another process may be given the port meanwhile.
-    Host gone = host(KeyPair.generate(new SecureRandom()), address("/ip4/127.77.0.2/tcp/0"));
-    Multiaddr place = gone.addresses().getFirst();
-    gone.close();
-    Host here = host();
-    Discovery discovery = discover(here, place);
-    await().until(() -> !discovery.unreached().isEmpty());
-
-    host(gone.keyPair(), place);
-
-    assertThat(discovery.unreached()).isEmpty();
-    assertThat(here.connectedPeers()).containsExactly(gone.peerId());
-  }
-
-  @Test
   void closedDiscoveryDialsNoPeerThoughTheHostKnowsItsAddress() throws IOException {
     Host here = host();
     Host there = host();

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Digest;
 import io.grapevine.libp2p.gossip.GossipConfig;
+import io.grapevine.libp2p.host.DialException;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -53,6 +54,11 @@ class MembershipTest {
   @AfterEach
   void stop() {
     hosts.parallelStream().forEach(Host::close);
+    for (Machine machine : machines) {
+      synchronized (machine.membership) {
+        // It has stopped writing into the folder.
+      }
+    }
   }
 
   @Test
@@ -121,7 +127,7 @@ class MembershipTest {
     now = now.plus(Duration.ofHours(1));
     Invitation late = anna.membership.invite();
     anna.host.close();
-    assertThatThrownBy(() -> joined("bert", late)).hasMessageContaining("does not answer");
+    assertThatThrownBy(() -> joined("bert", late)).isInstanceOf(DialException.class);
 
     Machine back = restart(anna);
     now = now.plus(Duration.ofHours(23));
@@ -455,8 +461,8 @@ class MembershipTest {
     Host host = host(keys, membership);
     PeerNames names = new PeerNames(host.peerId(), name, new NoArchive());
     for (Machine other : machines) {
-      names.heard(other.id(), other.names.own());
-      other.names.heard(host.peerId(), name);
+      names.heard(other.id(), other.names.own(), null);
+      other.names.heard(host.peerId(), name, null);
     }
     membership.serve(host, names);
     machines.add(new Machine(host, keys, membership, file, names));

@@ -56,7 +56,7 @@ class LanguageModelsTest extends RestTest {
   }
 
   private void know(int machine, Model... models) {
-    service.names().heard(Peers.numbered(machine), "machine-" + machine);
+    service.names().heard(Peers.numbered(machine), "machine-" + machine, null);
     service.know(
         new KnownPeer(
             new Announcement(

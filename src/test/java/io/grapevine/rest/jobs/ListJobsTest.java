@@ -61,7 +61,7 @@ class ListJobsTest extends RestTest {
     assertThat(found("?label=x=1&label=team=a")).isEmpty();
     assertThat(found("?batch=" + first.id())).isEmpty();
     assertThat(found("?worker=" + Peers.numbered(1))).containsExactly(second.id().toString());
-    service.names().heard(Peers.numbered(1), "gpu-box");
+    service.names().heard(Peers.numbered(1), "gpu-box", null);
     assertThat(found("?worker=gpu-box")).containsExactly(second.id().toString());
     assertThat(found("?submittedAfter=2023-11-14T22:13:21Z"))
         .containsExactly(second.id().toString());

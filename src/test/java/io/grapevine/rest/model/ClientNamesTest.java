@@ -18,10 +18,10 @@ class ClientNamesTest {
   private final PeerNames names = new PeerNames(Peers.SELF, "laptop", new NoArchive());
 
   ClientNamesTest() {
-    names.heard(NAS, "nas");
-    names.heard(Peers.numbered(2), "twin");
-    names.heard(Peers.numbered(3), "twin");
-    names.heard(Peers.numbered(4), "example.com");
+    names.heard(NAS, "nas", null);
+    names.heard(Peers.numbered(2), "twin", null);
+    names.heard(Peers.numbered(3), "twin", null);
+    names.heard(Peers.numbered(4), "example.com", null);
   }
 
   @Test

@@ -55,7 +55,7 @@ class WaitTextTest {
 
   @Test
   void busyMachinesAreNamedWithTheFirstExpectedEnd() {
-    names.heard(peer(2), "laptop");
+    names.heard(peer(2), "laptop", null);
     AwaitedWorker laptop = new AwaitedWorker(peer(2), null);
     assertThat(busy(Cause.BUSY, 1, laptop)).isEqualTo("laptop is busy.");
     assertThat(busy(Cause.BUSY, 1, GPU_BOX)).isEqualTo("gpu-box is busy until about 14:05 CET.");

@@ -39,7 +39,7 @@ class MembersTest extends RestTest {
   @Test
   void removedMemberIsNotListed() throws Exception {
     PeerId laptop = FakeMembers.OTHER;
-    service.names().heard(laptop, "laptop");
+    service.names().heard(laptop, "laptop", null);
     assertThat(names()).contains("me", "laptop");
 
     assertThat(delete(laptop.toString()).statusCode()).isEqualTo(204);

@@ -40,7 +40,7 @@ class NetworkResourcesTest extends RestTest {
 
   @Test
   void workersHaveTheirLoad() throws Exception {
-    service.names().heard(Peers.numbered(1), "gpu-box");
+    service.names().heard(Peers.numbered(1), "gpu-box", null);
     service.know(peer(1, true, "echo", "http"));
     service.know(
         new KnownPeer(

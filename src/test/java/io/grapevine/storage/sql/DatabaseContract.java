@@ -44,7 +44,7 @@ abstract class DatabaseContract {
   void namesOfPeersAreKept() {
     PeerId self = peer(1);
     PeerNames names = new PeerNames(self, "me", new SqlPeerNames(database));
-    names.heard(peer(2), "gpu");
+    names.heard(peer(2), "gpu", null);
     Instant seen = Instant.parse("2026-03-01T12:00:00Z");
     names.heard(peer(2), "gpu-box", seen);
     database.writer().submit(key("behind them")).join();

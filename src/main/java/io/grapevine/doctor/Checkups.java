@@ -1,0 +1,82 @@
+package io.grapevine.doctor;
+
+import io.grapevine.libp2p.host.ConnectionPath;
+import io.grapevine.libp2p.host.ConnectionSnapshot;
+import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.host.ProtocolBinding;
+import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.multiformats.Multiaddr;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.network.wire.Checkup;
+import io.grapevine.network.wire.WireFields;
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Tells other peers what they cannot see themselves: this clock, and whether their port is open.
+ */
+public final class Checkups {
+  private static final String PROTOCOL = "/grapevine/1/checkup";
+  private static final int BYTES_MAX = 256;
+  private static final Duration LIMIT = Duration.ofSeconds(5);
+
+  private Checkups() {}
+
+  /**
+   * Answers the peers of a host from now on.
+   *
+   * @param mayKnock false if strangers can connect, who could probe the ports of their neighbours
+   */
+  public static void serve(Host host, InstantSource clock, boolean mayKnock) {
+    host.register(
+        new ProtocolBinding(
+            PROTOCOL,
+            2,
+            stream -> {
+              PeerId peer = stream.remotePeer();
+              Checkup.Builder answer = Checkup.newBuilder().setTime(clock.millis());
+
+              port(host, peer)
+                  .filter(_ -> mayKnock)
+                  .ifPresent(port -> answer.setOpen(Knock.at(port) == Knock.OPEN));
+              WireFields.send(stream.output(), answer);
+              stream.closeWrite();
+            }));
+  }
+
+  /** Asks a peer, which is dialled if need be. */
+  static Checkup ask(Host host, PeerId peer) throws IOException {
+    try (Stream stream = host.open(peer, List.of(PROTOCOL), LIMIT)) {
+      stream.closeWrite();
+      stream.readTimeout(LIMIT);
+      return WireFields.read(stream.input(), Checkup.parser(), BYTES_MAX);
+    }
+  }
+
+  /** The other end of a connection that passes no relay. */
+  static Optional<Multiaddr> observed(Host host, PeerId peer) {
+    return host.connections().stream()
+        .filter(one -> one.peer().equals(peer) && one.path() != ConnectionPath.RELAYED)
+        .map(ConnectionSnapshot::address)
+        .findFirst();
+  }
+
+  /**
+   * Where a connected peer should accept connections: at the IP address that it has and announces.
+   * Empty behind a NAT, and behind a router with IPv6, which is closed as a NAT is.
+   */
+  static Optional<Multiaddr> port(Host host, PeerId peer) {
+    return observed(host, peer)
+        .flatMap(Multiaddr::ip)
+        .filter(ip -> ip instanceof Inet4Address || Diagnosis.isOnLink(ip))
+        .flatMap(
+            ip ->
+                host.peerStore().addresses(peer).stream()
+                    .filter(one -> one.isPlainTcp() && one.ip().equals(Optional.of(ip)))
+                    .findFirst());
+  }
+}
