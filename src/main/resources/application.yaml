@@ -74,7 +74,7 @@ server:
     # A connection beyond this backlog is tried again after a second, and later jobs overtake its job.
     accept-count: 1024
     # A refused body is read and dropped up to this size, so that its client sees the answer instead of a broken connection.
-    max-swallow-size: 16MB
+    max-swallow-size: 64MB
 
 management:
   endpoints:

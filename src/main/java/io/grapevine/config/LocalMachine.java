@@ -43,17 +43,21 @@ final class LocalMachine {
    * The measured attributes, and the configured ones, which replace them.
    *
    * @param name of the peer, which a configured attribute cannot replace
+   * @param processors for jobs
    * @throws IllegalArgumentException with a sentence if a configured attribute is malformed
    */
-  static Attributes attributes(Map<String, String> configured, String name) {
+  static Attributes attributes(Map<String, String> configured, String name, int processors) {
     long memoryBytes =
         ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
     TreeMap<String, String> values = new TreeMap<>();
-    values.put("cpus", Integer.toString(Runtime.getRuntime().availableProcessors()));
+
     values.put("memory-mb", Long.toString(memoryBytes >> 20));
     values.put("os", System.getProperty("os.name", "unknown").toLowerCase(Locale.ROOT));
     values.put("arch", System.getProperty("os.arch", "unknown").toLowerCase(Locale.ROOT));
     values.putAll(configured);
+    if (values.put("cpus", Integer.toString(processors)) != null) {
+      throw new IllegalArgumentException("cpus is set by grapevine.worker.processors");
+    }
     values.put("name", name);
     return new Attributes(values);
   }

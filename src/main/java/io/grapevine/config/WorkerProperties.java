@@ -1,11 +1,9 @@
 package io.grapevine.config;
 
 import io.grapevine.job.Attributes;
-import io.grapevine.job.Bytes;
 import io.grapevine.job.WorkType;
 import io.grapevine.work.runner.Availability;
 import io.grapevine.worker.AllowedRequester;
-import io.grapevine.worker.ResultSpill;
 import io.grapevine.worker.WorkerConfig;
 import jakarta.validation.constraints.Min;
 import jakarta.validation.constraints.Pattern;
@@ -28,7 +26,7 @@ import org.springframework.util.unit.DataSize;
 /**
  * Limits and rules of this peer as a worker.
  *
- * @param processors processors for jobs; 0 means all of this machine
+ * @param processors processors for jobs and commands; 0 means all of this machine
  * @param workTypes the only work types that this worker does; empty means all that it knows
  * @param payloadSizeMax largest payload that this worker accepts
  * @param resultRetention how long a result is kept that its requester has not fetched
@@ -82,8 +80,9 @@ public record WorkerProperties(
    */
   WorkerConfig toConfig(
       String name, SortedMap<WorkType, Integer> known, Set<WorkType> longRunning) {
+    int used = processors == 0 ? Runtime.getRuntime().availableProcessors() : processors;
     return new WorkerConfig(
-        processors == 0 ? Runtime.getRuntime().availableProcessors() : processors,
+        used,
         chosen(known),
         longRunning,
         RESERVATION,
@@ -91,8 +90,8 @@ public record WorkerProperties(
         resultRetention,
         RESULTS_MAX,
         allowedRequesters,
-        attributes(name),
-        new ResultSpill(Bytes.PIECE_MAX, resultsDiskMax.toBytes()));
+        attributes(name, used),
+        resultsDiskMax.toBytes());
   }
 
   private SortedMap<WorkType, Integer> chosen(SortedMap<WorkType, Integer> known) {
@@ -111,9 +110,9 @@ public record WorkerProperties(
     return chosen;
   }
 
-  private Attributes attributes(String name) {
+  private Attributes attributes(String name, int used) {
     try {
-      return LocalMachine.attributes(attributes, name);
+      return LocalMachine.attributes(attributes, name, used);
     } catch (IllegalArgumentException wrong) {
       throw new StartupException(
           "grapevine.worker.attributes do not fit: " + wrong.getMessage(), wrong);

@@ -5,13 +5,22 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits the memory of large texts that have to be parsed on the heap. A caller reserves what it
- * will need, and waits while others have it. Safe for use by many threads.
+ * Limits the memory of large things that have to be on the heap. A caller reserves what it will
+ * need, and waits while others have it. All peers of a process share the budgets, as they share the
+ * heap. Safe for use by many threads.
  */
 public final class HeapBudget {
-  /** A quarter of the heap. All peers of a process share it, as they share the heap. */
-  public static final HeapBudget PROCESS =
-      new HeapBudget(Runtime.getRuntime().maxMemory() / 4, Duration.ofSeconds(20));
+  /** A quarter of the heap, for texts that are parsed. */
+  public static final HeapBudget PARSING = ofHeap(4);
+
+  /**
+   * An eighth of the heap, for the bodies of requests and responses. Clients send and read them at
+   * their own pace, so they must not hold the memory of jobs.
+   */
+  public static final HeapBudget CLIENTS = ofHeap(8);
+
+  /** So many bytes of a body are not counted: probes and small jobs pass slow clients. */
+  private static final int FREE = 8 << 10;
 
   private static final int UNIT = 1_024;
 
@@ -50,6 +59,10 @@ public final class HeapBudget {
     this.waitMax = waitMax;
   }
 
+  private static HeapBudget ofHeap(int parts) {
+    return new HeapBudget(Runtime.getRuntime().maxMemory() / parts, Duration.ofSeconds(20));
+  }
+
   /**
    * Reserves memory for a text of unlimited size.
    *
@@ -58,8 +71,8 @@ public final class HeapBudget {
   public Reserved reserve(long bytes) {
     if (bytes / UNIT > units) {
       throw new NoMemoryException(
-          ("Parsing this needs %d MB of memory, and this peer has %d MB for it, a quarter of its"
-                  + " heap. Send less at once, or give the peer more memory.")
+          ("Parsing this needs %d MB of memory, and this peer has %d MB for it. Send less at once,"
+                  + " or give the peer more memory.")
               .formatted(bytes >> 20, units / UNIT),
           false);
     }
@@ -82,8 +95,13 @@ public final class HeapBudget {
     } catch (InterruptedException _) {
       // The caller stops, and gets the same answer.
     }
-    throw new NoMemoryException(
-        "This peer parses too many large texts at once. Retry later or use another peer.", true);
+    throw busy();
+  }
+
+  private static NoMemoryException busy() {
+    return new NoMemoryException(
+        "This peer has no memory for more large texts at once. Retry later or use another peer.",
+        true);
   }
 
   /** Reserves as {@link #reserveAtMost} does, and waits as long as it takes. */
@@ -93,5 +111,29 @@ public final class HeapBudget {
       free.acquire(wanted);
     }
     return () -> free.release(wanted);
+  }
+
+  /** The memory of one body, which grows as its bytes come. For one thread. */
+  public final class Body implements Reserved {
+    private int held;
+
+    /**
+     * Reserves memory for so many bytes in all. It does not wait, since bodies that wait would wait
+     * for each other.
+     *
+     * @throws NoMemoryException if others have it
+     */
+    public void growTo(long bytes) {
+      int wanted = Math.clamp((bytes - FREE) / UNIT, held, units);
+      if (!free.tryAcquire(wanted - held)) {
+        throw busy();
+      }
+      held = wanted;
+    }
+
+    @Override
+    public void close() {
+      free.release(held);
+    }
   }
 }

@@ -1,16 +1,12 @@
 package io.grapevine.rest;
 
-import jakarta.validation.constraints.AssertTrue;
-import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
-import jakarta.validation.constraints.Positive;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.hibernate.validator.constraints.time.DurationMin;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
-import org.springframework.util.unit.DataSize;
 
 /**
  * Limits of the HTTP API, and the names of this peer.
@@ -18,10 +14,6 @@ import org.springframework.util.unit.DataSize;
  * @param allowedHosts names of this peer, such as grapevine.example.com, without scheme and port;
  *     requests for other hosts get a 403. IP addresses, localhost and the host name of this machine
  *     are always allowed
- * @param bodyMax largest body of a batch, a crawl or a call for a language model; a larger one gets
- *     a 413. A job may have any size
- * @param bodiesMax total size of all request bodies in memory, and likewise of all JSON responses
- *     and of all batch results; further requests get a 503
  * @param waitMax longest wait of {@code Prefer: wait}; keep it below the timeout of your proxy,
  *     which is 60 s for nginx and 30 s or less for some others
  * @param clientHeader header with the name of a client, for its quota and its idempotency keys;
@@ -36,8 +28,6 @@ import org.springframework.util.unit.DataSize;
 @ConfigurationProperties("grapevine.rest")
 public record RestProperties(
     @DefaultValue List<String> allowedHosts,
-    @Positive @Max(1 << 30) @DefaultValue("8MB") DataSize bodyMax,
-    @DefaultValue("24MB") DataSize bodiesMax,
     @DurationMin(millis = 1) @DefaultValue("25s") Duration waitMax,
     @DefaultValue("X-Client-Id") String clientHeader,
     @Min(1) @DefaultValue("256") int eventStreamsMax,
@@ -56,10 +46,5 @@ public record RestProperties(
           "grapevine.rest.allowed-hosts has names such as grapevine.example.com, without scheme,"
               + " port and wildcard");
     }
-  }
-
-  @AssertTrue(message = "{body-max} is more than {bodies-max}")
-  boolean isBodyMaxInOrder() {
-    return bodyMax.compareTo(bodiesMax) <= 0;
   }
 }

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Delivers results, and keeps them until their requesters acknowledge them. Their number, age and
  * size are limited; the oldest are removed first, and the latest one in memory always stays. A
- * result whose requester is not connected, or does not acknowledge it at once, is copied to disk,
- * where it survives a restart. A large one is then removed from memory.
+ * result whose requester is not connected, or does not acknowledge it at once, is moved to disk,
+ * where it survives a restart.
  */
 final class UnacknowledgedResults {
   /** Most bytes of results in memory. */
@@ -46,7 +46,7 @@ final class UnacknowledgedResults {
     NONE,
     WRITING,
     WRITTEN,
-    /** The disk did not take it, or needed the space. */
+    /** The disk did not take it. */
     REFUSED
   }
 
@@ -93,7 +93,7 @@ final class UnacknowledgedResults {
         new StoredResult(assignment, result.digest(), result.size(), usage, context.now());
     results.put(assignment, new Kept(about, result, isConnected, DiskCopy.NONE));
     bytes += result.bytes().heapSize();
-    long room = config.spill().diskBytesMax();
+    long room = config.resultsDiskMax();
     if (room > 0 && result.size() <= room) {
       unwritten.add(assignment);
     }
@@ -216,10 +216,8 @@ final class UnacknowledgedResults {
     if (kept == null || kept.copy() != DiskCopy.WRITING) {
       return;
     }
-    boolean staysInMemory = kept.size() <= config.spill().largerThan();
-    Content content = staysInMemory ? kept.content() : null;
-    results.put(assignment, new Kept(kept.about(), content, kept.isAwaited(), DiskCopy.WRITTEN));
-    bytes -= staysInMemory ? 0 : kept.heapSize();
+    results.put(assignment, new Kept(kept.about(), null, kept.isAwaited(), DiskCopy.WRITTEN));
+    bytes -= kept.heapSize();
     diskBytes += kept.size();
     makeRoomOnDisk();
   }
@@ -230,20 +228,13 @@ final class UnacknowledgedResults {
   }
 
   private void makeRoomOnDisk() {
-    while (diskBytes > config.spill().diskBytesMax()) {
+    while (diskBytes > config.resultsDiskMax()) {
       Kept oldest =
           results.values().stream()
               .filter(kept -> kept.copy() == DiskCopy.WRITTEN && kept.size() > 0)
               .findFirst()
               .orElseThrow();
-      Assignment assignment = oldest.about().assignment();
-      if (oldest.content() == null) {
-        expire(assignment);
-      } else {
-        results.put(assignment, oldest.with(DiskCopy.REFUSED));
-        diskBytes -= oldest.size();
-        context.emit(new WorkerEffect.DeleteResult(assignment));
-      }
+      expire(oldest.about().assignment());
     }
   }
 

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param resultsMax number of such results; the oldest is removed first
  * @param allowedRequesters the only peers and clients that may send work; empty for all
  * @param attributes attributes that clients can require
- * @param spill when such results are moved to disk
+ * @param resultsDiskMax most bytes of such results on disk; the oldest are removed first
  */
 public record WorkerConfig(
     int processors,
@@ -37,7 +37,7 @@ public record WorkerConfig(
     int resultsMax,
     Set<AllowedRequester> allowedRequesters,
     Attributes attributes,
-    ResultSpill spill) {
+    long resultsDiskMax) {
 
   /** Copies the collections. */
   public WorkerConfig {

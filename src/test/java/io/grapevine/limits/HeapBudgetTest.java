@@ -24,6 +24,17 @@ class HeapBudgetTest {
   }
 
   @Test
+  void smallBodyPassesWhileOthersHaveAllMemory() {
+    try (var _ = budget.reserve(10 * MB);
+        HeapBudget.Body body = budget.new Body()) {
+      body.growTo(4_000);
+
+      assertThatExceptionOfType(NoMemoryException.class).isThrownBy(() -> body.growTo(MB));
+    }
+    budget.reserve(10 * MB).close();
+  }
+
+  @Test
   void moreThanTheBudgetIsRefusedForGoodUnlessItMayRunAlone() {
     assertThatExceptionOfType(NoMemoryException.class)
         .isThrownBy(() -> budget.reserve(11 * MB))

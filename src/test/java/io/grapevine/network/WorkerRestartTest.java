@@ -16,7 +16,6 @@ import io.grapevine.storage.jobs.SqlResultStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.Settings;
-import io.grapevine.worker.ResultSpill;
 import io.grapevine.worker.WorkerConfig;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,8 +39,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 class WorkerRestartTest {
   private static final Duration LIMIT = Duration.ofSeconds(10);
-  private static final long IN_MEMORY_MAX = 100;
-
   private static final JournalConfig KEPT =
       new JournalConfig(Duration.ofDays(1), 1_000, 1 << 20, Duration.ofSeconds(15));
 
@@ -109,10 +106,7 @@ class WorkerRestartTest {
 
   private TestPeer worker(ResultStore results) throws IOException {
     ScriptedRunner runner = new ScriptedRunner(this::work);
-    WorkerConfig config =
-        Settings.worker(runner.concurrency())
-            .spill(new ResultSpill(IN_MEMORY_MAX, 1 << 20))
-            .config();
+    WorkerConfig config = Settings.worker(runner.concurrency()).resultsDiskMax(1 << 20).config();
 
     TestPeer worker =
         TestPeer.of(

@@ -1,13 +1,14 @@
 package io.grapevine.rest;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Job;
 import io.grapevine.rest.problem.ProblemType;
 import java.io.ByteArrayInputStream;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -165,23 +166,13 @@ class ProblemsTest extends RestTest {
   }
 
   @Test
-  void largestBodyIsAccepted() throws Exception {
-    assertThat(post(BATCHES, ofSize(BODY_MAX)).statusCode()).isEqualTo(202);
+  void batchOfManyMegabytesIsAccepted() throws Exception {
+    assertThat(post(BATCHES, ofMegabytes(9)).statusCode()).isEqualTo(202);
   }
 
   @Test
-  void tooLargeLengthIsRefused() throws Exception {
-    JsonNode problem =
-        problem(post(BATCHES, ofSize(BODY_MAX + 1)), 413, "content-too-large", "Content too large");
-
-    assertThat(problem.path("detail").asString("")).contains(Integer.toString(BODY_MAX));
-    assertThat(service.requests()).isEmpty();
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {BODY_MAX + 1, 3_000_000})
-  void tooLargeChunkedBodyIsRefused(int size) throws Exception {
-    byte[] body = ofSize(size).getBytes(UTF_8);
+  void tooLargeChunkedBodyIsRefused() throws Exception {
+    byte[] body = new byte[Bytes.ARRAY_MAX + 1];
 
     HttpResponse<String> response =
         send(
@@ -193,22 +184,9 @@ class ProblemsTest extends RestTest {
     assertThat(service.requests()).isEmpty();
   }
 
-  @Test
-  void largestChunkedBodyIsAccepted() throws Exception {
-    byte[] body = ofSize(BODY_MAX).getBytes(UTF_8);
-
-    HttpResponse<String> response =
-        send(
-            to(BATCHES)
-                .header("Content-Type", "application/json")
-                .POST(BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body))));
-
-    assertThat(response.statusCode()).isEqualTo(202);
-  }
-
-  private static String ofSize(int size) {
-    String batch = "{\"type\":\"echo\",\"items\":[\"%s\"]}";
-    return batch.formatted("x".repeat(size - batch.formatted("").length()));
+  private static String ofMegabytes(int count) {
+    List<String> items = Collections.nCopies(count, '"' + "x".repeat(1_000_000) + '"');
+    return "{\"type\":\"echo\",\"items\":%s}".formatted(items);
   }
 
   @Test

@@ -46,8 +46,6 @@ import tools.jackson.databind.json.JsonMapper;
     classes = RestTest.Slice.class,
     webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
     properties = {
-      "grapevine.rest.body-max=" + RestTest.BODY_MAX + "B",
-      "grapevine.rest.bodies-max=" + RestTest.BODIES_MAX + "B",
       "grapevine.rest.wait-max=3s",
       "grapevine.access.key-file=" + RestTest.KEY_FILE,
       "grapevine.rest.allowed-hosts=Peer.example.com,image_resizer",
@@ -57,8 +55,6 @@ import tools.jackson.databind.json.JsonMapper;
 @TestPropertySource(properties = "grapevine.access.open=true")
 public abstract class RestTest {
   protected static final String KEY_FILE = "target/rest-test/access.key";
-  protected static final int BODY_MAX = 200_000;
-  protected static final int BODIES_MAX = 2_000_000;
   protected static final JsonMapper JSON = JsonMapper.builder().build();
   protected static final HttpClient CLIENT = HttpClient.newHttpClient();
 

@@ -31,7 +31,6 @@ import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
-import io.grapevine.worker.ResultSpill;
 import io.grapevine.worker.WorkerConfig;
 import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
@@ -213,9 +212,7 @@ final class Simulation {
   }
 
   private WorkerConfig reliable() {
-    return Settings.worker(types(1 + random.nextInt(3)))
-        .spill(new ResultSpill(random.nextBoolean() ? 0 : 1_000, 1_000))
-        .config();
+    return Settings.worker(types(1 + random.nextInt(3))).resultsDiskMax(1_000).config();
   }
 
   private WorkerConfig anyWorker() {
@@ -227,10 +224,7 @@ final class Simulation {
         .payloadSizeMax(random.nextInt(8) == 0 ? 1 : 1_000)
         .resultRetention(world.between(500, 10_000))
         .resultsMax(1 + random.nextInt(5))
-        .spill(
-            random.nextBoolean()
-                ? ResultSpill.NEVER
-                : new ResultSpill(random.nextInt(2) * 1_000L, 150))
+        .resultsDiskMax(random.nextBoolean() ? 0 : 150)
         .config();
   }
 

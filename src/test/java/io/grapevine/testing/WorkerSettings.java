@@ -4,7 +4,6 @@ import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.worker.AllowedRequester;
-import io.grapevine.worker.ResultSpill;
 import io.grapevine.worker.WorkerConfig;
 import java.time.Duration;
 import java.util.Map;
@@ -22,7 +21,7 @@ public final class WorkerSettings {
   private int resultsMax = 1_000;
   private Set<AllowedRequester> requesters = Set.of();
   private Attributes attributes = Attributes.NONE;
-  private ResultSpill spill = ResultSpill.NEVER;
+  private long resultsDiskMax;
 
   WorkerSettings(Map<WorkType, Integer> concurrency) {
     this.concurrency = concurrency;
@@ -69,8 +68,8 @@ public final class WorkerSettings {
     return this;
   }
 
-  public WorkerSettings spill(ResultSpill limits) {
-    spill = limits;
+  public WorkerSettings resultsDiskMax(long bytes) {
+    resultsDiskMax = bytes;
     return this;
   }
 
@@ -85,6 +84,6 @@ public final class WorkerSettings {
         resultsMax,
         requesters,
         attributes,
-        spill);
+        resultsDiskMax);
   }
 }

@@ -15,29 +15,21 @@ import org.junit.jupiter.api.Test;
 
 class WorkerSpillTest {
   @Test
-  void largeResultOfALostRequesterGoesToDisk() {
-    WorkerFixture fixture = spilling(0, 100).lost(1).completed(1);
+  void resultOfALostRequesterGoesToDisk() {
+    WorkerFixture fixture = spilling(100).lost(1).completed(1);
     assertThat(fixture.lines()).containsExactly("store #1");
   }
 
   @Test
   void resultOfAConnectedRequesterStaysInMemory() {
-    WorkerFixture fixture = spilling(0, 100).completed(1);
+    WorkerFixture fixture = spilling(100).completed(1);
     assertThat(fixture.lines()).containsExactly("result #1 and keep the slot");
     assertThat(fixture.lost(1).lines()).containsExactly("store #1");
   }
 
   @Test
-  void smallResultStaysInMemoryAsWell() {
-    WorkerFixture fixture = spilling(RESULT.size(), 100).lost(1).completed(1);
-    assertThat(fixture.lines()).containsExactly("store #1");
-    assertThat(stored(fixture, 1).award(1).lines()).containsExactly("confirm #1", "result #1");
-    assertThat(fixture.acknowledged(1).lines()).containsExactly("delete #1");
-  }
-
-  @Test
   void resultThatIsNotAcknowledgedSoonGoesToDisk() {
-    WorkerFixture fixture = spilling(0, 100).completed(1);
+    WorkerFixture fixture = spilling(100).completed(1);
     assertThat(fixture.after(UnacknowledgedResults.ACKNOWLEDGEMENT_WAIT.minusMillis(1)).lines())
         .isEmpty();
     assertThat(fixture.whenDue().lines()).containsExactly("store #1");
@@ -46,14 +38,14 @@ class WorkerSpillTest {
 
   @Test
   void resultThatIsAcknowledgedAtOnceIsNotWritten() {
-    WorkerFixture fixture = spilling(0, 100).completed(1).acknowledged(1);
+    WorkerFixture fixture = spilling(100).completed(1).acknowledged(1);
     assertThat(fixture.lines()).isEmpty();
     assertThat(fixture.after(UnacknowledgedResults.ACKNOWLEDGEMENT_WAIT).lines()).isEmpty();
   }
 
   @Test
   void resultAfterAnAcknowledgedOneGoesToDisk() {
-    WorkerFixture fixture = spilling(0, 100).completed(1).acknowledged(1);
+    WorkerFixture fixture = spilling(100).completed(1).acknowledged(1);
     fixture.offer(1).start(2).completed(2);
     assertThat(fixture.worker.nextDeadline())
         .contains(fixture.now.plus(UnacknowledgedResults.ACKNOWLEDGEMENT_WAIT));
@@ -62,14 +54,14 @@ class WorkerSpillTest {
 
   @Test
   void stoppingWorkerWritesItsResults() {
-    WorkerFixture fixture = spilling(0, 100).completed(1).stop();
+    WorkerFixture fixture = spilling(100).completed(1).stop();
     assertThat(fixture.lines()).containsExactly("store #1");
   }
 
   @Test
   void resultIsNotWrittenWithoutDiskSpace() {
-    assertThat(spilling(0, 0).lost(1).completed(1).lines()).isEmpty();
-    assertThat(spilling(0, RESULT.size() - 1L).lost(1).completed(1).lines()).isEmpty();
+    assertThat(spilling(0).lost(1).completed(1).lines()).isEmpty();
+    assertThat(spilling(RESULT.size() - 1L).lost(1).completed(1).lines()).isEmpty();
   }
 
   @Test
@@ -122,7 +114,7 @@ class WorkerSpillTest {
 
   @Test
   void resultThatIsBeingWrittenIsDeliveredFromMemory() {
-    WorkerFixture fixture = spilling(0, 100).lost(1).completed(1).award(1);
+    WorkerFixture fixture = spilling(100).lost(1).completed(1).award(1);
     assertThat(fixture.lines()).containsExactly("confirm #1", "result #1");
     assertThat(fixture.acknowledged(1).lines()).containsExactly("delete #1");
     assertThat(stored(fixture, 1).lines()).as("it came too late").isEmpty();
@@ -145,7 +137,7 @@ class WorkerSpillTest {
 
   @Test
   void resultThatCannotBeWrittenStaysInMemory() {
-    WorkerFixture fixture = spilling(0, 100).lost(1).completed(1);
+    WorkerFixture fixture = spilling(100).lost(1).completed(1);
     fixture.send(new WorkerEvent.ResultNotStored(fixture.assignment(1, 1)));
     assertThat(fixture.award(1).lines()).containsExactly("confirm #1", "result #1");
     assertThat(fixture.lost(1).lines()).as("it is not tried again").isEmpty();
@@ -162,7 +154,7 @@ class WorkerSpillTest {
 
   @Test
   void oldestResultIsRemovedWhenTheDiskIsFull() {
-    WorkerFixture fixture = spilling(0, RESULT.size() * 2L);
+    WorkerFixture fixture = spilling(RESULT.size() * 2L);
     stored(fixture.lost(1).completed(1), 1);
     for (int job = 2; job <= 3; job++) {
       fixture.offer(1).start(job).lost(job).completed(job);
@@ -208,13 +200,13 @@ class WorkerSpillTest {
 
   private static WorkerFixture rebornWithRoomFor(
       long diskBytesMax, int resultsMax, StoredResult... found) {
-    ResultSpill spill = new ResultSpill(0, diskBytesMax);
-    return new WorkerFixture(WorkerFixture.settings(1).resultsMax(resultsMax).spill(spill).config())
+    return new WorkerFixture(
+            WorkerFixture.settings(1).resultsMax(resultsMax).resultsDiskMax(diskBytesMax).config())
         .send(new WorkerEvent.ResultsFound(List.of(found)));
   }
 
   private static WorkerFixture stored() {
-    return stored(spilling(0, 100).lost(1).completed(1), 1);
+    return stored(spilling(100).lost(1).completed(1), 1);
   }
 
   private static WorkerFixture stored(WorkerFixture fixture, int job) {
@@ -222,8 +214,9 @@ class WorkerSpillTest {
   }
 
   /** Attempt 1 of job 1 runs. */
-  private static WorkerFixture spilling(long largerThan, long diskBytesMax) {
-    ResultSpill spill = new ResultSpill(largerThan, diskBytesMax);
-    return new WorkerFixture(WorkerFixture.settings(1).spill(spill).config()).offer(1).start(1);
+  private static WorkerFixture spilling(long diskBytesMax) {
+    return new WorkerFixture(WorkerFixture.settings(1).resultsDiskMax(diskBytesMax).config())
+        .offer(1)
+        .start(1);
   }
 }

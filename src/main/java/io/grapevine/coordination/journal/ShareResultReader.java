@@ -118,7 +118,7 @@ public final class ShareResultReader {
   /** A worker's result that is malformed counts as if it had no line. */
   private static List<ItemResult> results(Content content) {
     try (var _ =
-        HeapBudget.PROCESS.reserveAtMost(content.bytes().isLarge() ? COPIES * content.size() : 0)) {
+        HeapBudget.PARSING.reserveAtMost(content.bytes().isLarge() ? COPIES * content.size() : 0)) {
       return ShareFormat.lines(content).stream().map(ItemResult::parse).toList();
     } catch (IllegalArgumentException malformed) {
       return List.of();

@@ -31,9 +31,6 @@ import org.jspecify.annotations.Nullable;
  * jobs of them. Runs on the threads of the requests, so that a large payload delays no other job.
  */
 final class RequestAdmission {
-  /** Most bytes of all items of a batch. */
-  private static final int BATCH_SIZE_MAX = 32 << 20;
-
   /** The default time for one attempt of an item, so that one that hangs does not last for days. */
   private static final Duration ITEM_TIMEOUT = Duration.ofMinutes(10);
 
@@ -69,8 +66,8 @@ final class RequestAdmission {
       return outOfRange("maxAttempts", "must be between 1 and " + config.maxAttempts());
     }
     boolean isBatch = request.isBatch();
-    if (isBatch && request.payload().size() > BATCH_SIZE_MAX) {
-      return outOfRange("items", "must have at most " + BATCH_SIZE_MAX + " bytes");
+    if (isBatch && request.payload().size() > Bytes.ARRAY_MAX) {
+      return outOfRange("items", "must have at most " + Bytes.ARRAY_MAX + " bytes");
     }
     if (isTooLong(options.attemptTimeout())) {
       return outOfRange("attemptTimeout", "must be at most " + config.maxTimeout());

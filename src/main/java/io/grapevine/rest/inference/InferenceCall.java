@@ -2,6 +2,7 @@ package io.grapevine.rest.inference;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.coordination.Spool;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
@@ -16,8 +17,7 @@ import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.work.models.InferenceHandler;
 import io.grapevine.work.models.ModelCall;
-import java.nio.ByteBuffer;
-import java.util.Arrays;
+import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -40,26 +40,30 @@ record InferenceCall(
   private static final JsonFactory JSON =
       JsonFactory.builder()
           .streamReadConstraints(
-              StreamReadConstraints.builder().maxNestingDepth(JsonText.DEPTH_MAX).build())
+              // Long strings are skipped, not read.
+              StreamReadConstraints.builder()
+                  .maxNestingDepth(JsonText.DEPTH_MAX)
+                  .maxStringLength(Bytes.PIECE_MAX)
+                  .build())
           .build();
 
   /**
-   * Reads the body of a call once, since images can make it large.
+   * Reads the body of a call as a stream, since images can give it any size.
    *
    * @param url path of the call
    * @param key makes the names of conversations, which then tell nothing of what is said
    * @throws ProblemException if the body is not a JSON object that names a model
    */
-  static InferenceCall read(String url, byte[] body, Bytes key) {
+  static InferenceCall read(String url, Bytes body, Bytes key, Spool spool) throws IOException {
     String model = "";
     Bytes opening = null;
     ModelCall call = ModelCall.at(url).orElseThrow();
     boolean isStreamed = call.isOllama();
-    try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), body)) {
-      if (parser.nextToken() != JsonToken.START_OBJECT || isWide(body)) {
+    try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), body.stream())) {
+      if (parser.nextToken() != JsonToken.START_OBJECT || isWide(body.slice(0, 4).array())) {
         throw malformed("The body is not a JSON object in UTF-8.");
       }
-      int start = start(parser);
+      long start = start(parser);
       while (parser.nextToken() != JsonToken.END_OBJECT) {
         String member = parser.currentName();
         JsonToken value = parser.nextToken();
@@ -73,7 +77,7 @@ record InferenceCall(
         }
         parser.skipChildren();
       }
-      int end = end(parser);
+      long end = end(parser);
       if (parser.nextToken() != null) {
         throw malformed("There is more after the end of the object.");
       }
@@ -88,7 +92,7 @@ record InferenceCall(
           model,
           conversation,
           isStreamed && call.kind() == ModelCall.Kind.GENERATION,
-          payload(url, conversation, ByteBuffer.wrap(body, start, end - start)));
+          payload(url, conversation, body.slice(start, end), spool));
     } catch (JacksonException notJson) {
       throw JsonBody.malformed(notJson);
     }
@@ -128,15 +132,15 @@ record InferenceCall(
   }
 
   /** The messages up to the first one of the user; null if there is none. */
-  private static @Nullable Bytes opening(JsonParser parser, byte[] body) {
-    int start = start(parser);
+  private static @Nullable Bytes opening(JsonParser parser, Bytes body) {
+    long start = start(parser);
     Bytes opening = null;
     if (parser.currentToken() != JsonToken.START_ARRAY) {
       return null;
     }
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       if (opening == null && isOfUser(parser)) {
-        opening = Bytes.wrap(Arrays.copyOfRange(body, start, end(parser)));
+        opening = body.slice(start, end(parser));
       }
       parser.skipChildren();
     }
@@ -160,26 +164,28 @@ record InferenceCall(
     return isOfUser;
   }
 
-  private static int start(JsonParser parser) {
-    return (int) parser.currentTokenLocation().getByteOffset();
+  private static long start(JsonParser parser) {
+    return parser.currentTokenLocation().getByteOffset();
   }
 
-  private static int end(JsonParser parser) {
-    return (int) parser.currentLocation().getByteOffset();
+  private static long end(JsonParser parser) {
+    return parser.currentLocation().getByteOffset();
   }
 
-  private static Digest conversation(Bytes key, String model, Bytes opening) {
+  private static Digest conversation(Bytes key, String model, Bytes opening) throws IOException {
     KeyedDigest digest = new KeyedDigest(key);
     digest.add(Bytes.wrap((model + "\n").getBytes(UTF_8)));
-    digest.add(opening);
+    digest.add(opening, () -> {});
     return digest.finish();
   }
 
-  private static Content payload(String url, @Nullable Digest conversation, ByteBuffer body) {
+  private static Content payload(String url, @Nullable Digest conversation, Bytes body, Spool spool)
+      throws IOException {
     String key = conversation == null ? "" : ",\"conversation\":\"" + conversation.hex() + "\"";
-    byte[] before = "{\"url\":\"%s\"%s,\"body\":".formatted(url, key).getBytes(UTF_8);
-    ByteBuffer payload = ByteBuffer.allocate(before.length + body.remaining() + 1);
-    payload.put(before).put(body).put((byte) '}');
-    return Content.of(Content.JSON, payload.array());
+    Spool.Writer payload = spool.writer();
+    payload.write("{\"url\":\"%s\"%s,\"body\":".formatted(url, key).getBytes(UTF_8));
+    body.stream().transferTo(payload);
+    payload.write('}');
+    return Content.of(Content.JSON, payload.finish(), () -> {});
   }
 }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.Spool;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Digest;
@@ -12,6 +13,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.rest.jobs.LiveResponses;
+import io.grapevine.rest.jobs.SubmissionReader;
 import io.grapevine.rest.jobs.Submissions;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -19,7 +21,6 @@ import io.grapevine.work.models.InferenceHandler;
 import io.grapevine.work.models.ModelCall;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -58,6 +59,8 @@ final class InferenceController {
 
   private final CoordinationService service;
   private final Submissions submissions;
+  private final SubmissionReader reader;
+  private final Spool spool;
   private final LiveResponses responses;
   private final ModelDirectory models;
   private final Duration timeout;
@@ -67,6 +70,8 @@ final class InferenceController {
   InferenceController(
       CoordinationService service,
       Submissions submissions,
+      SubmissionReader reader,
+      Spool spool,
       LiveResponses responses,
       ModelDirectory models,
       @Value("${grapevine.jobs.max-timeout:1h}") Duration timeoutMax,
@@ -74,6 +79,8 @@ final class InferenceController {
     this.attemptsMax = attemptsMax;
     this.service = service;
     this.submissions = submissions;
+    this.reader = reader;
+    this.spool = spool;
     this.responses = responses;
     this.models = models;
     this.timeout = min(TIMEOUT_MAX, timeoutMax);
@@ -98,19 +105,19 @@ final class InferenceController {
 
   void answer(HttpServletRequest request, HttpServletResponse response) throws IOException {
     InferenceCall call =
-        InferenceCall.read(request.getServletPath(), body(request), conversationKey);
+        InferenceCall.read(request.getServletPath(), body(request), conversationKey, spool);
     JobId job = submissions.accept(toJob(call, submissions.client(request))).id();
     responses.send(job, new Answer(call, job, response), request, response);
   }
 
-  private static byte[] body(HttpServletRequest request) throws IOException {
+  private Bytes body(HttpServletRequest request) throws IOException {
     if (ModelCall.at(request.getServletPath()).orElseThrow().kind() == ModelCall.Kind.FORM) {
-      ByteArrayOutputStream json = new ByteArrayOutputStream();
+      Spool.Writer json = spool.writer();
       FormBody.toJson(request, json);
-      return json.toByteArray();
+      return json.finish();
     }
     // Not through Spring, which changes a body that is declared as a form, as curl does.
-    return request.getInputStream().readAllBytes();
+    return reader.body(request);
   }
 
   /** The answer to one call. */

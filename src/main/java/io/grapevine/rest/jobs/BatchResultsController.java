@@ -5,6 +5,7 @@ import io.grapevine.coordination.BatchService;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.JobId;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.problem.ProblemException;
@@ -30,19 +31,17 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class BatchResultsController {
 
-  /** Longest wait for memory that other clients use. */
-  private static final Duration WAIT_MAX = Duration.ofSeconds(20);
-
   private final BatchService batches;
   private final Semaphore streams;
   private final Duration pause;
-  private final ResultMemoryLimiter limiter;
+
+  /** The size of a share is known only after it is read, so few are read at once. */
+  private final Semaphore reads = new Semaphore(2, true);
 
   BatchResultsController(BatchService batches, RestProperties properties) {
     this.batches = batches;
     this.streams = new Semaphore(properties.eventStreamsMax());
     this.pause = properties.eventStreamHeartbeat();
-    this.limiter = new ResultMemoryLimiter(properties.bodiesMax().toBytes(), WAIT_MAX);
   }
 
   @GetMapping(
@@ -95,7 +94,7 @@ final class BatchResultsController {
   private void write(BatchResults results, boolean follow, OutputStream out)
       throws IOException, InterruptedException {
     results.await(follow ? pause : Duration.ZERO);
-    Optional<Integer> written = limiter.writeNext(results, out);
+    Optional<Integer> written = writeNext(results, out);
     while (written.isPresent() && (follow || written.get() > 0 || !results.isCaughtUp())) {
       if (results.isCaughtUp()) {
         if (written.get() == 0) {
@@ -104,8 +103,26 @@ final class BatchResultsController {
         out.flush();
       }
       results.await(follow ? pause : Duration.ZERO);
-      written = limiter.writeNext(results, out);
+      written = writeNext(results, out);
     }
     out.flush();
+  }
+
+  /** Writes the next lines, if there are any now. Returns their size; empty at the end. */
+  private Optional<Integer> writeNext(BatchResults results, OutputStream out)
+      throws IOException, InterruptedException {
+    Optional<byte[]> lines;
+    HeapBudget.Reserved memory;
+    reads.acquire();
+    try {
+      lines = results.next();
+      memory = HeapBudget.CLIENTS.reserveAtMost(lines.map(bytes -> bytes.length).orElse(0));
+    } finally {
+      reads.release();
+    }
+    try (memory) {
+      out.write(lines.orElse(new byte[0]));
+      return lines.map(bytes -> bytes.length);
+    }
   }
 }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.springframework.http.MediaType;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -94,6 +95,12 @@ final class CrawlReader {
         Scope.valueOf(crawl.path("scope").asString(Scope.HOST.name())),
         List.copyOf(pages),
         settings.length() > 2 ? settings.substring(1, settings.length() - 1) : "");
+  }
+
+  /** The memory for the values of a body, besides their characters, in bytes. */
+  static long treeSize(byte[] body) {
+    return 100
+        * IntStream.range(0, body.length).filter(at -> "\r\n,[{".indexOf(body[at]) >= 0).count();
   }
 
   private static ObjectNode lines(byte[] body) {

@@ -91,7 +91,7 @@ record LargeJob(Bytes options, Bytes payload) {
   /** The parser can find a member that is there twice, but has no limit for the names. */
   private static void check(Bytes payload) {
     for (long room = NAMES_FREE; ; room *= 2) {
-      try (var _ = HeapBudget.PROCESS.reserve(room - NAMES_FREE)) {
+      try (var _ = HeapBudget.PARSING.reserve(room - NAMES_FREE)) {
         if (checkWithin(room, payload)) {
           return;
         }

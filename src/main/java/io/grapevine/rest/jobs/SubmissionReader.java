@@ -18,7 +18,6 @@ import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.OptionsView;
 import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ValidationError;
 import io.grapevine.work.runner.JsonSchema;
 import jakarta.servlet.http.HttpServletRequest;
@@ -48,7 +47,7 @@ import tools.jackson.databind.node.ObjectNode;
  * schema never sees the payload, which is kept as it was sent.
  */
 @Component
-final class SubmissionReader {
+public final class SubmissionReader {
   /** Longest text of one option; 32 labels or 64 workers of full length are shorter. */
   private static final int OPTION_LENGTH_MAX = 1 << 17;
 
@@ -73,18 +72,17 @@ final class SubmissionReader {
   }
 
   /**
-   * Receives the body of a job, which may have any size.
+   * Receives a body of any size.
    *
-   * @throws ProblemException if it does not fit on the disk
+   * @throws Spool.FullException if it does not fit on the disk
    */
-  Bytes body(HttpServletRequest request) {
+  public Bytes body(HttpServletRequest request) throws Spool.FullException {
     try {
       long declared = request.getContentLengthLong();
       spool.requireRoom(declared);
       return spool.read(request.getInputStream(), declared < 0 ? Long.MAX_VALUE : declared);
     } catch (Spool.FullException full) {
-      throw ProblemException.temporary(
-          ProblemType.STORAGE_UNAVAILABLE, full.getMessage() + " Retry later or use another peer.");
+      throw full;
     } catch (IOException broken) {
       throw new HttpMessageNotReadableException(
           "the body is broken", broken, new ServletServerHttpRequest(request));
@@ -168,7 +166,7 @@ final class SubmissionReader {
     String key = Parameters.idempotencyKey(query);
     // Spring accepts an empty body of any type, also without one.
     BatchItems items;
-    try (var _ = reserveFor(body)) {
+    try (var _ = reserveFor(body, 0)) {
       items =
           body.length > 0
                   && MediaType.parseMediaType(query.getContentType())
@@ -192,16 +190,16 @@ final class SubmissionReader {
   JobRequest crawl(HttpServletRequest query, byte[] body, String client) {
     String key = Parameters.idempotencyKey(query);
     Content pages;
-    try (var _ = reserveFor(body)) {
+    try (var _ = reserveFor(body, CrawlReader.treeSize(body))) {
       pages = crawls.read(query, body);
     }
     return request(
         options(query, CrawlReader.TYPE), pages, client, key, SubmissionReader::invalidQuery);
   }
 
-  private static HeapBudget.Reserved reserveFor(byte[] body) {
-    return HeapBudget.PROCESS.reserveAtMost(
-        body.length > Bytes.PIECE_MAX ? COPIES * (long) body.length : 0);
+  private static HeapBudget.Reserved reserveFor(byte[] body, long more) {
+    return HeapBudget.PARSING.reserve(
+        body.length > Bytes.PIECE_MAX ? COPIES * (long) body.length + more : 0);
   }
 
   /** The options in a query. */

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.files.DiskFullException;
+import io.grapevine.coordination.Spool;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.membership.MembershipException;
 import jakarta.servlet.http.HttpServletRequest;
@@ -52,13 +53,14 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
   void answer(
       HeapBudget.NoMemoryException cause, HttpServletRequest request, HttpServletResponse response)
       throws IOException {
-    String detail = String.valueOf(cause.getMessage());
-    ProblemWriter.write(
-        request,
-        response,
-        cause.isTemporary()
-            ? ProblemException.temporary(ProblemType.OVERLOADED, detail)
-            : ProblemException.of(ProblemType.CONTENT_TOO_LARGE, detail));
+    ProblemWriter.write(request, response, ProblemException.of(cause));
+  }
+
+  @ExceptionHandler
+  void answer(Spool.FullException cause, HttpServletRequest request, HttpServletResponse response)
+      throws IOException {
+    String detail = cause.getMessage() + " Retry later or use another peer.";
+    answer(ProblemException.temporary(ProblemType.STORAGE_UNAVAILABLE, detail), request, response);
   }
 
   /** Refusals of the peer, whose messages are for clients. */

@@ -1,5 +1,6 @@
 package io.grapevine.rest.problem;
 
+import io.grapevine.limits.HeapBudget;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -34,6 +35,14 @@ public final class ProblemException extends RuntimeException {
   /** A problem that one sentence describes. */
   public static ProblemException of(ProblemType type, String detail) {
     return new ProblemException(type, detail, List.of(), null);
+  }
+
+  /** The problem of a request for which there is no memory, now or ever. */
+  public static ProblemException of(HeapBudget.NoMemoryException none) {
+    String detail = String.valueOf(none.getMessage());
+    return none.isTemporary()
+        ? temporary(ProblemType.OVERLOADED, detail)
+        : of(ProblemType.CONTENT_TOO_LARGE, detail);
   }
 
   /** A problem in one or more places. */

@@ -1,6 +1,8 @@
 package io.grapevine.rest.server;
 
 import io.grapevine.job.Bytes;
+import io.grapevine.limits.HeapBudget;
+import io.grapevine.rest.problem.Api;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
@@ -12,37 +14,25 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletRequestWrapper;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import org.springframework.http.HttpHeaders;
-import org.springframework.util.unit.DataSize;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
  * Refuses bodies over a limit: by their declared length before anything is read, and chunked ones
- * when they pass the limit. The bodies of all requests together have a limit too, since many
- * clients could otherwise do what one may not. Compressed bodies can hide any size and are refused.
- * The body of a job may have any size, since only its beginning stays on the heap.
+ * when they pass the limit. All bodies together have a budget, since many clients could otherwise
+ * do what one may not. Compressed bodies can hide any size and are refused. The body of a job or of
+ * a call for a model may have any size, since only its beginning stays on the heap.
  */
 final class BodyLimitFilter extends OncePerRequestFilter {
-  private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
-
   private static final Set<String> SPOOLED = Set.of("/api/v1/jobs", "/api/v1/jobs/live");
 
-  private final long each;
-  private final long together;
-  private final AtomicLong inMemory = new AtomicLong();
+  private final HeapBudget budget;
 
-  /**
-   * @param each largest body
-   * @param together largest sum of the bodies of all requests that are being answered
-   */
-  BodyLimitFilter(DataSize each, DataSize together) {
-    this.each = each.toBytes();
-    this.together = together.toBytes();
+  BodyLimitFilter(HeapBudget budget) {
+    this.budget = budget;
   }
 
   /** These bodies go to the disk as they come. */
@@ -56,8 +46,8 @@ final class BodyLimitFilter extends OncePerRequestFilter {
   protected void doFilterInternal(
       HttpServletRequest request, HttpServletResponse response, FilterChain chain)
       throws ServletException, IOException {
-    boolean isSpooled = SPOOLED.contains(request.getServletPath());
-    if (!isSpooled && request.getContentLengthLong() > each) {
+    boolean isSpooled = SPOOLED.contains(request.getServletPath()) || Api.isForModels(request);
+    if (!isSpooled && request.getContentLengthLong() > Bytes.ARRAY_MAX) {
       ProblemWriter.write(request, response, tooLarge());
       return;
     }
@@ -71,11 +61,8 @@ final class BodyLimitFilter extends OncePerRequestFilter {
               "The body has a Content-Encoding. Send it uncompressed, without that header."));
       return;
     }
-    LimitedRequest limited = new LimitedRequest(request, isSpooled);
-    try {
-      chain.doFilter(limited, response);
-    } finally {
-      inMemory.addAndGet(-limited.read);
+    try (HeapBudget.Body memory = budget.new Body()) {
+      chain.doFilter(new LimitedRequest(request, isSpooled, memory), response);
     }
   }
 
@@ -91,35 +78,30 @@ final class BodyLimitFilter extends OncePerRequestFilter {
             .anyMatch(coding -> !coding.isEmpty() && !coding.equalsIgnoreCase("identity"));
   }
 
-  private ProblemException tooLarge() {
+  private static ProblemException tooLarge() {
     return ProblemException.of(
         ProblemType.CONTENT_TOO_LARGE,
-        "The body is larger than " + each + " bytes, the limit of this peer.");
+        "The body has more than " + Bytes.ARRAY_MAX + " bytes. Send it in several parts.");
   }
 
   /** A request whose body ends with a problem when it passes a limit. */
-  private final class LimitedRequest extends HttpServletRequestWrapper {
+  private static final class LimitedRequest extends HttpServletRequestWrapper {
     private final boolean isSpooled;
+    private final HeapBudget.Body memory;
     private long read;
 
-    LimitedRequest(HttpServletRequest request, boolean isSpooled) {
+    LimitedRequest(HttpServletRequest request, boolean isSpooled, HeapBudget.Body memory) {
       super(request);
+      this.memory = memory;
       this.isSpooled = isSpooled;
     }
 
     private void count(int arrived) {
-      long more = isSpooled ? Math.min(arrived, Bytes.PIECE_MAX - read) : arrived;
-      if (!isSpooled && read + more > each) {
+      read += arrived;
+      if (!isSpooled && read > Bytes.ARRAY_MAX) {
         throw tooLarge();
       }
-      if (inMemory.addAndGet(more) > together) {
-        inMemory.addAndGet(-more);
-        throw ProblemException.temporary(
-            ProblemType.OVERLOADED,
-            "This peer has no memory for more request bodies. Retry later or use another peer.",
-            RETRY_AFTER);
-      }
-      read += more;
+      memory.growTo(isSpooled ? Math.min(read, Bytes.PIECE_MAX) : read);
     }
 
     @Override

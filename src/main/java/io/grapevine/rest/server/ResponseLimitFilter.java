@@ -1,7 +1,7 @@
 package io.grapevine.rest.server;
 
+import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
@@ -11,27 +11,21 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.servlet.http.HttpServletResponseWrapper;
 import java.io.IOException;
-import java.util.concurrent.atomic.AtomicLong;
 import org.springframework.http.HttpHeaders;
 import org.springframework.util.FastByteArrayOutputStream;
-import org.springframework.util.unit.DataSize;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
  * Limits the memory of JSON responses whose clients read slowly. Such a response is complete before
  * its first byte is sent, so the objects that it was made of, which are several times as large, do
- * not wait for the client. All such responses together have a limit.
+ * not wait for the client. All such responses together have a budget.
  */
 final class ResponseLimitFilter extends OncePerRequestFilter {
 
-  private final long together;
-  private final AtomicLong inMemory = new AtomicLong();
+  private final HeapBudget budget;
 
-  /**
-   * @param together largest sum of the responses that are being sent
-   */
-  ResponseLimitFilter(DataSize together) {
-    this.together = together.toBytes();
+  ResponseLimitFilter(HeapBudget budget) {
+    this.budget = budget;
   }
 
   @Override
@@ -44,22 +38,13 @@ final class ResponseLimitFilter extends OncePerRequestFilter {
     if (size == 0) {
       return;
     }
-    try {
-      if (inMemory.addAndGet(size) <= together) {
-        response.setContentLength(size);
-        answer.content.writeTo(response.getOutputStream());
-      } else {
-        response.reset();
-        ProblemWriter.write(
-            request,
-            response,
-            ProblemException.temporary(
-                ProblemType.OVERLOADED,
-                "This peer has no memory for more responses. Retry later, or request less at"
-                    + " once."));
-      }
-    } finally {
-      inMemory.addAndGet(-size);
+    try (HeapBudget.Body memory = budget.new Body()) {
+      memory.growTo(size);
+      response.setContentLength(size);
+      answer.content.writeTo(response.getOutputStream());
+    } catch (HeapBudget.NoMemoryException none) {
+      response.reset();
+      ProblemWriter.write(request, response, ProblemException.of(none));
     }
   }
 

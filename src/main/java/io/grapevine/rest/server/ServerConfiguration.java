@@ -1,5 +1,6 @@
 package io.grapevine.rest.server;
 
+import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.problem.Api;
@@ -70,13 +71,13 @@ class ServerConfiguration {
 
   /** Outside of the limit for bodies, which are not needed any more when the response is sent. */
   @Bean
-  FilterRegistrationBean<ResponseLimitFilter> responseLimitFilter(RestProperties properties) {
-    return inOrder(7, new ResponseLimitFilter(properties.bodiesMax()));
+  FilterRegistrationBean<ResponseLimitFilter> responseLimitFilter() {
+    return inOrder(7, new ResponseLimitFilter(HeapBudget.CLIENTS));
   }
 
   @Bean
-  FilterRegistrationBean<BodyLimitFilter> bodyLimitFilter(RestProperties properties) {
-    return inOrder(10, new BodyLimitFilter(properties.bodyMax(), properties.bodiesMax()));
+  FilterRegistrationBean<BodyLimitFilter> bodyLimitFilter() {
+    return inOrder(10, new BodyLimitFilter(HeapBudget.CLIENTS));
   }
 
   private static <F extends Filter> FilterRegistrationBean<F> inOrder(int place, F filter) {

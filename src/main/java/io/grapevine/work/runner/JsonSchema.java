@@ -113,7 +113,7 @@ public final class JsonSchema {
       if (text.source() == null) {
         return checkValue(JsonMapper.shared().readTree(text.array()));
       }
-      try (var _ = HeapBudget.PROCESS.reserve(LargeJson.weigh(text, schema.getSchemaNode()))) {
+      try (var _ = HeapBudget.PARSING.reserve(LargeJson.weigh(text, schema.getSchemaNode()))) {
         return checkValue(LargeJson.read(text, schema.getSchemaNode()));
       }
     } catch (JacksonException notJson) {

@@ -175,7 +175,7 @@ final class RunContext implements JobContext, AutoCloseable {
     if (text.isLarge() && memory.isEmpty()) {
       try {
         long weight = LargeJson.weigh(text);
-        memory.add(withMemory(() -> HeapBudget.PROCESS.reserve(weight)));
+        memory.add(withMemory(() -> HeapBudget.PARSING.reserve(weight)));
       } catch (JacksonException notJson) {
         throw WorkException.badInput("the payload is not JSON: " + notJson.getOriginalMessage());
       }

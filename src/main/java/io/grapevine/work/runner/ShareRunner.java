@@ -143,7 +143,7 @@ final class ShareRunner {
     int room = roomMax - roomMax / PARTS - ShareFormat.OVERHEAD_MAX;
     if (result.size() <= room) {
       try (var _ =
-          HeapBudget.PROCESS.await(result.bytes().isLarge() ? COPIES * result.size() : 0)) {
+          HeapBudget.PARSING.await(result.bytes().isLarge() ? COPIES * result.size() : 0)) {
         ItemResult line = ItemResult.succeeded(item.number(), result);
         Bytes text = line.text();
         if (text.size() <= room) {

@@ -175,7 +175,7 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
     job.progress(80, "reading " + page.body().size() + " bytes");
     ObjectNode read;
     Bytes body = page.body();
-    try (var _ = HeapBudget.PROCESS.await(body.isLarge() ? TREE_FACTOR * body.size() : 0)) {
+    try (var _ = HeapBudget.PARSING.await(body.isLarge() ? TREE_FACTOR * body.size() : 0)) {
       read = ScrapedPage.read(request.url(), page, config.limits());
     }
     String seen = read.path("title").asString() + " " + read.path("text").asString();

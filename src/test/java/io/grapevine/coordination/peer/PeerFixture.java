@@ -32,7 +32,6 @@ import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.PeerComponentsBuilder;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
-import io.grapevine.worker.ResultSpill;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -61,9 +60,7 @@ final class PeerFixture implements AutoCloseable {
     PeerComponentsBuilder setup =
         new PeerComponentsBuilder(network, new InMemoryJobJournal(), new NoCatalog())
             .worker(
-                Settings.worker(Map.of(CoordinationSamples.ECHO, 2))
-                    .spill(new ResultSpill(1_000, 1_000))
-                    .config(),
+                Settings.worker(Map.of(CoordinationSamples.ECHO, 2)).resultsDiskMax(1_000).config(),
                 runner)
             .bounds(bounds)
             .probe(() -> new LoadProbe.Sample(0.5, 0, 0.5))

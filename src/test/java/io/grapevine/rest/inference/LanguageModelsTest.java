@@ -14,6 +14,7 @@ import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.FailureCode;
@@ -118,6 +119,21 @@ class LanguageModelsTest extends RestTest {
     assertThat(post(CHAT, body).statusCode()).isEqualTo(200);
     JobRequest job = service.requests().getLast();
     return JSON.readTree(job.payload().bytes().array()).path("conversation").asString("");
+  }
+
+  @Test
+  void callOfAnySizeStaysOffTheHeap() throws Exception {
+    service.happensLive(List.of(success()));
+    String messages =
+        "[{\"content\":\"%s\",\"role\":\"user\"}]".formatted("x".repeat(Bytes.ARRAY_MAX));
+
+    var response = post(CHAT, "{\"messages\":" + messages + ",\"model\":\"llama3\"}");
+
+    assertThat(response.statusCode()).isEqualTo(200);
+    Bytes payload = service.requests().getFirst().payload().bytes();
+    assertThat(payload.heapSize()).isZero();
+    assertThat(payload.slice(0, 99).text()).contains("conversation");
+    assertThat(payload.slice(Bytes.ARRAY_MAX, payload.size()).text()).endsWith("\"llama3\"}}");
   }
 
   /** As curl sends it without a header. */

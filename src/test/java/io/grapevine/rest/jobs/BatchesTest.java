@@ -28,7 +28,6 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.FakeBatchService;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.JobSamples;
-import java.io.ByteArrayInputStream;
 import java.net.URLEncoder;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -219,20 +218,6 @@ class BatchesTest extends RestTest {
               "Invalid batch");
       assertThat(problem.path("detail").asString()).contains("line 2");
       assertThat(problem.path("errors").get(0).path("pointer").asString()).isEqualTo("/items/1");
-    }
-    assertThat(service.requests()).isEmpty();
-  }
-
-  @Test
-  void tooLargeBatchOfUnknownLengthIsRefused() throws Exception {
-    byte[] body = ("\"" + "x".repeat(1_000) + "\"\n").repeat(BODY_MAX / 1_000).getBytes(UTF_8);
-    for (String type : List.of("application/x-ndjson", "application/json")) {
-      HttpResponse<String> answer =
-          send(
-              to("/api/v1/batches?type=echo")
-                  .header("Content-Type", type)
-                  .POST(BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body))));
-      problem(answer, 413, "content-too-large", "Content too large");
     }
     assertThat(service.requests()).isEmpty();
   }

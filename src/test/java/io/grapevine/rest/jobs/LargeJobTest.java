@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Jobs whose bodies are larger than the limit of other bodies, and are never on the heap. */
+/** Jobs whose bodies are never on the heap. */
 class LargeJobTest extends RestTest {
-  private static final String LONG = "é€x".repeat(BODY_MAX / 4);
+  private static final String LONG = "é€x".repeat(50_000);
 
   @ParameterizedTest
   @ValueSource(strings = {"\"%s\"", "{\"é\": [1.50, \"%s\"], \"e\": {\"e\": 1}}", "[\"\\\"%s\"]"})

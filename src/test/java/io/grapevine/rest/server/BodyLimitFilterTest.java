@@ -3,23 +3,24 @@ package io.grapevine.rest.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.job.Bytes;
+import io.grapevine.limits.HeapBudget;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
 import java.io.IOException;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockHttpServletResponse;
-import org.springframework.util.unit.DataSize;
 
 /** The filter by itself, where it can be said which requests are answered at the same time. */
 class BodyLimitFilterTest {
+  private static final int UNIT = 100_000;
   private static final FilterChain READ_ALL =
       (request, _) -> request.getInputStream().readAllBytes();
 
   private final BodyLimitFilter filter =
-      new BodyLimitFilter(DataSize.ofBytes(10), DataSize.ofBytes(15));
+      new BodyLimitFilter(new HeapBudget(15 * UNIT, Duration.ZERO));
 
   @Test
   void bodiesTogetherHaveALimit() throws Exception {
@@ -28,9 +29,7 @@ class BodyLimitFilterTest {
         (request, _) -> {
           request.getInputStream().readAllBytes();
           assertThatThrownBy(() -> send(6, READ_ALL))
-              .isInstanceOfSatisfying(
-                  ProblemException.class,
-                  refused -> assertThat(refused.type()).isEqualTo(ProblemType.OVERLOADED));
+              .isInstanceOf(HeapBudget.NoMemoryException.class);
           send(5, READ_ALL);
         });
   }
@@ -44,7 +43,7 @@ class BodyLimitFilterTest {
                   send(
                       10,
                       (request, _) -> {
-                        assertThat(request.getInputStream().read()).isZero();
+                        request.getInputStream().readAllBytes();
                         throw new IOException("the client is gone");
                       }))
           .hasMessage("the client is gone");
@@ -55,7 +54,7 @@ class BodyLimitFilterTest {
   @Test
   void bodyWithTooLargeALengthIsNotRead() throws Exception {
     MockHttpServletRequest request = new MockHttpServletRequest();
-    request.setContent(new byte[11]);
+    request.setContent(new byte[Bytes.ARRAY_MAX + 1]);
     MockHttpServletResponse response = new MockHttpServletResponse();
 
     filter.doFilter(
@@ -67,12 +66,13 @@ class BodyLimitFilterTest {
 
     assertThat(response.getStatus()).isEqualTo(413);
     assertThat(response.getContentType()).isEqualTo("application/problem+json");
-    assertThat(response.getContentAsString()).contains("/problems/content-too-large", "10 bytes");
+    assertThat(response.getContentAsString())
+        .contains("/problems/content-too-large", Bytes.ARRAY_MAX + " bytes");
   }
 
   private void send(int size, FilterChain chain) throws IOException, ServletException {
     MockHttpServletRequest request = new MockHttpServletRequest();
-    request.setContent(new byte[size]);
+    request.setContent(new byte[size * UNIT]);
     filter.doFilter(request, new MockHttpServletResponse(), chain);
   }
 }

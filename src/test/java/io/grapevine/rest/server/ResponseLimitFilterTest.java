@@ -2,15 +2,19 @@ package io.grapevine.rest.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.limits.HeapBudget;
 import jakarta.servlet.FilterChain;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockHttpServletResponse;
-import org.springframework.util.unit.DataSize;
 
 class ResponseLimitFilterTest {
-  private final ResponseLimitFilter filter = new ResponseLimitFilter(DataSize.ofBytes(15));
+  private static final int UNIT = 100_000;
+
+  private final ResponseLimitFilter filter =
+      new ResponseLimitFilter(new HeapBudget(15 * UNIT, Duration.ZERO));
 
   @Test
   void jsonIsSentWhenItIsComplete() throws Exception {
@@ -73,7 +77,7 @@ class ResponseLimitFilterTest {
 
     answer(first, jsonOf(10));
 
-    assertThat(first.getContentAsByteArray()).hasSize(10);
+    assertThat(first.getContentAsByteArray()).hasSize(10 * UNIT);
     assertThat(second.get().getStatus()).isEqualTo(503);
     assertThat(second.get().getHeader("Retry-After")).isEqualTo("5");
     assertThat(json(6).getStatus()).isEqualTo(200);
@@ -82,7 +86,7 @@ class ResponseLimitFilterTest {
   private static FilterChain jsonOf(int size) {
     return (_, answer) -> {
       answer.setContentType("application/json");
-      answer.getOutputStream().write(new byte[size]);
+      answer.getOutputStream().write(new byte[size * UNIT]);
     };
   }
 
