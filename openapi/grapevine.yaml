@@ -1332,6 +1332,70 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/lenders:
+    get:
+      operationId: getLenders
+      tags: [network]
+      summary: Show which machines may get this peer's commands
+      description: A job of the type `run` that names no `workers` gets these, and this peer.
+      security: [{key: [read]}]
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Lenders"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/lenders/{peerId}:
+    put:
+      operationId: trustLender
+      tags: [network]
+      summary: Let a machine get this peer's commands
+      description: At most 63 machines are trusted. The call ends the first day.
+      security: [{key: [admin]}]
+      parameters:
+        - name: peerId
+          in: path
+          description: Peer id of the machine.
+          required: true
+          schema: {type: string}
+      responses:
+        "204":
+          description: No Content
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+    delete:
+      operationId: distrustLender
+      tags: [network]
+      summary: Send a machine no more commands
+      description: Jobs that were accepted before keep their workers. The call ends the first day.
+      security: [{key: [admin]}]
+      parameters:
+        - name: peerId
+          in: path
+          description: Peer id of the machine.
+          required: true
+          schema: {type: string}
+      responses:
+        "204":
+          description: No Content
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/outcomes:
     get:
       operationId: listOutcomes
@@ -2332,6 +2396,19 @@ components:
           type: [string, "null"]
           description: What the owner should know, unless the sandbox is FULL.
       required: [to, read, user, sandbox, containersOnly, containers, warning]
+
+    Lenders:
+      type: object
+      description: The machines that may get this peer's commands, with their files and variables.
+      properties:
+        open:
+          type: boolean
+          description: Whether each machine that lends gets them and stays trusted, as on the first day of commands.
+        trusted:
+          type: array
+          description: Peer ids.
+          items: {type: string}
+      required: [open, trusted]
 
     Invitation:
       type: object

@@ -17,6 +17,7 @@ from ._peer import GrapevineError, Peer
 
 _OPEN = {"QUEUED", "SOLICITING", "DIALING", "RUNNING"}
 _NOT_LENT = "does not lend to you"
+_NOT_TRUSTED = "is not trusted"
 
 #: Machines have answered an offer by then.
 _ANSWER_SECONDS = 5
@@ -97,7 +98,11 @@ class Run:
         members = self._peer.json("GET", "network/members")["items"]
         workers = {it["peerId"]: it for it in self._peer.json("GET", "workers?limit=1000")["items"]}
         refusals = {it["worker"]: it for it in self._job.get("refusals", [])}
-        obstacles = [_obstacle(it, workers.get(it["peerId"]), refusals.get(it["peerId"])) for it in members]
+        trusted = self._job.get("workers") or [it["peerId"] for it in members]
+        obstacles = [
+            _obstacle(it, workers.get(it["peerId"]), refusals.get(it["peerId"])) if it["peerId"] in trusted else _NOT_TRUSTED
+            for it in members
+        ]
         is_hopeless = bool(members) and all(obstacles)
         if is_hopeless and self._was_hopeless:
             reasons = ", ".join(f"{it.get('name') or it['peerId']} {why}" for it, why in zip(members, obstacles))
@@ -165,8 +170,9 @@ def _obstacle(member: dict, worker: dict | None, refusal: dict | None) -> str:
 
 
 def _remedy(obstacles: list[str]) -> str:
-    if all(it == _NOT_LENT for it in obstacles):
-        return "On the machine that is to do the work, run: grapevine lend --to NAME"
+    if all(it in (_NOT_LENT, _NOT_TRUSTED) for it in obstacles):
+        trust = ", and here: grapevine trust NAME" if _NOT_TRUSTED in obstacles else ""
+        return "On the machine that is to do the work, run: grapevine lend --to NAME" + trust
     if any(it.startswith(("has no program", "lends only")) for it in obstacles):
         return "Calls need the same version of Python there. Install it, or choose one with python= or image=."
     return "Ask for less, or lend a machine that has it."

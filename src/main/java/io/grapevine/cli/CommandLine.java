@@ -130,7 +130,8 @@ public final class CommandLine {
       case CANCEL -> status = runs.cancel(arguments);
       case RETRY -> status = runs.retry(arguments);
       case LEND -> new LendCommand(terminal, peer).run(arguments);
-      case START -> {}
+      case TRUST -> new LendCommand(terminal, peer).trust(arguments);
+case START -> {}
       case INVITE -> members.invite();
       case JOIN -> Joining.join(operands, settings, terminal);
       case MEMBERS -> members.list();

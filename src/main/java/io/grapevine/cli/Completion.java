@@ -66,7 +66,7 @@ record Completion(Terminal terminal) {
           values.add(command.word() + "\t" + command.summary());
         }
       }
-      case "MACHINE" -> {
+      case "MACHINE", "[MACHINE]" -> {
         for (JsonNode member : MemberCommands.members(terminal.peer(List.of()))) {
           // A machine chooses its name, and the shell would run what it inserts.
           if (MemberCommands.name(member).matches("\\w[\\w.-]*")) {

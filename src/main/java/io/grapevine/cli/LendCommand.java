@@ -9,9 +9,10 @@ import java.util.Map;
 import java.util.Set;
 import tools.jackson.databind.JsonNode;
 
-/** The command {@code lend}: who may run commands on this machine, and what they may read. */
+/** The commands {@code lend} and {@code trust}: the consent of both ends of a run. */
 record LendCommand(Terminal terminal, PeerClient peer) {
   private static final String LENDING = "/api/v1/lending";
+static final String LENDERS = "/api/v1/lenders";
 
   void run(Arguments arguments) throws IOException {
     JsonNode lending = peer.call("GET", LENDING);
@@ -44,6 +45,20 @@ record LendCommand(Terminal terminal, PeerClient peer) {
     }
   }
 
+  void trust(Arguments arguments) throws IOException {
+    List<String> trusted = Json.strings(peer.call("GET", LENDERS).path("trusted"));
+    for (String name : arguments.operands()) {
+      String id = trusted.contains(name) ? name : MemberCommands.peerId(name, peer);
+      peer.call(arguments.has(Option.OFF) ? "DELETE" : "PUT", LENDERS + "/" + id);
+    }
+    JsonNode lenders = peer.call("GET", LENDERS);
+    String names = names(lenders.path("trusted"));
+    terminal.out().println(
+        lenders.path("open").asBoolean()
+            ? "On your first day of runs, each machine that lends may get them, and stays trusted."
+            : "Your runs may go to this machine" + (names.isEmpty() ? " only." : ", and to " + names));
+  }
+
   private static void change(Set<String> all, String one, boolean isOff) {
     if (isOff) {
       all.remove(one);
@@ -52,22 +67,27 @@ record LendCommand(Terminal terminal, PeerClient peer) {
     }
   }
 
-  private void print(JsonNode lending, boolean isNew) throws IOException {
-    Map<String, String> known = new HashMap<>();
+  private String names(JsonNode ids) throws IOException {
+Map<String, String> known = new HashMap<>();
     for (JsonNode member : MemberCommands.members(peer)) {
       String id = MemberCommands.id(member);
       known.put(id, Terminal.printable(member.path("name").asString(id)));
     }
-    List<String> names =
-        Json.strings(lending.path("to")).stream().map(id -> known.getOrDefault(id, id)).toList();
+    return String.join(", ", Json.strings(ids).stream().map(id -> known.getOrDefault(id, id)).toList());
+  }
+
+  private void print(JsonNode lending, boolean isNew) throws IOException {
     PrintStream out = terminal.out();
     out.printf(
         "%s may %srun commands here %s. Take it back: grapevine lend --off%n",
-        String.join(", ", names),
+        names(lending.path("to")),
         isNew ? "now " : "",
         lending.path("containersOnly").asBoolean(false)
             ? "in containers (--image)"
             : "as user " + lending.path("user").asString());
+    if (isNew) {
+      out.println("A machine that has sent runs for over a day must agree: grapevine trust NAME");
+    }
     if (!lending.path("read").isEmpty()) {
       out.println("They may also read " + String.join(", ", Json.strings(lending.path("read"))));
     }

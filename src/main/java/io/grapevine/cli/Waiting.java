@@ -1,5 +1,6 @@
 package io.grapevine.cli;
 
+import java.util.function.Predicate;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,18 +19,22 @@ record Waiting(String text, String remedy, int exitCode) {
   private static final String NO_PROGRAM = "has no program ";
   private static final String NO_WORKER = "is no worker";
   private static final String NOT_LENT = "does not lend to you";
+private static final String NOT_TRUSTED = "is not trusted";
 
   /** Asks the peer about its machines. */
   static Waiting of(JsonNode job, List<String> wanted, PeerClient peer) throws IOException {
     JsonNode workers = peer.call("GET", "/api/v1/workers?limit=1000").path("items");
-    return of(job, wanted, MemberCommands.members(peer), workers);
+    JsonNode lenders = peer.call("GET", LendCommand.LENDERS);
+    boolean isOpen = lenders.path("open").asBoolean() || !wanted.isEmpty();
+    List<String> trusted = Json.strings(lenders.path("trusted"));
+    return of(job, wanted, id -> isOpen || trusted.contains(id), MemberCommands.members(peer), workers);
   }
 
   /**
    * @param job a job or a batch
    * @param wanted the names or ids of the only machines that count; empty for all
    */
-  static Waiting of(JsonNode job, List<String> wanted, List<JsonNode> members, JsonNode workers) {
+  static Waiting of(JsonNode job, List<String> wanted, Predicate<String> isTrusted, List<JsonNode> members, JsonNode workers) {
     List<String> parts = new ArrayList<>();
     List<String> obstacles = new ArrayList<>();
     boolean hasHope = false;
@@ -44,7 +49,10 @@ record Waiting(String text, String remedy, int exitCode) {
       }
       JsonNode refusal = last(job.path("refusals"), "worker", id);
       String obstacle = obstacle(refusal, last(workers, "peerId", id));
-      if (!isSelf && !member.path("connected").asBoolean()) {
+      if (!isSelf && !isTrusted.test(id)) {
+        parts.add(name + " " + NOT_TRUSTED);
+        obstacles.add(NOT_TRUSTED);
+      } else if (!isSelf && !member.path("connected").asBoolean()) {
         parts.add(name + " is off");
         hasHope = true;
       } else if (obstacle.isEmpty()) {
@@ -71,8 +79,9 @@ record Waiting(String text, String remedy, int exitCode) {
   private static String remedy(List<String> obstacles, String self) {
     if (obstacles.isEmpty()) {
       return "Add one with grapevine invite, or use this one: grapevine lend --to " + self;
-    } else if (obstacles.stream().allMatch(Waiting::isUnlent)) {
-      return "On the machine that is to do the work, run: grapevine lend --to " + self;
+    } else if (obstacles.stream().allMatch(it -> isUnlent(it) || it.equals(NOT_TRUSTED))) {
+      return "On the machine that is to do the work, run: grapevine lend --to " + self
+          + (obstacles.contains(NOT_TRUSTED) ? "\nTo trust it with your files, run here: grapevine trust NAME" : "");
     }
     if (obstacles.contains("lends only containers")) {
       return "Add --image NAME, or start that peer as another user than root.";

@@ -1,5 +1,7 @@
 package io.grapevine.config;
 
+import java.time.InstantSource;
+import io.grapevine.work.run.Lenders;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.network.CheckpointExchange;
@@ -31,6 +33,15 @@ class LendingConfiguration {
       return new Lending(identity.keyFile().resolveSibling("lending.json"), access.open());
     } catch (IOException unusable) {
       throw new StartupException(String.valueOf(unusable.getMessage()), unusable);
+    }
+  }
+
+  @Bean
+  Lenders lenders(IdentityProperties identity) {
+    try {
+      return new Lenders(identity.keyFile().resolveSibling("lenders"), InstantSource.system());
+    } catch (IOException damaged) {
+      throw new StartupException(String.valueOf(damaged.getMessage()), damaged);
     }
   }
 

@@ -52,6 +52,14 @@ class WaitingTest {
   }
 
   @Test
+  void machineThatIsNotTrustedGivesNoHope() {
+    add("stranger", false);
+
+    assertThat(waiting().text()).isEqualTo("stranger is not trusted");
+    assertThat(waiting().remedy()).endsWith("grapevine trust NAME");
+  }
+
+  @Test
   void passingObstacleLetsTheRunWait() {
     add("nas", true);
     refuse("nas", "has a full disk");
@@ -70,7 +78,7 @@ class WaitingTest {
   private Waiting waiting(String... wanted) {
     JsonNode job =
         json(Map.of("requester", "laptop", "waitsFor", "gpu-box is busy.", "refusals", refusals));
-    return Waiting.of(job, List.of(wanted), json(members).valueStream().toList(), json(List.of()));
+    return Waiting.of(job, List.of(wanted), id -> !id.equals("stranger"), json(members).valueStream().toList(), json(List.of()));
   }
 
   private static JsonNode json(Object value) {

@@ -1,5 +1,7 @@
 package io.grapevine.rest;
 
+import java.time.InstantSource;
+import io.grapevine.work.run.Lenders;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -184,6 +186,11 @@ public abstract class RestTest {
     @Bean
     Lending lending(AccessProperties access) throws IOException {
       return new Lending(Path.of(KEY_FILE).resolveSibling("lending.json"), access.open());
+    }
+
+    @Bean
+    Lenders lenders() throws IOException {
+      return new Lenders(Files.createTempDirectory(Path.of("target"), "lenders").resolve("lenders"), InstantSource.system());
     }
 
     @Bean

@@ -1,5 +1,13 @@
 package io.grapevine.rest.jobs;
 
+import java.io.UncheckedIOException;
+import java.io.IOException;
+import java.util.Set;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.Announcement;
+import io.grapevine.coordination.KnownPeer;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.work.run.Lenders;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Cancellation;
 import io.grapevine.coordination.JobRequest;
@@ -56,6 +64,7 @@ public final class Submissions {
   private final CoordinationService service;
   private final RequesterForwarding forwarding;
   private final Access access;
+private final Lenders lenders;
   private final Duration waitMax;
   private final String clientHeader;
 
@@ -63,7 +72,8 @@ public final class Submissions {
       CoordinationService service,
       RequesterForwarding forwarding,
       RestProperties properties,
-      Access access) {
+      Access access, Lenders lenders) {
+this.lenders = lenders;
     this.forwarding = forwarding;
     this.access = access;
     this.service = service;
@@ -207,8 +217,26 @@ public final class Submissions {
   private Submission answer(JobRequest request) {
     if (request.type().equals(Lending.TYPE)) {
       requireRightToRun();
+      return service.submit(request.options().workers().isEmpty() ? toLenders(request) : request);
     }
     return service.submit(request);
+  }
+
+  /** The workers are part of the job, so they also bind a peer to which it is handed over. */
+  private JobRequest toLenders(JobRequest run) {
+    List<PeerId> lending =
+        service.workers().stream()
+            .map(KnownPeer::announcement)
+            .filter(worker -> worker.workTypes().contains(Lending.TYPE))
+            .map(Announcement::peer)
+            .toList();
+    try {
+      Set<PeerId> workers = lenders.workers(service.names().self(), lending);
+      JobOptions options = run.options().toBuilder().workers(workers).build();
+      return new JobRequest(run.type(), run.payload(), options, run.client(), run.idempotencyKey(), run.isStrict());
+    } catch (IOException unwritable) {
+      throw new UncheckedIOException(unwritable);
+    }
   }
 
   private static Job accepted(Submission answer, JobRequest request) {

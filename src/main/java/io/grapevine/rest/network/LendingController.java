@@ -1,5 +1,9 @@
 package io.grapevine.rest.network;
 
+import org.springframework.web.bind.annotation.RequestMethod;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.http.HttpMethod;
+import io.grapevine.work.run.Lenders;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Contract;
@@ -27,19 +31,21 @@ import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/** The peers that may run commands on this machine. */
+/** The peers that may run commands on this machine, and those that may get its commands. */
 @RestController
-@RequestMapping(path = "/api/v1/lending", produces = MediaType.APPLICATION_JSON_VALUE)
+@RequestMapping(path = "/api/v1", produces = MediaType.APPLICATION_JSON_VALUE)
 final class LendingController {
   private final JsonSchema schema = Contract.schema("LendingTerms");
   private final Lending lending;
+private final Lenders lenders;
 
-  LendingController(Lending lending) {
-    this.lending = lending;
+  LendingController(Lending lending, Lenders lenders) {
+this.lending = lending;
+this.lenders = lenders;
   }
 
-  @GetMapping
-  LendingView show() {
+  @GetMapping("/lending")
+LendingView show() {
     Lending.Terms terms = lending.terms();
     return new LendingView(
         terms.to().stream().map(PeerId::toString).toList(),
@@ -51,7 +57,7 @@ final class LendingController {
         lending.warning().orElse(null));
   }
 
-  @PutMapping(consumes = MediaType.APPLICATION_JSON_VALUE)
+  @PutMapping(path = "/lending", consumes = MediaType.APPLICATION_JSON_VALUE)
   LendingView lend(@RequestBody byte[] body) throws IOException {
     JsonNode terms;
     try {
@@ -75,10 +81,23 @@ final class LendingController {
     return show();
   }
 
-  @DeleteMapping
-  @ResponseStatus(HttpStatus.NO_CONTENT)
+  @DeleteMapping("/lending")
+@ResponseStatus(HttpStatus.NO_CONTENT)
   void takeBack() throws IOException {
     lending.set(Lending.Terms.NONE);
+  }
+
+  @GetMapping("/lenders")
+  LendersView lenders() {
+    return new LendersView(lenders.isOpen(), lenders.trusted().stream().map(PeerId::toString).toList());
+  }
+
+  @RequestMapping(path = "/lenders/{peerId}", method = {RequestMethod.PUT, RequestMethod.DELETE})
+  @ResponseStatus(HttpStatus.NO_CONTENT)
+  void trust(@PathVariable String peerId, HttpMethod method) throws IOException {
+    if (!lenders.set(Parameters.peerId(peerId), method.equals(HttpMethod.PUT))) {
+      throw invalid("This peer trusts too many machines. Take one off the list first.");
+    }
   }
 
   private static Path existing(String path) {
@@ -93,7 +112,9 @@ final class LendingController {
     return ProblemException.of(ProblemType.INVALID_REQUEST, detail);
   }
 
-  record LendingView(
+  record LendersView(boolean open, List<String> trusted) {}
+
+record LendingView(
       List<String> to,
       List<String> read,
       String user,

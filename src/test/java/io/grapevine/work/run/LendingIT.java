@@ -173,6 +173,25 @@ class LendingIT {
   }
 
   @Test
+  void machineThatIsNotTrustedGetsOnlyCommandsThatNameIt() throws Exception {
+    String id = peer(box).peerId().toString();
+    assertThat(call(laptop, "DELETE", "/api/v1/lenders/" + id, null).statusCode()).isEqualTo(204);
+    try {
+      String kept = submit(sh("true"));
+      var named = Map.of("type", "run", "payload", sh("true"), "workers", List.of(id));
+      var _ = result(call(laptop, "POST", "/api/v1/jobs", named).headers().firstValue("Location").orElseThrow());
+
+      JsonNode job = JSON.readTree(call(laptop, "GET", kept, null).body());
+      call(laptop, "POST", kept + "/cancel", null);
+      assertThat(job.path("attempts")).isEmpty();
+      assertThat(job.path("workers").toString()).contains("" + peer(laptop).peerId()).doesNotContain(id);
+    } finally {
+      call(laptop, "PUT", "/api/v1/lenders/" + id, null);
+    }
+    assertThat(result(submit(sh("true"))).path("machine").asString()).isEqualTo("box");
+  }
+
+  @Test
   void localUserWebPageAndLesserKeyGetNothingToRun() throws Exception {
     String job = JSON.writeValueAsString(Map.of("type", "run", "payload", sh("true")));
     String[] page = {"Authorization", bearer(laptop), "Origin", "https://evil.example"};
