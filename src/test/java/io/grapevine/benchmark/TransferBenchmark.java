@@ -130,27 +130,27 @@ public final class TransferBenchmark {
       execute("ip -n %s link set %s master switch up", hub, port);
       execute("ip -n %s address add %s/24 dev eth0", own, address);
       execute("ip -n %s link set eth0 up", own);
+      execute("ip -n %s link set lo up", own);
       shape(hub, port);
       shape(own, "eth0");
       List<String> flags = new ArrayList<>(options.list("jvm", flag -> flag));
       flags.add("--enable-native-access=ALL-UNNAMED");
       ProcessBuilder peer =
-          ChildJvm.java(flags, TransferPeer.class, address, folder.resolve(port).toString());
+          ChildJvm.java(
+              flags,
+              TransferPeer.class,
+              address,
+              folder.resolve(port).toString(),
+              "" + options.integer("delay-ms"));
       peer.command().addAll(0, List.of("ip", "netns", "exec", own));
       peers.add(peer.redirectError(ProcessBuilder.Redirect.INHERIT).start());
     }
   }
 
-  /** A round trip passes four devices. */
   private void shape(String namespace, String device) throws Exception {
-    String add = "tc -n %s qdisc add dev %s ".formatted(namespace, device);
-    int megabits = options.integer("megabits");
-    double delay = options.fraction("delay-ms") / 4;
-    if (delay > 0) {
-      execute("%s root netem rate %smbit delay %sms limit 10000", add.strip(), megabits, delay);
-    } else {
-      execute("%s root tbf rate %smbit burst 256k latency 20ms", add.strip(), megabits);
-    }
+    execute(
+        "tc -n %s qdisc add dev %s root tbf rate %smbit burst 256k latency 20ms",
+        namespace, device, options.integer("megabits"));
   }
 
   private void addNamespace(String name) throws Exception {

@@ -16,9 +16,11 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.network.NetworkObserver;
 import io.grapevine.network.blocks.BlockExchange;
+import io.grapevine.testing.TcpRelay;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -41,19 +43,27 @@ final class TransferPeer implements NetworkObserver {
     sent.addAndGet(bytes);
   }
 
-  /** The arguments are its IP address and its folder. */
+  /** The arguments are its IP address, its folder, and the round trip to add in milliseconds. */
   public static void main(String... arguments) throws Exception {
     TransferPeer peer = new TransferPeer();
     PreSharedKey key = PreSharedKey.of(new byte[PreSharedKey.BYTES]);
-    String address = "/ip4/" + arguments[0] + "/tcp/4001";
-    try (Host host =
-        Host.builder()
-            .keyPair(KeyPair.generate(new SecureRandom()))
-            .listenAddresses(List.of(Multiaddr.parse(address)))
-            .network(() -> List.of(key))
-            .observer(peer)
-            .build()) {
+    Duration oneWay = Duration.ofMillis(Long.parseLong(arguments[2])).dividedBy(2);
+    boolean isDirect = oneWay.isZero();
+    try (TcpRelay relay = new TcpRelay(oneWay, InetAddress.ofLiteral(arguments[0]));
+        Host host =
+            Host.builder()
+                .keyPair(KeyPair.generate(new SecureRandom()))
+                .listenAddresses(
+                    List.of(
+                        Multiaddr.parse(
+                            "/ip4/%s/tcp/4001".formatted(isDirect ? arguments[0] : "127.0.0.1"))))
+                .network(() -> List.of(key))
+                .observer(peer)
+                .build()) {
       host.start();
+      relay.connectTo(4001);
+      String address = "/ip4/%s/tcp/%d".formatted(arguments[0], isDirect ? 4001 : relay.port());
+      host.announceAddresses(List.of(Multiaddr.parse(address)));
       host.register(new ProtocolBinding(ECHO, 8, it -> it.input().transferTo(it.output())));
       FileExchange files = new BlockExchange(host, new BlockStore(Path.of(arguments[1])), peer);
       BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, UTF_8));

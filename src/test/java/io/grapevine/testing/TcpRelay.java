@@ -46,8 +46,13 @@ public final class TcpRelay implements AutoCloseable {
    * @param oneWay delay in each direction
    */
   public TcpRelay(Duration oneWay) throws IOException {
+    this(oneWay, InetAddress.getLoopbackAddress());
+  }
+
+  /** Listens at this address. The peer is on loopback. */
+  public TcpRelay(Duration oneWay, InetAddress address) throws IOException {
     this.oneWay = oneWay;
-    this.listener = new ServerSocket(0, 64, InetAddress.getLoopbackAddress());
+    this.listener = new ServerSocket(0, 64, address);
     Thread.ofVirtual().name("relay-accept").start(this::accept);
   }
 
