@@ -5,8 +5,10 @@ import static io.grapevine.storage.jobs.StoredJobs.SELF;
 import static io.grapevine.storage.jobs.StoredJobs.submitted;
 import static io.grapevine.testing.JobSamples.content;
 import static io.grapevine.testing.JobSamples.job;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
@@ -26,6 +28,7 @@ import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.StoreException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +36,7 @@ import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /** What a journal promises whose jobs outlive the process. */
 abstract class SqlJobJournalContract extends JobJournalContract {
@@ -96,6 +100,26 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     open.contents().deleteUnused(() -> true);
     assertThatThrownBy(() -> stored.bytes().array()).hasMessageContaining("deleted");
     assertThat(unnamed.bytes().array()).as("waits for its job").isEqualTo(large(3).bytes().array());
+  }
+
+  @Test
+  void resultIsThereAsSoonAsTheSuccessShows() {
+    SqlJobJournal journal = reopened();
+    Content result = content("done");
+    journal.admit(submitted(1), null, false).join();
+
+    // The lock holds the job between its outcome and its place among the finished ones.
+    synchronized (requireNonNull(ReflectionTestUtils.getField(journal, "finished"))) {
+      for (JobEvent event : StoredJobs.success(1, result)) {
+        var _ = journal.append(event, event instanceof JobEvent.Concluded ? result : null);
+      }
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .pollInSameThread()
+          .until(() -> journal.find(job(1)).orElseThrow().status().isFinal());
+
+      assertThat(journal.result(job(1))).contains(result);
+    }
   }
 
   private static Content large(int seed) {
