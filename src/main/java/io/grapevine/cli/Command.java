@@ -39,7 +39,7 @@ enum Command {
       Option.READ,
       Option.OFF),
   TRUST("[MACHINE]", "Lets a machine that lends get your runs, or shows which may", Option.OFF),
-START("", "Starts a peer"),
+  START("", "Starts a peer"),
   INVITE("", "Prints the line that lets one new machine join"),
   JOIN("", "Reads that line from standard input, joins its network and starts a peer"),
   MEMBERS("", "Lists the machines of the network"),

@@ -131,7 +131,7 @@ public final class CommandLine {
       case RETRY -> status = runs.retry(arguments);
       case LEND -> new LendCommand(terminal, peer).run(arguments);
       case TRUST -> new LendCommand(terminal, peer).trust(arguments);
-case START -> {}
+      case START -> {}
       case INVITE -> members.invite();
       case JOIN -> Joining.join(operands, settings, terminal);
       case MEMBERS -> members.list();

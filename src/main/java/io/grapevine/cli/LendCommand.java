@@ -12,7 +12,7 @@ import tools.jackson.databind.JsonNode;
 /** The commands {@code lend} and {@code trust}: the consent of both ends of a run. */
 record LendCommand(Terminal terminal, PeerClient peer) {
   private static final String LENDING = "/api/v1/lending";
-static final String LENDERS = "/api/v1/lenders";
+  static final String LENDERS = "/api/v1/lenders";
 
   void run(Arguments arguments) throws IOException {
     JsonNode lending = peer.call("GET", LENDING);
@@ -53,10 +53,14 @@ static final String LENDERS = "/api/v1/lenders";
     }
     JsonNode lenders = peer.call("GET", LENDERS);
     String names = names(lenders.path("trusted"));
-    terminal.out().println(
-        lenders.path("open").asBoolean()
-            ? "On your first day of runs, each machine that lends may get them, and stays trusted."
-            : "Your runs may go to this machine" + (names.isEmpty() ? " only." : ", and to " + names));
+    terminal
+        .out()
+        .println(
+            lenders.path("open").asBoolean()
+                ? "On your first day of runs, each machine that lends may get them, and stays"
+                    + " trusted."
+                : "Your runs may go to this machine"
+                    + (names.isEmpty() ? " only." : ", and to " + names));
   }
 
   private static void change(Set<String> all, String one, boolean isOff) {
@@ -68,12 +72,13 @@ static final String LENDERS = "/api/v1/lenders";
   }
 
   private String names(JsonNode ids) throws IOException {
-Map<String, String> known = new HashMap<>();
+    Map<String, String> known = new HashMap<>();
     for (JsonNode member : MemberCommands.members(peer)) {
       String id = MemberCommands.id(member);
       known.put(id, Terminal.printable(member.path("name").asString(id)));
     }
-    return String.join(", ", Json.strings(ids).stream().map(id -> known.getOrDefault(id, id)).toList());
+    return String.join(
+        ", ", Json.strings(ids).stream().map(id -> known.getOrDefault(id, id)).toList());
   }
 
   private void print(JsonNode lending, boolean isNew) throws IOException {

@@ -1,9 +1,9 @@
 package io.grapevine.cli;
 
-import java.util.function.Predicate;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
@@ -19,7 +19,7 @@ record Waiting(String text, String remedy, int exitCode) {
   private static final String NO_PROGRAM = "has no program ";
   private static final String NO_WORKER = "is no worker";
   private static final String NOT_LENT = "does not lend to you";
-private static final String NOT_TRUSTED = "is not trusted";
+  private static final String NOT_TRUSTED = "is not trusted";
 
   /** Asks the peer about its machines. */
   static Waiting of(JsonNode job, List<String> wanted, PeerClient peer) throws IOException {
@@ -27,14 +27,20 @@ private static final String NOT_TRUSTED = "is not trusted";
     JsonNode lenders = peer.call("GET", LendCommand.LENDERS);
     boolean isOpen = lenders.path("open").asBoolean() || !wanted.isEmpty();
     List<String> trusted = Json.strings(lenders.path("trusted"));
-    return of(job, wanted, id -> isOpen || trusted.contains(id), MemberCommands.members(peer), workers);
+    return of(
+        job, wanted, id -> isOpen || trusted.contains(id), MemberCommands.members(peer), workers);
   }
 
   /**
    * @param job a job or a batch
    * @param wanted the names or ids of the only machines that count; empty for all
    */
-  static Waiting of(JsonNode job, List<String> wanted, Predicate<String> isTrusted, List<JsonNode> members, JsonNode workers) {
+  static Waiting of(
+      JsonNode job,
+      List<String> wanted,
+      Predicate<String> isTrusted,
+      List<JsonNode> members,
+      JsonNode workers) {
     List<String> parts = new ArrayList<>();
     List<String> obstacles = new ArrayList<>();
     boolean hasHope = false;
@@ -80,8 +86,11 @@ private static final String NOT_TRUSTED = "is not trusted";
     if (obstacles.isEmpty()) {
       return "Add one with grapevine invite, or use this one: grapevine lend --to " + self;
     } else if (obstacles.stream().allMatch(it -> isUnlent(it) || it.equals(NOT_TRUSTED))) {
-      return "On the machine that is to do the work, run: grapevine lend --to " + self
-          + (obstacles.contains(NOT_TRUSTED) ? "\nTo trust it with your files, run here: grapevine trust NAME" : "");
+      return "On the machine that is to do the work, run: grapevine lend --to "
+          + self
+          + (obstacles.contains(NOT_TRUSTED)
+              ? "\nTo trust it with your files, run here: grapevine trust NAME"
+              : "");
     }
     if (obstacles.contains("lends only containers")) {
       return "Add --image NAME, or start that peer as another user than root.";

@@ -1,17 +1,17 @@
 package io.grapevine.config;
 
-import java.time.InstantSource;
-import io.grapevine.work.run.Lenders;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.network.CheckpointExchange;
 import io.grapevine.rest.access.AccessProperties;
+import io.grapevine.work.run.Lenders;
 import io.grapevine.work.run.Lending;
 import io.grapevine.work.run.RunHandler;
 import io.grapevine.work.run.RunPeer;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -136,6 +136,19 @@ public final class Bytes {
         : of(position -> whole.read(from + position), end - from);
   }
 
+  /** These bytes and others. Large ones are not copied. */
+  public Bytes followedBy(Bytes next) {
+    if (size == 0 || next.size == 0) {
+      return size == 0 ? next : this;
+    }
+    Bytes both = of(at -> at < size ? pieceAt(at) : next.pieceAt(at - size), size + next.size);
+    return both.isLarge() ? both : wrap(both.array());
+  }
+
+  private byte[] pieceAt(long position) throws IOException {
+    return source == null ? slice(position, position + PIECE_MAX).content : piece(source, position);
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof Bytes bytes

@@ -59,6 +59,7 @@ final class IncomingAttempt {
   private final WorkMessage.Award award;
   private final WorkChannel channel;
   private final KeyedDigest digest;
+  private final Transfer arrival;
   private volatile boolean confirmed;
 
   /** Whether the worker has reported a failure, so that nothing is acknowledged. */
@@ -82,6 +83,12 @@ final class IncomingAttempt {
     this.award = award;
     this.channel = channel;
     this.digest = new KeyedDigest(award.digestKey());
+    this.arrival =
+        new Transfer(
+            assignment.requester(),
+            context.host().peerId(),
+            award.attempt().job(),
+            award.payloadDigest());
   }
 
   /**
@@ -134,6 +141,7 @@ final class IncomingAttempt {
         channel.awaitEnd(WorkChannel.END_LIMIT);
         return null;
       }
+      arrival.keep();
       reportRequesterLost();
       throw lost;
     }
@@ -173,7 +181,12 @@ final class IncomingAttempt {
                 || !payload.mediaType().equals(ShareFormat.MEDIA_TYPE),
             "the share is too large");
         Bytes bytes =
-            channel.readContent(payload.size(), context.config().spool(), this::payloadArriving);
+            arrival.read(
+                channel,
+                payload.offset(),
+                payload.size(),
+                context.config().spool(),
+                this::payloadArriving);
         Content content = Content.of(payload.mediaType(), bytes, this::payloadArriving);
         if (payload.trace() != null) {
           context.tracing().awarded(assignment, payload.trace());
@@ -236,7 +249,7 @@ final class IncomingAttempt {
 
   void confirm() {
     confirmed = true;
-    channel.send(new WorkMessage.Confirmation());
+    channel.send(new WorkMessage.Confirmation(arrival.resume()));
   }
 
   void decline(DeclineReason reason, String detail) {
@@ -340,9 +353,10 @@ final class IncomingAttempt {
             assignment.requester(),
             digest.finish(),
             usage);
+    long offset = Math.min(award.resultReceived(), result.size());
     return new WorkChannel.Parcel(
-        new WorkMessage.Result(result.mediaType(), result.size(), receipt.envelope(), slot),
-        result.bytes(),
+        new WorkMessage.Result(result.mediaType(), result.size(), receipt.envelope(), slot, offset),
+        result.bytes().slice(offset, result.size()),
         false);
   }
 
@@ -352,6 +366,15 @@ final class IncomingAttempt {
       replaced = true;
     }
     channel.reset();
+  }
+
+  /** Waits until a replaced channel has passed on what it has of the payload. */
+  void awaitEnd() {
+    try {
+      var _ = ended.await(1, TimeUnit.SECONDS);
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /** Ends the channel without a report; a last message may still be written within the limit. */

@@ -54,6 +54,10 @@ final class OutgoingAttempt {
   private final NetworkContext context;
   private final SchedulerEffect.Dial award;
   private final JobSpec job;
+  private final Transfer arrival;
+
+  /** Bytes of the payload that the worker has already. */
+  private volatile long payloadReceived;
 
   /** Key of the digest in the receipt, which is gossiped. Each award has its own; never stored. */
   private final Bytes digestKey = randomKey();
@@ -74,6 +78,7 @@ final class OutgoingAttempt {
     this.context = context;
     this.award = award;
     this.job = award.job();
+    this.arrival = new Transfer(context.host().peerId(), award.worker(), award.attempt());
   }
 
   private static Bytes randomKey() {
@@ -120,15 +125,17 @@ final class OutgoingAttempt {
         client == null || !Client.isName(client)
             ? null
             : SignedSubmitter.sign(
-                context.host().keyPair(), job.id(), job.type(), payloadDigest, client));
+                context.host().keyPair(), job.id(), job.type(), payloadDigest, client),
+        arrival.resume());
   }
 
   /** Sends the payload after the award. */
   synchronized void sendPayload(Content content, @Nullable TraceParent trace) {
+    long offset = Math.min(payloadReceived, content.size());
     payload =
         new WorkChannel.Parcel(
-            new WorkMessage.Payload(content.mediaType(), content.size(), trace),
-            content.bytes(),
+            new WorkMessage.Payload(content.mediaType(), content.size(), trace, offset),
+            content.bytes().slice(offset, content.size()),
             false);
     sendPayload();
   }
@@ -187,7 +194,8 @@ final class OutgoingAttempt {
       throw outOfTurn(message);
     }
     switch (message) {
-      case WorkMessage.Confirmation _ when !confirmed -> {
+      case WorkMessage.Confirmation(long received) when !confirmed -> {
+        payloadReceived = received;
         confirmed = true;
         report(new AttemptEvent.AwardConfirmed(award.attempt()));
       }
@@ -254,7 +262,8 @@ final class OutgoingAttempt {
           "the result has %d bytes, the limit is %d".formatted(result.size(), sizeMax));
       require(digest.size() == 0 || result.size() == 0, "the output is followed by more bytes");
       Runnable onProgress = () -> renewLease(leasePart(), null);
-      Bytes bytes = open.readContent(result.size(), context.config().spool(), onProgress);
+      Bytes bytes =
+          arrival.read(open, result.offset(), result.size(), context.config().spool(), onProgress);
       Content content = Content.of(result.mediaType(), bytes, onProgress);
       Receipt receipt = ReceiptCodec.open(result.receipt().array());
       require(

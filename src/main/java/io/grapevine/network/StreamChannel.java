@@ -10,10 +10,10 @@ import io.grapevine.network.wire.WorkCodec;
 import io.grapevine.network.wire.WorkMessage;
 import java.io.FilterInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -175,18 +175,32 @@ final class StreamChannel implements WorkChannel {
 
   /** Memory grows with the bytes that arrive, not with the size that was announced. */
   @Override
-  public Bytes readContent(long size, Spool spool, Runnable onArrival) throws IOException {
-    InputStream parts =
+  public Bytes readContent(long size, Spool spool, Runnable onArrival, Consumer<Bytes> onBreak)
+      throws IOException {
+    var parts =
         new FilterInputStream(stream.input()) {
+          @Nullable IOException failure;
+
           @Override
-          public int read(byte[] into, int offset, int most) throws IOException {
-            int count = super.read(into, offset, most);
-            onArrival.run();
-            return count;
+          public int read(byte[] into, int offset, int most) {
+            try {
+              if (failure != null) {
+                return -1;
+              }
+              int count = in.read(into, offset, most);
+              onArrival.run();
+              return count;
+            } catch (IOException broken) {
+              failure = broken;
+              return -1;
+            }
           }
         };
     Bytes content = spool.read(parts, size);
-    if (content.size() < size) {
+    if (parts.failure != null) {
+      onBreak.accept(content);
+      throw parts.failure;
+    } else if (content.size() < size) {
       throw new MalformedException(
           "stream ends after %d of %d bytes".formatted(content.size(), size));
     }

@@ -78,7 +78,12 @@ class WaitingTest {
   private Waiting waiting(String... wanted) {
     JsonNode job =
         json(Map.of("requester", "laptop", "waitsFor", "gpu-box is busy.", "refusals", refusals));
-    return Waiting.of(job, List.of(wanted), id -> !id.equals("stranger"), json(members).valueStream().toList(), json(List.of()));
+    return Waiting.of(
+        job,
+        List.of(wanted),
+        id -> !id.equals("stranger"),
+        json(members).valueStream().toList(),
+        json(List.of()));
   }
 
   private static JsonNode json(Object value) {

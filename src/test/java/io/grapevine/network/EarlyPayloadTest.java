@@ -84,7 +84,7 @@ class EarlyPayloadTest {
     assertThat(events.nextOfWorker())
         .isEqualTo(new WorkerEvent.PayloadReceived(assignment, payload));
     attempts.with(assignment, IncomingAttempt::confirm);
-    assertThat(RawPeer.read(stream)).isEqualTo(new WorkMessage.Confirmation());
+    assertThat(RawPeer.read(stream)).isEqualTo(new WorkMessage.Confirmation(0));
   }
 
   @Test
@@ -93,7 +93,7 @@ class EarlyPayloadTest {
     RawPeer.send(stream, award(payload));
     events.nextOfWorker();
     attempts.with(assignment, attempt -> attempt.decline(DeclineReason.NO_BID, ""));
-    RawPeer.send(stream, new WorkMessage.Payload("text/plain", payload.size(), null));
+    RawPeer.send(stream, new WorkMessage.Payload("text/plain", payload.size(), null, 0));
     stream.output().write(payload.bytes().array());
     stream.output().flush();
     served.get(10, TimeUnit.SECONDS);
@@ -114,7 +114,7 @@ class EarlyPayloadTest {
   void secondPayloadEndsTheStream() throws Exception {
     Content payload = Content.of("text/plain", "payload".getBytes(US_ASCII));
     send(payload);
-    RawPeer.send(stream, new WorkMessage.Payload("text/plain", payload.size(), null));
+    RawPeer.send(stream, new WorkMessage.Payload("text/plain", payload.size(), null, 0));
     assertThatThrownBy(() -> served.get(10, TimeUnit.SECONDS))
         .hasCauseInstanceOf(MalformedException.class);
   }
@@ -125,7 +125,7 @@ class EarlyPayloadTest {
 
   private void send(Content payload) throws IOException {
     RawPeer.send(stream, award(payload));
-    RawPeer.send(stream, new WorkMessage.Payload("text/plain", payload.size(), null));
+    RawPeer.send(stream, new WorkMessage.Payload("text/plain", payload.size(), null, 0));
     try {
       stream.output().write(payload.bytes().array());
       stream.output().flush();

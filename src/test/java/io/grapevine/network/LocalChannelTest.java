@@ -25,12 +25,13 @@ class LocalChannelTest {
   @Test
   void messagesArriveInOrderWithTheirContent() throws IOException {
     Bytes content = Bytes.wrap(new byte[1_000_000]);
-    WorkMessage payload = new WorkMessage.Payload("text/plain", content.size(), null);
+    WorkMessage payload = new WorkMessage.Payload("text/plain", content.size(), null, 0);
     requester.send(new WorkChannel.Parcel(payload, content, false));
     requester.sendLater(
         () -> new WorkChannel.Parcel(new WorkMessage.Acknowledgement(), null, false));
     assertThat(worker.read(LIMIT)).isEqualTo(payload);
-    assertThat(worker.readContent(content.size(), Settings.spool(), () -> {})).isSameAs(content);
+    assertThat(worker.readContent(content.size(), Settings.spool(), () -> {}, _ -> {}))
+        .isSameAs(content);
     assertThat(worker.read(LIMIT)).isEqualTo(new WorkMessage.Acknowledgement());
   }
 
@@ -43,9 +44,9 @@ class LocalChannelTest {
   @Test
   void lastMessageArrivesAndEndsBothDirections() throws IOException {
     requester.send(new WorkMessage.Heartbeat(null));
-    worker.sendLast(new WorkMessage.Confirmation());
+    worker.sendLast(new WorkMessage.Confirmation(0));
     assertThat(worker.isFinishing()).isTrue();
-    assertThat(requester.read(LIMIT)).isEqualTo(new WorkMessage.Confirmation());
+    assertThat(requester.read(LIMIT)).isEqualTo(new WorkMessage.Confirmation(0));
     assertThatThrownBy(() -> requester.read(LIMIT)).isInstanceOf(EOFException.class);
     assertThatThrownBy(() -> worker.read(LIMIT)).isInstanceOf(EOFException.class);
   }

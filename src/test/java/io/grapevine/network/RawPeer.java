@@ -122,7 +122,8 @@ public final class RawPeer implements AutoCloseable {
         Duration.ofSeconds(5),
         false,
         0,
-        submitter);
+        submitter,
+        0);
   }
 
   private void bidFor(byte[] message) {

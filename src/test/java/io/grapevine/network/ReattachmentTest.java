@@ -113,7 +113,8 @@ class ReattachmentTest {
             Duration.ofSeconds(5),
             false,
             0,
-            null));
+            null,
+            0));
     return stream;
   }
 }

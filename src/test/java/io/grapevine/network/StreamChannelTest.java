@@ -64,7 +64,7 @@ class StreamChannelTest {
 
   @Test
   void delayedMessagesAreCreatedOnAnotherThread() throws Exception {
-    channel.sendLater(() -> new WorkChannel.Parcel(new WorkMessage.Confirmation(), null, false));
+    channel.sendLater(() -> new WorkChannel.Parcel(new WorkMessage.Confirmation(0), null, false));
     channel.sendLast(new WorkMessage.Acknowledgement());
 
     assertThat(stream.closed.await(10, TimeUnit.SECONDS)).isTrue();
@@ -81,14 +81,17 @@ class StreamChannelTest {
 
   @Test
   void contentThatIsCutIsRefusedWithoutMemoryForTheRest() {
-    assertThatThrownBy(() -> channel.readContent(Integer.MAX_VALUE, Settings.spool(), () -> {}))
+    assertThatThrownBy(
+            () -> channel.readContent(Integer.MAX_VALUE, Settings.spool(), () -> {}, _ -> {}))
         .isInstanceOf(MalformedException.class)
         .hasMessageContaining("10 of");
   }
 
   private static WorkChannel.Parcel payload(int size) {
     return new WorkChannel.Parcel(
-        new WorkMessage.Payload("application/json", size, null), Bytes.wrap(new byte[size]), false);
+        new WorkMessage.Payload("application/json", size, null, 0),
+        Bytes.wrap(new byte[size]),
+        false);
   }
 
   /** Takes everything, and knows who wrote it. */

@@ -1,7 +1,5 @@
 package io.grapevine.rest;
 
-import java.time.InstantSource;
-import io.grapevine.work.run.Lenders;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,6 +11,7 @@ import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeFiles;
 import io.grapevine.testing.Settings;
+import io.grapevine.work.run.Lenders;
 import io.grapevine.work.run.Lending;
 import java.io.IOException;
 import java.net.Socket;
@@ -25,6 +24,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -190,7 +190,9 @@ public abstract class RestTest {
 
     @Bean
     Lenders lenders() throws IOException {
-      return new Lenders(Files.createTempDirectory(Path.of("target"), "lenders").resolve("lenders"), InstantSource.system());
+      return new Lenders(
+          Files.createTempDirectory(Path.of("target"), "lenders").resolve("lenders"),
+          InstantSource.system());
     }
 
     @Bean

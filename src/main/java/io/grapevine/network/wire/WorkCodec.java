@@ -30,14 +30,19 @@ public final class WorkCodec {
     WorkFrame.Builder frame = WorkFrame.newBuilder();
     switch (message) {
       case WorkMessage.Award award -> frame.setAward(encode(award));
-      case WorkMessage.Confirmation _ -> frame.setConfirmation(Confirmation.getDefaultInstance());
+      case WorkMessage.Confirmation(long received) ->
+          frame.getConfirmationBuilder().setPayloadReceived(received);
       case WorkMessage.Decline decline ->
           frame
               .getDeclineBuilder()
               .setReason(WireFields.wireConstant(DeclineReason.class, decline.reason()))
               .setDetail(WireFields.shortened(decline.detail()));
       case WorkMessage.Payload payload -> {
-        frame.getPayloadBuilder().setMediaType(payload.mediaType()).setSize(payload.size());
+        frame
+            .getPayloadBuilder()
+            .setMediaType(payload.mediaType())
+            .setSize(payload.size())
+            .setOffset(payload.offset());
         if (payload.trace() != null) {
           frame.getPayloadBuilder().setTraceparent(ByteString.copyFromUtf8(payload.trace().text()));
         }
@@ -62,6 +67,7 @@ public final class WorkCodec {
               .getResultBuilder()
               .setMediaType(result.mediaType())
               .setSize(result.size())
+              .setOffset(result.offset())
               .setReceipt(ByteString.copyFrom(result.receipt().array()))
               .setNextAwardMs(WireFields.millis(result.slotFor(), 0));
       case WorkMessage.WorkFailure failed ->
@@ -91,6 +97,7 @@ public final class WorkCodec {
             .setTimeLeftMs(WireFields.millis(award.timeLeft()))
             .setLeaseMs(WireFields.millis(award.lease()))
             .setLive(award.live())
+            .setResultReceived(award.resultReceived())
             .setWaiting(award.waiting());
     SignedSubmitter submitter = award.submitter();
     if (submitter != null) {
@@ -106,7 +113,9 @@ public final class WorkCodec {
     WorkFrame frame = WireFields.parse(WorkFrame.parser(), encoded);
     return switch (frame.getKindCase()) {
       case AWARD -> decode(frame.getAward());
-      case CONFIRMATION -> new WorkMessage.Confirmation();
+      case CONFIRMATION ->
+          new WorkMessage.Confirmation(
+              WireFields.size(frame.getConfirmation().getPayloadReceived()));
       case DECLINE ->
           new WorkMessage.Decline(
               WireFields.reason(
@@ -116,7 +125,8 @@ public final class WorkCodec {
           new WorkMessage.Payload(
               mediaType(frame.getPayload().getMediaType()),
               WireFields.size(frame.getPayload().getSize()),
-              trace(frame.getPayload().getTraceparent()));
+              trace(frame.getPayload().getTraceparent()),
+              WireFields.size(frame.getPayload().getOffset()));
       case HEARTBEAT -> decode(frame.getHeartbeat());
       case OUTPUT ->
           new WorkMessage.Output(
@@ -149,7 +159,8 @@ public final class WorkCodec {
         WireFields.duration(award.getLeaseMs()),
         award.getLive(),
         WireFields.between(award.getWaiting(), 0, io.grapevine.job.Offer.JOBS_MAX, "waiting"),
-        award.getSubmitter().isEmpty() ? null : submitter(award));
+        award.getSubmitter().isEmpty() ? null : submitter(award),
+        WireFields.size(award.getResultReceived()));
   }
 
   private static SignedSubmitter submitter(Award award) throws MalformedException {
@@ -183,7 +194,8 @@ public final class WorkCodec {
         mediaType(result.getMediaType()),
         WireFields.size(result.getSize()),
         Bytes.wrap(result.getReceipt().toByteArray()),
-        WireFields.duration(result.getNextAwardMs(), 0));
+        WireFields.duration(result.getNextAwardMs(), 0),
+        WireFields.size(result.getOffset()));
   }
 
   private static String mediaType(String mediaType) throws MalformedException {

@@ -19,6 +19,7 @@ public sealed interface WorkMessage {
    *
    * @param waiting number of jobs that wait for further slots of this kind
    * @param submitter absent if the requester names none; its signature is not checked yet
+   * @param resultReceived bytes of the result that came on an earlier stream
    */
   record Award(
       AttemptId attempt,
@@ -31,21 +32,23 @@ public sealed interface WorkMessage {
       Duration lease,
       boolean live,
       int waiting,
-      @Nullable SignedSubmitter submitter)
+      @Nullable SignedSubmitter submitter,
+      long resultReceived)
       implements WorkMessage {}
 
-  /** From the worker: it accepts the award. */
-  record Confirmation() implements WorkMessage {}
+  /** From the worker: it accepts the award, and has so many bytes of the payload already. */
+  record Confirmation(long payloadReceived) implements WorkMessage {}
 
   /** From the worker: it does not accept the award. */
   record Decline(DeclineReason reason, String detail) implements WorkMessage {}
 
   /**
-   * From the requester, before the bytes of the payload.
+   * From the requester, before the bytes of the payload from the offset on.
    *
    * @param trace absent if the job is not traced
    */
-  record Payload(String mediaType, long size, @Nullable TraceParent trace) implements WorkMessage {}
+  record Payload(String mediaType, long size, @Nullable TraceParent trace, long offset)
+      implements WorkMessage {}
 
   /** From the worker: the attempt is still running. */
   record Heartbeat(@Nullable Progress progress) implements WorkMessage {}
@@ -54,11 +57,11 @@ public sealed interface WorkMessage {
   record Output(String mediaType, Bytes piece) implements WorkMessage {}
 
   /**
-   * From the worker, before the bytes of the result, with its signed receipt.
+   * From the worker, with its signed receipt, before the bytes of the result from the offset on.
    *
    * @param slotFor how long the slot is held for the next award; zero if it is not
    */
-  record Result(String mediaType, long size, Bytes receipt, Duration slotFor)
+  record Result(String mediaType, long size, Bytes receipt, Duration slotFor, long offset)
       implements WorkMessage {}
 
   /**

@@ -2,7 +2,6 @@ package io.grapevine.rest.inference;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.coordination.Spool;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
@@ -54,7 +53,7 @@ record InferenceCall(
    * @param key makes the names of conversations, which then tell nothing of what is said
    * @throws ProblemException if the body is not a JSON object that names a model
    */
-  static InferenceCall read(String url, Bytes body, Bytes key, Spool spool) throws IOException {
+  static InferenceCall read(String url, Bytes body, Bytes key) throws IOException {
     String model = "";
     Bytes opening = null;
     ModelCall call = ModelCall.at(url).orElseThrow();
@@ -92,7 +91,7 @@ record InferenceCall(
           model,
           conversation,
           isStreamed && call.kind() == ModelCall.Kind.GENERATION,
-          payload(url, conversation, body.slice(start, end), spool));
+          payload(url, conversation, body.slice(start, end)));
     } catch (JacksonException notJson) {
       throw JsonBody.malformed(notJson);
     }
@@ -179,13 +178,11 @@ record InferenceCall(
     return digest.finish();
   }
 
-  private static Content payload(String url, @Nullable Digest conversation, Bytes body, Spool spool)
+  private static Content payload(String url, @Nullable Digest conversation, Bytes body)
       throws IOException {
     String key = conversation == null ? "" : ",\"conversation\":\"" + conversation.hex() + "\"";
-    Spool.Writer payload = spool.writer();
-    payload.write("{\"url\":\"%s\"%s,\"body\":".formatted(url, key).getBytes(UTF_8));
-    body.stream().transferTo(payload);
-    payload.write('}');
-    return Content.of(Content.JSON, payload.finish(), () -> {});
+    Bytes before = Bytes.wrap("{\"url\":\"%s\"%s,\"body\":".formatted(url, key).getBytes(UTF_8));
+    Bytes payload = before.followedBy(body).followedBy(Bytes.wrap(new byte[] {'}'}));
+    return Content.of(Content.JSON, payload, () -> {});
   }
 }

@@ -105,7 +105,7 @@ final class InferenceController {
 
   void answer(HttpServletRequest request, HttpServletResponse response) throws IOException {
     InferenceCall call =
-        InferenceCall.read(request.getServletPath(), body(request), conversationKey, spool);
+        InferenceCall.read(request.getServletPath(), body(request), conversationKey);
     JobId job = submissions.accept(toJob(call, submissions.client(request))).id();
     responses.send(job, new Answer(call, job, response), request, response);
   }

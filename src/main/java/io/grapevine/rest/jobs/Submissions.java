@@ -1,23 +1,19 @@
 package io.grapevine.rest.jobs;
 
-import java.io.UncheckedIOException;
-import java.io.IOException;
-import java.util.Set;
-import io.grapevine.job.JobOptions;
-import io.grapevine.job.Announcement;
-import io.grapevine.coordination.KnownPeer;
-import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.work.run.Lenders;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Cancellation;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
+import io.grapevine.job.Announcement;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.Access;
@@ -25,13 +21,17 @@ import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.work.run.Lenders;
 import io.grapevine.work.run.Lending;
 import io.grapevine.work.web.CrawlPlan;
 import jakarta.servlet.http.HttpServletRequest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -64,7 +64,7 @@ public final class Submissions {
   private final CoordinationService service;
   private final RequesterForwarding forwarding;
   private final Access access;
-private final Lenders lenders;
+  private final Lenders lenders;
   private final Duration waitMax;
   private final String clientHeader;
 
@@ -72,8 +72,9 @@ private final Lenders lenders;
       CoordinationService service,
       RequesterForwarding forwarding,
       RestProperties properties,
-      Access access, Lenders lenders) {
-this.lenders = lenders;
+      Access access,
+      Lenders lenders) {
+    this.lenders = lenders;
     this.forwarding = forwarding;
     this.access = access;
     this.service = service;
@@ -233,7 +234,8 @@ this.lenders = lenders;
     try {
       Set<PeerId> workers = lenders.workers(service.names().self(), lending);
       JobOptions options = run.options().toBuilder().workers(workers).build();
-      return new JobRequest(run.type(), run.payload(), options, run.client(), run.idempotencyKey(), run.isStrict());
+      return new JobRequest(
+          run.type(), run.payload(), options, run.client(), run.idempotencyKey(), run.isStrict());
     } catch (IOException unwritable) {
       throw new UncheckedIOException(unwritable);
     }

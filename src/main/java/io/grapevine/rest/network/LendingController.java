@@ -1,9 +1,5 @@
 package io.grapevine.rest.network;
 
-import org.springframework.web.bind.annotation.RequestMethod;
-import org.springframework.web.bind.annotation.PathVariable;
-import org.springframework.http.HttpMethod;
-import io.grapevine.work.run.Lenders;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Contract;
@@ -11,6 +7,7 @@ import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.work.run.Lenders;
 import io.grapevine.work.run.Lending;
 import io.grapevine.work.runner.JsonSchema;
 import java.io.File;
@@ -19,13 +16,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpMethod;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestMethod;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.core.JacksonException;
@@ -37,15 +37,15 @@ import tools.jackson.databind.JsonNode;
 final class LendingController {
   private final JsonSchema schema = Contract.schema("LendingTerms");
   private final Lending lending;
-private final Lenders lenders;
+  private final Lenders lenders;
 
   LendingController(Lending lending, Lenders lenders) {
-this.lending = lending;
-this.lenders = lenders;
+    this.lending = lending;
+    this.lenders = lenders;
   }
 
   @GetMapping("/lending")
-LendingView show() {
+  LendingView show() {
     Lending.Terms terms = lending.terms();
     return new LendingView(
         terms.to().stream().map(PeerId::toString).toList(),
@@ -82,17 +82,20 @@ LendingView show() {
   }
 
   @DeleteMapping("/lending")
-@ResponseStatus(HttpStatus.NO_CONTENT)
+  @ResponseStatus(HttpStatus.NO_CONTENT)
   void takeBack() throws IOException {
     lending.set(Lending.Terms.NONE);
   }
 
   @GetMapping("/lenders")
   LendersView lenders() {
-    return new LendersView(lenders.isOpen(), lenders.trusted().stream().map(PeerId::toString).toList());
+    return new LendersView(
+        lenders.isOpen(), lenders.trusted().stream().map(PeerId::toString).toList());
   }
 
-  @RequestMapping(path = "/lenders/{peerId}", method = {RequestMethod.PUT, RequestMethod.DELETE})
+  @RequestMapping(
+      path = "/lenders/{peerId}",
+      method = {RequestMethod.PUT, RequestMethod.DELETE})
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void trust(@PathVariable String peerId, HttpMethod method) throws IOException {
     if (!lenders.set(Parameters.peerId(peerId), method.equals(HttpMethod.PUT))) {
@@ -114,7 +117,7 @@ LendingView show() {
 
   record LendersView(boolean open, List<String> trusted) {}
 
-record LendingView(
+  record LendingView(
       List<String> to,
       List<String> read,
       String user,

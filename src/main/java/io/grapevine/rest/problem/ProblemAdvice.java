@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.JournalException;
-import io.grapevine.files.DiskFullException;
 import io.grapevine.coordination.Spool;
+import io.grapevine.files.DiskFullException;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.membership.MembershipException;
 import jakarta.servlet.http.HttpServletRequest;

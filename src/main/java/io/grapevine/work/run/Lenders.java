@@ -68,13 +68,17 @@ public final class Lenders {
    *
    * @param lending the peers that announce commands
    */
-  public synchronized Set<PeerId> workers(PeerId self, Collection<PeerId> lending) throws IOException {
+  public synchronized Set<PeerId> workers(PeerId self, Collection<PeerId> lending)
+      throws IOException {
     Set<PeerId> all = new TreeSet<>(trusted);
     if (!isOpen()) {
       all.add(self);
       return all;
     }
-    lending.stream().filter(one -> !trusted.contains(one)).limit(JobOptions.WORKERS_MAX - 1L - all.size()).forEach(all::add);
+    lending.stream()
+        .filter(one -> !trusted.contains(one))
+        .limit(JobOptions.WORKERS_MAX - 1L - all.size())
+        .forEach(all::add);
     if (!all.equals(trusted)) {
       boolean _ = store(all, trusted.isEmpty() ? clock.instant().plus(FIRST_USE) : openUntil);
     }

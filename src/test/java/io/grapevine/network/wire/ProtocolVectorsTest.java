@@ -200,17 +200,19 @@ class ProtocolVectorsTest {
             Duration.ofSeconds(5),
             false,
             0,
-            SignedSubmitter.sign(requester, JOB, TYPE, PAYLOAD.digest(), "alice"));
+            SignedSubmitter.sign(requester, JOB, TYPE, PAYLOAD.digest(), "alice"),
+            0);
     byte[] content = PAYLOAD.bytes().array();
     work("award", award, new byte[0]);
-    work("confirmation", new WorkMessage.Confirmation(), new byte[0]);
-    work("payload", new WorkMessage.Payload(PAYLOAD.mediaType(), PAYLOAD.size(), null), content);
+    work("confirmation", new WorkMessage.Confirmation(0), new byte[0]);
+    work("payload", new WorkMessage.Payload(PAYLOAD.mediaType(), PAYLOAD.size(), null, 0), content);
     work("heartbeat", new WorkMessage.Heartbeat(null), new byte[0]);
     work("output", new WorkMessage.Output(PAYLOAD.mediaType(), PAYLOAD.bytes()), new byte[0]);
     Receipt receipt = receipt(requester, worker);
     work(
         "result",
-        new WorkMessage.Result(PAYLOAD.mediaType(), PAYLOAD.size(), receipt.envelope(), SLOT_TIME),
+        new WorkMessage.Result(
+            PAYLOAD.mediaType(), PAYLOAD.size(), receipt.envelope(), SLOT_TIME, 0),
         content);
     work("acknowledgement", new WorkMessage.Acknowledgement(), new byte[0]);
     vectors.put("receipt", HEX.formatHex(receipt.envelope().array()));

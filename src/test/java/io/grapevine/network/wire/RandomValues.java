@@ -165,18 +165,22 @@ public final class RandomValues {
   WorkMessage workMessage() {
     return switch (random.nextInt(10)) {
       case 0 -> award();
-      case 1 -> new WorkMessage.Confirmation();
+      case 1 -> new WorkMessage.Confirmation(random.nextLong(Long.MAX_VALUE));
       case 2 -> new WorkMessage.Decline(constant(DeclineReason.class), text(200));
       case 3 ->
           new WorkMessage.Payload(
-              "text/plain", random.nextLong(Long.MAX_VALUE), random.nextBoolean() ? trace() : null);
+              "text/plain",
+              random.nextLong(Long.MAX_VALUE),
+              random.nextBoolean() ? trace() : null,
+              random.nextLong(Long.MAX_VALUE));
       case 4 -> new WorkMessage.Heartbeat(progress());
       case 5 ->
           new WorkMessage.Result(
               "application/json",
               random.nextLong(Long.MAX_VALUE),
               Bytes.wrap(Randomised.bytes(random, 0, 500)),
-              zeroOr(duration()));
+              zeroOr(duration()),
+              random.nextLong(Long.MAX_VALUE));
       case 6 -> new WorkMessage.WorkFailure(failure(), random.nextBoolean(), zeroOr(duration()));
       case 7 -> new WorkMessage.Acknowledgement();
       case 8 -> new WorkMessage.Output("text/plain", Bytes.wrap(digest().toBytes()));
@@ -246,7 +250,8 @@ public final class RandomValues {
         random.nextInt(Offer.JOBS_MAX + 1),
         random.nextBoolean()
             ? null
-            : new SignedSubmitter(ascii(1, 128), Bytes.wrap(Randomised.bytes(random, 64, 64))));
+            : new SignedSubmitter(ascii(1, 128), Bytes.wrap(Randomised.bytes(random, 64, 64))),
+        random.nextLong(Long.MAX_VALUE));
   }
 
   private TraceParent trace() {

@@ -179,12 +179,19 @@ class LendingIT {
     try {
       String kept = submit(sh("true"));
       var named = Map.of("type", "run", "payload", sh("true"), "workers", List.of(id));
-      var _ = result(call(laptop, "POST", "/api/v1/jobs", named).headers().firstValue("Location").orElseThrow());
+      var _ =
+          result(
+              call(laptop, "POST", "/api/v1/jobs", named)
+                  .headers()
+                  .firstValue("Location")
+                  .orElseThrow());
 
       JsonNode job = JSON.readTree(call(laptop, "GET", kept, null).body());
       call(laptop, "POST", kept + "/cancel", null);
       assertThat(job.path("attempts")).isEmpty();
-      assertThat(job.path("workers").toString()).contains("" + peer(laptop).peerId()).doesNotContain(id);
+      assertThat(job.path("workers").toString())
+          .contains("" + peer(laptop).peerId())
+          .doesNotContain(id);
     } finally {
       call(laptop, "PUT", "/api/v1/lenders/" + id, null);
     }
