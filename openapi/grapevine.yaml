@@ -915,7 +915,7 @@ paths:
       tags: [files]
       summary: Download a file of a tree
       description: >-
-        The header Range can name one range.
+        The header Range can name parts of it.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/TreeId"
@@ -1357,7 +1357,7 @@ paths:
       operationId: trustLender
       tags: [network]
       summary: Let a machine get this peer's commands
-      description: At most 63 machines are trusted. The call ends the first day.
+      description: If 63 are trusted, it replaces another one. The call ends the first day.
       security: [{key: [admin]}]
       parameters:
         - name: peerId

@@ -179,7 +179,11 @@ final class PeerFactory {
     PeerNetwork peers = new PeerNetwork(host, pubSub, Optional.of(discovery));
     FileExchange files = new BlockExchange(host, blocks, observers.network());
     Libp2pJobNetwork exchange =
-        new Libp2pJobNetwork(peers, exchange(), observers.network(), observers.tracing());
+        new Libp2pJobNetwork(
+            peers,
+            new NetworkConfig(spool, jobs.allowedWorkers()),
+            observers.network(),
+            observers.tracing());
     HandlerRunner runner = runner(work, observers);
     PeerCoordination coordination =
         PeerCoordination.start(
@@ -300,10 +304,6 @@ final class PeerFactory {
     return GossipConfig.DEFAULT
         .withMesh(new MeshSizes(4, 3, 6, 2, 1))
         .withTopicFilter(Topics::isKnown);
-  }
-
-  private NetworkConfig exchange() {
-    return new NetworkConfig(worker.payloadSizeMax().toBytes(), spool, jobs.allowedWorkers());
   }
 
   private HandlerRunner runner(WorkerConfig work, PeerObservers observers) {

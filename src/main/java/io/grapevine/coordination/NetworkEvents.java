@@ -1,5 +1,6 @@
 package io.grapevine.coordination;
 
+import io.grapevine.files.FileExchange;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
@@ -51,7 +52,7 @@ public interface NetworkEvents {
      *
      * @throws java.nio.file.NoSuchFileException if the worker does not have the files
      */
-    void run() throws IOException, InterruptedException;
+    void run(FileExchange.Listener listener) throws IOException, InterruptedException;
   }
 
   /**

@@ -3,6 +3,7 @@ package io.grapevine.files;
 import static io.grapevine.job.BlobId.BLOCK_SIZE;
 
 import io.grapevine.job.BlobId;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Digest;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -24,17 +25,26 @@ public final class Blobs {
     return output.finish();
   }
 
-  /** Reads a blob from its beginning. */
+  /** Reads a blob. A read throws if its block is missing, or has another size than the id says. */
   public static InputStream read(Blocks blocks, BlobId id) throws IOException {
-    return read(blocks, id, 0);
-  }
+    List<Digest> digests = digests(blocks, id);
+    Bytes.Source source =
+        new Bytes.Source() {
+          private int loaded = -1;
+          private Bytes block = Bytes.wrap(new byte[0]);
 
-  /**
-   * Reads a blob from a position on. Skipping costs nothing. A read throws if its block is missing,
-   * or has another size than the id says.
-   */
-  public static InputStream read(Blocks blocks, BlobId id, long position) throws IOException {
-    return new Input(blocks, id, digests(blocks, id), Math.clamp(position, 0, id.size()));
+          @Override
+          public byte[] read(long at) throws IOException {
+            int number = (int) (at / BLOCK_SIZE);
+            if (number != loaded) {
+              block =
+                  Bytes.wrap(checked(blocks.read(digests.get(number)), blockSize(id, number), id));
+              loaded = number;
+            }
+            return block.slice(at % BLOCK_SIZE, at % BLOCK_SIZE + Bytes.PIECE_MAX).array();
+          }
+        };
+    return Bytes.of(source, id.size()).stream();
   }
 
   /**
@@ -118,56 +128,6 @@ public final class Blobs {
       }
       index.writeBytes(last.toBytes());
       return new BlobId(sink.write(index.toByteArray()), size);
-    }
-  }
-
-  private static final class Input extends InputStream {
-    private final Blocks blocks;
-    private final BlobId id;
-    private final List<Digest> digests;
-    private long position;
-    private int loaded = -1;
-    private byte[] block = new byte[0];
-
-    Input(Blocks blocks, BlobId id, List<Digest> digests, long position) {
-      this.blocks = blocks;
-      this.id = id;
-      this.digests = digests;
-      this.position = position;
-    }
-
-    @Override
-    public int read() throws IOException {
-      return position == id.size() ? -1 : current()[(int) (position++ % BLOCK_SIZE)] & 0xff;
-    }
-
-    @Override
-    public int read(byte[] target, int offset, int length) throws IOException {
-      Objects.checkFromIndexSize(offset, length, target.length);
-      if (position == id.size()) {
-        return length == 0 ? 0 : -1;
-      }
-      int from = (int) (position % BLOCK_SIZE);
-      int count = Math.min(length, current().length - from);
-      System.arraycopy(block, from, target, offset, count);
-      position += count;
-      return count;
-    }
-
-    @Override
-    public long skip(long count) {
-      long skipped = Math.clamp(count, 0, id.size() - position);
-      position += skipped;
-      return skipped;
-    }
-
-    private byte[] current() throws IOException {
-      int number = (int) (position / BLOCK_SIZE);
-      if (number != loaded) {
-        block = checked(blocks.read(digests.get(number)), blockSize(id, number), id);
-        loaded = number;
-      }
-      return block;
     }
   }
 }

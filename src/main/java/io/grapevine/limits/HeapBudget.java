@@ -134,6 +134,7 @@ public final class HeapBudget {
     @Override
     public void close() {
       free.release(held);
+      held = 0;
     }
   }
 }

@@ -105,12 +105,6 @@ final class IncomingAttempt {
   }
 
   private WorkMessage.@Nullable Award serveAward() throws IOException {
-    long payloadSizeMax = context.config().payloadSizeMax();
-    if (award.payloadSize() > payloadSizeMax) {
-      decline(DeclineReason.INVALID, "payloads have at most " + payloadSizeMax + " bytes");
-      channel.awaitEnd(WorkChannel.END_LIMIT);
-      return null;
-    }
     SignedSubmitter submitter = award.submitter();
     if (submitter != null) {
       submitter.check(assignment.requester(), award);

@@ -7,11 +7,10 @@ import java.util.Set;
 /**
  * Limits for the exchange with other peers.
  *
- * @param payloadSizeMax largest payload that this peer accepts as a worker, in bytes
  * @param spool takes the large payloads and results that arrive
  * @param allowedWorkers the only peers that may work for this one; empty for all
  */
-public record NetworkConfig(long payloadSizeMax, Spool spool, Set<PeerId> allowedWorkers) {
+public record NetworkConfig(Spool spool, Set<PeerId> allowedWorkers) {
   /** Copies the set. */
   public NetworkConfig {
     allowedWorkers = Set.copyOf(allowedWorkers);

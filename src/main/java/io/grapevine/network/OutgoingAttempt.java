@@ -28,8 +28,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -295,30 +293,18 @@ final class OutgoingAttempt {
    * Fetches the files of a result, until the attempt ends. The worker sends no heartbeats any more.
    */
   private void await(NetworkEvents.Fetch files, Runnable renewLease) throws IOException {
-    FutureTask<Boolean> fetch =
-        new FutureTask<>(
-            () -> {
-              files.run();
-              return true;
-            });
-    Thread thread = Thread.ofVirtual().name("grapevine-result-files").start(fetch);
     try {
-      while (!thread.join(leasePart())) {
-        if (isOver()) {
-          throw new IOException("the attempt is over");
-        }
-        renewLease.run();
-      }
-      fetch.get();
-    } catch (ExecutionException failed) {
-      require(
-          !(failed.getCause() instanceof NoSuchFileException),
-          "the worker does not have the files of its result");
-      throw new IOException("the files of the result did not arrive: " + failed.getCause(), failed);
+      files.run(
+          (_, _) -> {
+            if (isOver()) {
+              throw new IOException("the attempt is over");
+            }
+            renewLease.run();
+          });
+    } catch (NoSuchFileException missing) {
+      throw new MalformedException("the worker does not have the files of its result", missing);
     } catch (InterruptedException stopping) {
       throw Sockets.interrupted(stopping);
-    } finally {
-      fetch.cancel(true);
     }
   }
 

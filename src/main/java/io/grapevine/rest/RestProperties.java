@@ -19,7 +19,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param clientHeader header with the name of a client, for its quota and its idempotency keys;
  *     used only if clients need no key; without the header the client's address counts
  * @param eventStreamsMax event streams that may be open at once, a quarter of them for one client;
- *     the same limit holds for results of jobs that are being sent, and for those of batches
+ *     the same limit holds for results of batches that are being sent
  * @param eventStreamHeartbeat pause after which a silent event stream gets a comment, which detects
  *     lost clients
  * @param stopDelay time for which a stopping peer still accepts jobs, so that a load balancer can

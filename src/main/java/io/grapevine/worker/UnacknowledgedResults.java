@@ -20,15 +20,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers results, and keeps them until their requesters acknowledge them. Their number, age and
- * size are limited; the oldest are removed first, and the latest one in memory always stays. A
- * result whose requester is not connected, or does not acknowledge it at once, is moved to disk,
- * where it survives a restart.
+ * Delivers results, and keeps them until their requesters acknowledge them. Large ones are not on
+ * the heap. Their number, age and size on disk are limited; the oldest are removed first. A result
+ * whose requester is not connected, or does not acknowledge it at once, is moved to disk, where it
+ * survives a restart.
  */
 final class UnacknowledgedResults {
-  /** Most bytes of results in memory. */
-  static final long BYTES_MAX = 64L << 20;
-
   /** How long a connected requester has before its result is copied to disk. */
   static final Duration ACKNOWLEDGEMENT_WAIT = Duration.ofSeconds(1);
 
@@ -39,7 +36,6 @@ final class UnacknowledgedResults {
   /** Results that may have to be copied to disk, the oldest first. */
   private final Set<Assignment> unwritten = new LinkedHashSet<>();
 
-  private long bytes;
   private long diskBytes;
 
   private enum DiskCopy {
@@ -69,10 +65,6 @@ final class UnacknowledgedResults {
     long size() {
       return about.size();
     }
-
-    int heapSize() {
-      return content == null ? 0 : content.bytes().heapSize();
-    }
   }
 
   UnacknowledgedResults(WorkerContext context) {
@@ -92,7 +84,6 @@ final class UnacknowledgedResults {
     StoredResult about =
         new StoredResult(assignment, result.digest(), result.size(), usage, context.now());
     results.put(assignment, new Kept(about, result, isConnected, DiskCopy.NONE));
-    bytes += result.bytes().heapSize();
     long room = config.resultsDiskMax();
     if (room > 0 && result.size() <= room) {
       unwritten.add(assignment);
@@ -102,9 +93,6 @@ final class UnacknowledgedResults {
     }
     while (results.size() > config.resultsMax()) {
       expire(oldest());
-    }
-    while (bytes > Math.max(BYTES_MAX, result.bytes().heapSize())) {
-      expire(oldestInMemory());
     }
     if (isConnected) {
       context.emit(new WorkerEffect.SendResult(assignment, result, usage, slotFor));
@@ -217,7 +205,6 @@ final class UnacknowledgedResults {
       return;
     }
     results.put(assignment, new Kept(kept.about(), null, kept.isAwaited(), DiskCopy.WRITTEN));
-    bytes -= kept.heapSize();
     diskBytes += kept.size();
     makeRoomOnDisk();
   }
@@ -294,15 +281,6 @@ final class UnacknowledgedResults {
     return results.keySet().iterator().next();
   }
 
-  private Assignment oldestInMemory() {
-    return results.values().stream()
-        .filter(kept -> kept.heapSize() > 0)
-        .findFirst()
-        .orElseThrow()
-        .about()
-        .assignment();
-  }
-
   /** Removes a result that was not acknowledged. */
   void expire(Assignment assignment) {
     if (remove(assignment)) {
@@ -317,7 +295,6 @@ final class UnacknowledgedResults {
       return false;
     }
     unwritten.remove(assignment);
-    bytes -= kept.heapSize();
     if (kept.copy() == DiskCopy.WRITTEN) {
       diskBytes -= kept.size();
     }

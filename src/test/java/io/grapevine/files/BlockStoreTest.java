@@ -9,6 +9,7 @@ import io.grapevine.job.Digest;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -38,8 +39,9 @@ class BlockStoreTest {
     assertThat(id.size()).isEqualTo(size);
     assertThat(id.digest().equals(Digest.of(content))).isEqualTo(size <= BLOCK_SIZE);
     assertThat(Blobs.read(store, id).readAllBytes()).isEqualTo(content);
-    assertThat(Blobs.read(store, id, size / 2).readAllBytes())
-        .isEqualTo(Arrays.copyOfRange(content, size / 2, size));
+    InputStream half = Blobs.read(store, id);
+    half.skipNBytes(size / 2);
+    assertThat(half.readAllBytes()).isEqualTo(Arrays.copyOfRange(content, size / 2, size));
   }
 
   @Test

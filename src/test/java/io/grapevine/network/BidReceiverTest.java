@@ -30,7 +30,7 @@ class BidReceiverTest {
       new BidReceiver(
           new NetworkContext(
               network,
-              new NetworkConfig(1, Settings.spool(), Set.of(FRIEND)),
+              new NetworkConfig(Settings.spool(), Set.of(FRIEND)),
               events,
               new NetworkObserver() {
                 @Override

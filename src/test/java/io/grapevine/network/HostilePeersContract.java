@@ -111,7 +111,7 @@ abstract class HostilePeersContract {
       assertThat(RawPeer.read(stream))
           .isInstanceOfSatisfying(
               WorkMessage.Decline.class,
-              decline -> assertThat(decline.reason()).isEqualTo(DeclineReason.INVALID));
+              decline -> assertThat(decline.reason()).isEqualTo(DeclineReason.NO_BID));
     }
     jobIsDone();
   }

@@ -19,7 +19,7 @@ import java.util.Set;
 @FunctionalInterface
 public interface Networks {
   /** The limits of a peer without settings. */
-  NetworkConfig CONFIG = new NetworkConfig(64 << 20, Settings.spool(), Set.of());
+  NetworkConfig CONFIG = new NetworkConfig(Settings.spool(), Set.of());
 
   /** On the own stack. */
   Networks OWN = () -> own(KeyPair.generate(new SecureRandom()));

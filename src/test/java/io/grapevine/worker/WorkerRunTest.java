@@ -187,18 +187,6 @@ class WorkerRunTest {
     assertThat(results.expiredAfter(3, RESULT)).containsExactly(former(1));
   }
 
-  @Test
-  void bytesOfResultsAreLimitedButTheLatestStays() {
-    Results results = new Results(100);
-    int third = (int) (UnacknowledgedResults.BYTES_MAX / 3);
-    Content large = Content.of("text/plain", new byte[third]);
-    assertThat(results.expiredAfter(1, large)).isEmpty();
-    assertThat(results.expiredAfter(2, large)).isEmpty();
-    assertThat(results.expiredAfter(3, large)).isEmpty();
-    assertThat(results.expiredAfter(4, RESULT)).containsExactly(former(1));
-    assertThat(results.kept.answerAgain(former(4))).isTrue();
-  }
-
   // Drain and stop
 
   @Test

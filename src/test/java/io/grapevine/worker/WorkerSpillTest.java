@@ -7,7 +7,6 @@ import static io.grapevine.worker.WorkerFixture.RESULT;
 import static io.grapevine.worker.WorkerFixture.former;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.job.Content;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -163,19 +162,6 @@ class WorkerSpillTest {
     assertThat(fixture.lines()).containsExactly("delete #1");
     assertThat(fixture.reports())
         .containsExactly(new WorkerReport.ResultExpired(fixture.assignment(1, 1)));
-  }
-
-  @Test
-  void resultOnDiskIsNotRemovedForRoomInMemory() {
-    WorkerFixture fixture = stored();
-    Content half = Content.of("text/plain", new byte[(int) (UnacknowledgedResults.BYTES_MAX / 2)]);
-    for (int job = 2; job <= 4; job++) {
-      fixture.offer(1).start(job);
-      fixture.send(new WorkerEvent.RunCompleted(fixture.assignment(job, 1), half, usage(half)));
-    }
-    assertThat(fixture.reports())
-        .contains(new WorkerReport.ResultExpired(fixture.assignment(2, 1)))
-        .doesNotContain(new WorkerReport.ResultExpired(fixture.assignment(1, 1)));
   }
 
   @Test

@@ -183,11 +183,13 @@ public final class JobFiles {
   /** The transfer of the trees that a result names; empty if it names none. */
   Optional<NetworkEvents.Fetch> ofResult(JobSpec job, Content result, PeerId worker) {
     Set<BlobId> trees = trees(job.type(), result).keySet();
-    return trees.isEmpty() ? Optional.empty() : Optional.of(() -> fetch(trees, worker, job));
+    return trees.isEmpty()
+        ? Optional.empty()
+        : Optional.of(listener -> fetch(trees, worker, job, listener));
   }
 
   /** Fetches the trees of a result, and keeps them as long as their job. */
-  private void fetch(Set<BlobId> trees, PeerId worker, JobSpec job)
+  private void fetch(Set<BlobId> trees, PeerId worker, JobSpec job, FileExchange.Listener listener)
       throws IOException, InterruptedException {
     // The client of a job that was handed over reads the files at its own peer.
     List<String> readers =
@@ -198,7 +200,7 @@ public final class JobFiles {
     Object owner = new Object();
     try {
       for (BlobId tree : trees) {
-        exchange.fetch(owner, tree, List.of(worker), FileExchange.Listener.NONE);
+        exchange.fetch(owner, tree, List.of(worker), listener);
         exchange.store().keep(tree, Instant.now().plus(keptFor), readers);
       }
     } finally {

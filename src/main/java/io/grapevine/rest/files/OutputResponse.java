@@ -204,7 +204,8 @@ final class OutputResponse {
     }
     if (file != null && request.getMethod().equals("GET")) {
       begin();
-      trees.copy(file, position, file.size(), response.getOutputStream());
+      trees.bytes(file).slice(position, file.size()).stream()
+          .transferTo(response.getOutputStream());
     }
     return true;
   }

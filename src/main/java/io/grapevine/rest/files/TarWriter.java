@@ -39,7 +39,7 @@ final class TarWriter {
       int mode = entry.type() == Tree.Type.FILE ? 0644 : 0755;
       writeHeader(type, path, mode, entry.size(), seconds(entry), target);
       if (entry.content() != null) {
-        trees.copy(entry.content(), 0, entry.size(), out);
+        trees.bytes(entry.content()).stream().transferTo(out);
         out.write(new byte[Math.floorMod(-entry.size(), RECORD)]);
       }
     }

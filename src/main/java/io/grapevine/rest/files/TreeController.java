@@ -13,6 +13,7 @@ import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.jobs.ContentResource;
 import io.grapevine.rest.jobs.ResponseHeaders;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.problem.ProblemException;
@@ -27,10 +28,12 @@ import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.io.Resource;
 import org.springframework.http.ContentDisposition;
 import org.springframework.http.HttpHeaders;
-import org.springframework.http.HttpRange;
 import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
+import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -132,7 +135,7 @@ final class TreeController {
   }
 
   @GetMapping("/{id}/file")
-  void file(
+  ResponseEntity<Resource> file(
       @PathVariable String id,
       @RequestParam @Nullable String path,
       HttpServletRequest request,
@@ -143,37 +146,9 @@ final class TreeController {
     if (!trees.has(file)) {
       throw Trees.notFound();
     }
-    long start = 0;
-    long end = file.size();
-    HttpRange range = range(request);
-    if (range != null) {
-      start = range.getRangeStart(file.size());
-      end = range.getRangeEnd(file.size()) + 1;
-      if (start >= end) {
-        response.setStatus(HttpServletResponse.SC_REQUESTED_RANGE_NOT_SATISFIABLE);
-        response.setHeader(HttpHeaders.CONTENT_RANGE, "bytes */" + file.size());
-        return;
-      }
-      response.setStatus(HttpServletResponse.SC_PARTIAL_CONTENT);
-      response.setHeader(
-          HttpHeaders.CONTENT_RANGE, "bytes %d-%d/%d".formatted(start, end - 1, file.size()));
-    }
     attach(response, APPLICATION_OCTET_STREAM_VALUE, name.substring(name.lastIndexOf('/') + 1));
-    response.setHeader(HttpHeaders.ACCEPT_RANGES, "bytes");
-    response.setContentLengthLong(end - start);
-    if (request.getMethod().equals("GET")) {
-      trees.copy(file, start, end, response.getOutputStream());
-    }
-  }
-
-  /** A server may ignore several ranges, and a malformed one (RFC 9110 section 14.2). */
-  private static @Nullable HttpRange range(HttpServletRequest request) {
-    try {
-      List<HttpRange> ranges = HttpRange.parseRanges(request.getHeader(HttpHeaders.RANGE));
-      return ranges.size() == 1 ? ranges.getFirst() : null;
-    } catch (IllegalArgumentException malformed) {
-      return null;
-    }
+    var answer = ResponseEntity.ok().contentType(MediaType.APPLICATION_OCTET_STREAM);
+    return new ContentResource(trees.bytes(file)).send(answer, request);
   }
 
   @GetMapping("/{id}/archive")

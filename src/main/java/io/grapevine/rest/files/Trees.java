@@ -6,6 +6,7 @@ import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
 import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
@@ -14,7 +15,6 @@ import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.ref.SoftReference;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
@@ -96,25 +96,21 @@ final class Trees {
     }
   }
 
-  /** Sends the bytes of a file from {@code start} up to {@code end}, with no block on the heap. */
-  void copy(BlobId file, long start, long end, OutputStream out) throws IOException {
-    List<BlobId> blocks = blocks(file);
-    byte[] buffer = new byte[Math.clamp(end - start, 0, 32 << 10)];
-    for (long at = start; at < end; ) {
-      BlobId block = blocks.get((int) (at / BlobId.BLOCK_SIZE));
-      long blockEnd = Math.min(end, at - at % BlobId.BLOCK_SIZE + block.size());
-      try (InputStream in = store.open(block.digest())) {
-        in.skipNBytes(at % BlobId.BLOCK_SIZE);
-        while (at < blockEnd) {
-          int count = in.read(buffer, 0, (int) Math.min(buffer.length, blockEnd - at));
-          if (count < 0) {
-            throw new IOException("the blocks of " + file + " do not fit its size");
+  /** The bytes of a file, which are read with no block on the heap. */
+  Bytes bytes(BlobId file) throws IOException {
+    List<Digest> blocks = Blobs.digests(store, file);
+    return Bytes.of(
+        at -> {
+          try (InputStream in = store.open(blocks.get((int) (at / BlobId.BLOCK_SIZE)))) {
+            in.skipNBytes(at % BlobId.BLOCK_SIZE);
+            byte[] piece = in.readNBytes(Bytes.PIECE_MAX);
+            if (piece.length == 0) {
+              throw new IOException("the blocks of " + file + " do not fit its size");
+            }
+            return piece;
           }
-          out.write(buffer, 0, count);
-          at += count;
-        }
-      }
-    }
+        },
+        file.size());
   }
 
   private List<BlobId> blocks(BlobId file) throws IOException {

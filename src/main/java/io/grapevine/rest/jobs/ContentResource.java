@@ -1,31 +1,42 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.job.Bytes;
-import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.limits.HeapBudget;
+import jakarta.servlet.http.HttpServletRequest;
 import java.io.FilterInputStream;
 import java.io.InputStream;
-import java.time.Duration;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import org.springframework.core.io.AbstractResource;
+import org.springframework.core.io.Resource;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpRange;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ResponseEntity;
 
 /**
- * The body of a response with a payload or a result. A slow client keeps only one piece of it in
- * memory.
+ * The body of a response with a payload, a result or a file. A slow client keeps only one piece of
+ * it in memory.
  */
-final class ContentResource extends AbstractResource {
-  private static final Duration WAIT_MAX = Duration.ofSeconds(10);
-
+public final class ContentResource extends AbstractResource {
   private final Bytes bytes;
-  private final Semaphore readers;
 
-  /**
-   * @param readers a permit for each body that is being read
-   */
-  ContentResource(Bytes bytes, Semaphore readers) {
+  public ContentResource(Bytes bytes) {
     this.bytes = bytes;
-    this.readers = readers;
+  }
+
+  /** The response with these bytes, or with the ranges that the request names. */
+  public ResponseEntity<Resource> send(
+      ResponseEntity.BodyBuilder answer, HttpServletRequest request) {
+    try {
+      var _ =
+          HttpRange.toResourceRegions(
+              HttpRange.parseRanges(request.getHeader(HttpHeaders.RANGE)), this);
+      return answer.body(this);
+    } catch (IllegalArgumentException invalid) {
+      // Spring would send all bytes with the status of an error.
+      return ResponseEntity.status(HttpStatus.REQUESTED_RANGE_NOT_SATISFIABLE)
+          .header(HttpHeaders.CONTENT_RANGE, "bytes */" + bytes.size())
+          .build();
+    }
   }
 
   @Override
@@ -38,30 +49,14 @@ final class ContentResource extends AbstractResource {
     return "content of a job";
   }
 
-  /**
-   * @throws ProblemException if too many others read results for too long
-   */
   @Override
   public InputStream getInputStream() {
-    boolean entered = false;
-    try {
-      entered = readers.tryAcquire(WAIT_MAX.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-    }
-    if (!entered) {
-      throw ProblemException.temporary(
-          ProblemType.OVERLOADED, "Too many clients read results. Retry later.");
-    }
+    HeapBudget.Body memory = HeapBudget.CLIENTS.new Body();
+    memory.growTo(Math.min(bytes.size(), Bytes.PIECE_MAX));
     return new FilterInputStream(bytes.stream()) {
-      private boolean closed;
-
       @Override
       public void close() {
-        if (!closed) {
-          closed = true;
-          readers.release();
-        }
+        memory.close();
       }
     };
   }

@@ -5,19 +5,15 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.Parameters;
-import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.util.Base64;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
 import org.springframework.core.io.Resource;
 import org.springframework.http.ContentDisposition;
 import org.springframework.http.HttpHeaders;
-import org.springframework.http.HttpRange;
-import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -37,11 +33,9 @@ final class JobResultController {
           "application/json", "text/plain", "image/png", "image/jpeg", "image/gif", "image/webp");
 
   private final CoordinationService service;
-  private final Semaphore readers;
 
-  JobResultController(CoordinationService service, RestProperties properties) {
+  JobResultController(CoordinationService service) {
     this.service = service;
-    this.readers = new Semaphore(properties.eventStreamsMax(), true);
   }
 
   @GetMapping(JobController.PATH + "/{id}/result")
@@ -61,16 +55,9 @@ final class JobResultController {
     return send(jobId, content, request, response);
   }
 
-  private ResponseEntity<Resource> send(
+  private static ResponseEntity<Resource> send(
       JobId id, Content content, HttpServletRequest request, HttpServletResponse response) {
 
-    Resource bytes = new ContentResource(content.bytes(), readers);
-    String range = request.getHeader(HttpHeaders.RANGE);
-    if (range != null && !canSend(range, bytes)) {
-      return ResponseEntity.status(HttpStatus.REQUESTED_RANGE_NOT_SATISFIABLE)
-          .header(HttpHeaders.CONTENT_RANGE, "bytes */" + content.size())
-          .build();
-    }
     ResponseHeaders.sandbox(response);
     MediaType type = ResponseHeaders.contentType(content.mediaType());
     ResponseEntity.BodyBuilder answer =
@@ -85,16 +72,7 @@ final class JobResultController {
           HttpHeaders.CONTENT_DISPOSITION,
           ContentDisposition.attachment().filename("result-" + id).build().toString());
     }
-    return answer.body(bytes);
-  }
-
-  /** Spring would send the whole result with the status of an error. */
-  private static boolean canSend(String range, Resource bytes) {
-    try {
-      return !HttpRange.toResourceRegions(HttpRange.parseRanges(range), bytes).isEmpty();
-    } catch (IllegalArgumentException invalid) {
-      return false;
-    }
+    return new ContentResource(content.bytes()).send(answer, request);
   }
 
   private static boolean isShownInline(MediaType type) {

@@ -4,10 +4,8 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Cancellation;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
-import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
-import io.grapevine.job.Announcement;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
@@ -227,9 +225,8 @@ public final class Submissions {
   private JobRequest toLenders(JobRequest run) {
     List<PeerId> lending =
         service.workers().stream()
-            .map(KnownPeer::announcement)
-            .filter(worker -> worker.workTypes().contains(Lending.TYPE))
-            .map(Announcement::peer)
+            .filter(worker -> worker.announcement().workTypes().contains(Lending.TYPE))
+            .map(worker -> worker.announcement().peer())
             .toList();
     try {
       Set<PeerId> workers = lenders.workers(service.names().self(), lending);

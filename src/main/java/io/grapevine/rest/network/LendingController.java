@@ -98,9 +98,7 @@ final class LendingController {
       method = {RequestMethod.PUT, RequestMethod.DELETE})
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void trust(@PathVariable String peerId, HttpMethod method) throws IOException {
-    if (!lenders.set(Parameters.peerId(peerId), method.equals(HttpMethod.PUT))) {
-      throw invalid("This peer trusts too many machines. Take one off the list first.");
-    }
+    lenders.set(Parameters.peerId(peerId), method.equals(HttpMethod.PUT));
   }
 
   private static Path existing(String path) {

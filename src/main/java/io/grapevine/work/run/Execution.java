@@ -83,15 +83,6 @@ final class Execution {
     }
   }
 
-  /** The result of a job. */
-  private record Result(
-      int exitCode,
-      double seconds,
-      String machine,
-      String peerId,
-      long bytesFetched,
-      boolean outOfMemory) {}
-
   private Execution(Path folder, RunResources machine, State state) {
     this.folder = folder;
     this.machine = machine;
@@ -359,12 +350,10 @@ final class Execution {
         entries.add(Tree.Entry.file(output.toFile().getName(), blob.finish(), modified));
       }
     }
-    double seconds = TimeUnit.NANOSECONDS.toMillis(nanos) / 1e3;
-    String id = peer.id().toString();
-    ObjectNode result =
-        JsonMapper.shared()
-            .valueToTree(
-                new Result(status, seconds, peer.name(), id, state.bytesFetched(), isOutOfMemory));
+    ObjectNode result = JsonMapper.shared().createObjectNode().put("exitCode", status);
+    result.put("seconds", TimeUnit.NANOSECONDS.toMillis(nanos) / 1e3);
+    result.put("machine", peer.name()).put("peerId", peer.id().toString());
+    result.put("bytesFetched", state.bytesFetched()).put("outOfMemory", isOutOfMemory);
     if (!entries.isEmpty()) {
       result.put("outputs", Tree.of(entries).write(store).toString());
     }

@@ -12,11 +12,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The machines that may get the commands of this peer, with their files and variables. Any member
@@ -29,7 +30,7 @@ public final class Lenders {
 
   private final Path file;
   private final InstantSource clock;
-  private Set<PeerId> trusted = new TreeSet<>();
+  private List<PeerId> trusted = new ArrayList<>();
   private Instant openUntil = Instant.MAX;
 
   /**
@@ -44,7 +45,7 @@ public final class Lenders {
       try {
         List<String> lines = Files.readString(file).lines().toList();
         openUntil = Instant.parse(lines.stream().findFirst().orElse(""));
-        for (String id : lines.subList(1, Math.min(lines.size(), JobOptions.WORKERS_MAX))) {
+        for (String id : lines.subList(1, lines.size())) {
           trusted.add(PeerId.parse(id));
         }
       } catch (IOException | DateTimeParseException damaged) {
@@ -70,40 +71,30 @@ public final class Lenders {
    */
   public synchronized Set<PeerId> workers(PeerId self, Collection<PeerId> lending)
       throws IOException {
-    Set<PeerId> all = new TreeSet<>(trusted);
     if (!isOpen()) {
-      all.add(self);
-      return all;
+      return Stream.concat(Stream.of(self), trusted.stream())
+          .limit(JobOptions.WORKERS_MAX)
+          .collect(Collectors.toSet());
     }
-    lending.stream()
-        .filter(one -> !trusted.contains(one))
-        .limit(JobOptions.WORKERS_MAX - 1L - all.size())
-        .forEach(all::add);
-    if (!all.equals(trusted)) {
-      boolean _ = store(all, trusted.isEmpty() ? clock.instant().plus(FIRST_USE) : openUntil);
+    if (!trusted.containsAll(lending)) {
+      store(
+          Stream.concat(trusted.stream(), lending.stream()),
+          trusted.isEmpty() ? clock.instant().plus(FIRST_USE) : openUntil);
     }
     return Set.of();
   }
 
-  /**
-   * Decides about a machine, which ends the first day. Commands that were accepted go on.
-   *
-   * @return false if too many are trusted
-   */
-  public synchronized boolean set(PeerId peer, boolean isTrusted) throws IOException {
-    Set<PeerId> all = new TreeSet<>(trusted);
-    boolean _ = isTrusted ? all.add(peer) : all.remove(peer);
-    return store(all, Instant.EPOCH);
+  /** Decides about a machine, which ends the first day. Commands that were accepted go on. */
+  public synchronized void set(PeerId peer, boolean isTrusted) throws IOException {
+    Stream<PeerId> all = Stream.concat(Stream.of(peer), trusted.stream());
+    store(all.filter(one -> isTrusted || !one.equals(peer)), Instant.EPOCH);
   }
 
-  private boolean store(Set<PeerId> all, Instant until) throws IOException {
-    if (all.size() >= JobOptions.WORKERS_MAX) {
-      return false;
-    }
+  private void store(Stream<PeerId> peers, Instant until) throws IOException {
+    List<PeerId> all = peers.distinct().limit(JobOptions.WORKERS_MAX - 1).toList();
     String ids = all.stream().map(id -> id + "\n").collect(Collectors.joining());
     SecretFile.replace(file, (until + "\n" + ids).getBytes(US_ASCII));
     trusted = all;
     openUntil = until;
-    return true;
   }
 }

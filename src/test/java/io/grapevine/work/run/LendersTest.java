@@ -50,8 +50,10 @@ class LendersTest {
   void crowdOfLendersFitsIntoAJob() throws IOException {
     atHour(0).workers(SELF, IntStream.range(10, 110).mapToObj(Peers::numbered).toList());
 
-    assertThat(atHour(24).set(BOX, true)).isFalse();
-    assertThat(atHour(24).workers(SELF, List.of())).hasSize(JobOptions.WORKERS_MAX);
+    atHour(24).set(BOX, true);
+    assertThat(atHour(24).workers(SELF, List.of()))
+        .hasSize(JobOptions.WORKERS_MAX)
+        .contains(SELF, BOX);
   }
 
   @Test
