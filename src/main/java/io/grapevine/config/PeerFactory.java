@@ -77,6 +77,7 @@ final class PeerFactory {
   private final WorkerProperties worker;
   private final HandlerCatalog catalog;
   private final Spool spool;
+private final NetworkConfig limits;
   private final String version;
   private final LoadProbe probe = new MachineLoad();
 
@@ -112,6 +113,7 @@ final class PeerFactory {
     this.worker = worker;
     this.catalog = catalog;
     this.spool = spool;
+this.limits = new NetworkConfig(spool, jobs.allowedWorkers());
     this.version =
         build.stream().map(BuildProperties::getVersion).findFirst().orElse("development");
   }
@@ -178,10 +180,7 @@ final class PeerFactory {
     }
     PeerNetwork peers = new PeerNetwork(host, pubSub, Optional.of(discovery));
     FileExchange files = new BlockExchange(host, blocks, observers.network());
-    Libp2pJobNetwork exchange =
-        new Libp2pJobNetwork(
-            peers,
-            new NetworkConfig(spool, jobs.allowedWorkers()),
+    var exchange = new Libp2pJobNetwork(peers, limits,
             observers.network(),
             observers.tracing());
     HandlerRunner runner = runner(work, observers);

@@ -22,17 +22,12 @@ public final class HeapBudget {
   /** So many bytes of a body are not counted: probes and small jobs pass slow clients. */
   private static final int FREE = 8 << 10;
 
-  private static final int UNIT = 1_024;
+  private static final String BUSY = "This peer is short of memory. Retry later or use another peer.";
+private static final int UNIT = 1_024;
 
   private final int units;
   private final Semaphore free;
   private final Duration waitMax;
-
-  /** Memory that is reserved. Close it once. */
-  public interface Reserved extends AutoCloseable {
-    @Override
-    void close();
-  }
 
   /** The memory is not available. The message is for clients. */
   public static final class NoMemoryException extends RuntimeException {
@@ -90,18 +85,12 @@ public final class HeapBudget {
     try {
       if (free.tryAcquire(wanted)
           || free.tryAcquire(wanted, waitMax.toMillis(), TimeUnit.MILLISECONDS)) {
-        return () -> free.release(wanted);
+        return new Reserved(wanted);
       }
     } catch (InterruptedException _) {
       // The caller stops, and gets the same answer.
     }
-    throw busy();
-  }
-
-  private static NoMemoryException busy() {
-    return new NoMemoryException(
-        "This peer has no memory for more large texts at once. Retry later or use another peer.",
-        true);
+    throw new NoMemoryException(BUSY, true);
   }
 
   /** Reserves as {@link #reserveAtMost} does, and waits as long as it takes. */
@@ -110,25 +99,29 @@ public final class HeapBudget {
     if (!free.tryAcquire(wanted)) {
       free.acquire(wanted);
     }
-    return () -> free.release(wanted);
+    return new Reserved(wanted);
   }
 
-  /** The memory of one body, which grows as its bytes come. For one thread. */
-  public final class Body implements Reserved {
+  /** Memory that is reserved. For one thread at a time. */
+  public final class Reserved implements AutoCloseable {
     private int held;
 
+    private Reserved(int held) {
+      this.held = held;
+    }
+
     /**
-     * Reserves memory for so many bytes in all. It does not wait, since bodies that wait would wait
-     * for each other.
+     * Grows to the size of a body. It does not wait, since bodies would wait for each other.
      *
-     * @throws NoMemoryException if others have it
+     * @throws NoMemoryException if others have the memory
      */
-    public void growTo(long bytes) {
+    public Reserved growTo(long bytes) {
       int wanted = Math.clamp((bytes - FREE) / UNIT, held, units);
       if (!free.tryAcquire(wanted - held)) {
-        throw busy();
+        throw new NoMemoryException(BUSY, true);
       }
       held = wanted;
+      return this;
     }
 
     @Override

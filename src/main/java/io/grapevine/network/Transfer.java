@@ -31,8 +31,11 @@ final class Transfer {
 
   /** The number of bytes that the sender may leave out. */
   long resume() {
-    received = BROKEN.getOrDefault(key, received);
-    return received.size();
+    Bytes known = BROKEN.get(key);
+if (known != null) {
+received = known;
+}
+return known == null ? 0 : known.size();
   }
 
   /** Reads the bytes from an offset on, as {@link WorkChannel#readContent}, and returns all. */

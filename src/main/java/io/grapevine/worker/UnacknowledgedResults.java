@@ -40,10 +40,9 @@ final class UnacknowledgedResults {
 
   private enum DiskCopy {
     NONE,
-    WRITING,
-    WRITTEN,
-    /** The disk did not take it. */
-    REFUSED
+    /** Also if the disk did not take it. */
+WRITING,
+WRITTEN
   }
 
   /**
@@ -56,10 +55,6 @@ final class UnacknowledgedResults {
       StoredResult about, @Nullable Content content, boolean isAwaited, DiskCopy copy) {
     Kept awaited(boolean awaited) {
       return new Kept(about, content, awaited, copy);
-    }
-
-    Kept with(DiskCopy next) {
-      return new Kept(about, content, isAwaited, next);
     }
 
     long size() {
@@ -193,7 +188,7 @@ final class UnacknowledgedResults {
   private void write(Assignment assignment) {
     Kept kept = results.get(assignment);
     if (unwritten.remove(assignment) && kept != null && kept.content() != null) {
-      results.put(assignment, kept.with(DiskCopy.WRITING));
+      results.put(assignment, new Kept(kept.about(), kept.content(), kept.isAwaited(), DiskCopy.WRITING));
       context.emit(new WorkerEffect.StoreResult(kept.about(), kept.content()));
     }
   }
@@ -207,11 +202,6 @@ final class UnacknowledgedResults {
     results.put(assignment, new Kept(kept.about(), null, kept.isAwaited(), DiskCopy.WRITTEN));
     diskBytes += kept.size();
     makeRoomOnDisk();
-  }
-
-  /** The result could not be written to disk, and stays in memory. */
-  void notStored(Assignment assignment) {
-    results.computeIfPresent(assignment, (_, kept) -> kept.with(DiskCopy.REFUSED));
   }
 
   private void makeRoomOnDisk() {
@@ -298,7 +288,7 @@ final class UnacknowledgedResults {
     if (kept.copy() == DiskCopy.WRITTEN) {
       diskBytes -= kept.size();
     }
-    if (kept.copy() == DiskCopy.WRITTEN || kept.copy() == DiskCopy.WRITING) {
+    if (kept.copy() != DiskCopy.NONE) {
       context.emit(new WorkerEffect.DeleteResult(assignment));
     }
     return true;

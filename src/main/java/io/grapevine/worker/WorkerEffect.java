@@ -77,7 +77,7 @@ public sealed interface WorkerEffect {
 
   /**
    * Write a result, so that it is found after a restart. The answer is {@link
-   * WorkerEvent.ResultStored} or {@link WorkerEvent.ResultNotStored}.
+   * WorkerEvent.ResultStored} if it succeeds.
    */
   record StoreResult(StoredResult about, Content result) implements StorageEffect {}
 

@@ -26,7 +26,7 @@ class HeapBudgetTest {
   @Test
   void smallBodyPassesWhileOthersHaveAllMemory() {
     try (var _ = budget.reserve(10 * MB);
-        HeapBudget.Body body = budget.new Body()) {
+        HeapBudget.Reserved body = budget.reserve(0)) {
       body.growTo(4_000);
 
       assertThatExceptionOfType(NoMemoryException.class).isThrownBy(() -> body.growTo(MB));

@@ -166,10 +166,9 @@ final class SimulatedWorker {
             if (written != null) {
               disk.put(assignment, written);
             }
-            peer.tellWorker(
-                works
-                    ? new WorkerEvent.ResultStored(assignment)
-                    : new WorkerEvent.ResultNotStored(assignment));
+            if (works) {
+peer.tellWorker(new WorkerEvent.ResultStored(assignment));
+}
           }
         });
   }

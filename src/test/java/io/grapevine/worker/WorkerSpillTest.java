@@ -137,7 +137,6 @@ class WorkerSpillTest {
   @Test
   void resultThatCannotBeWrittenStaysInMemory() {
     WorkerFixture fixture = spilling(100).lost(1).completed(1);
-    fixture.send(new WorkerEvent.ResultNotStored(fixture.assignment(1, 1)));
     assertThat(fixture.award(1).lines()).containsExactly("confirm #1", "result #1");
     assertThat(fixture.lost(1).lines()).as("it is not tried again").isEmpty();
   }

@@ -279,8 +279,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     switch (task) {
       // The output of a live job may be private, and is on no disk.
       case WorkerEffect.StoreResult(StoredResult about, Content _)
-          when network.isLive(about.assignment()) ->
-          post(new WorkerEvent.ResultNotStored(about.assignment()));
+          when network.isLive(about.assignment()) -> {}
       case WorkerEffect.StoreResult(StoredResult about, Content result) -> {
         Assignment assignment = about.assignment();
         var _ =
@@ -310,7 +309,6 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
       post(new WorkerEvent.ResultStored(assignment));
     } else {
       LOG.warn("the result of {} stays in memory: {}", assignment, fault.toString());
-      post(new WorkerEvent.ResultNotStored(assignment));
     }
   }
 

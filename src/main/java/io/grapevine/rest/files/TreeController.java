@@ -1,5 +1,7 @@
 package io.grapevine.rest.files;
 
+import java.util.Optional;
+import io.grapevine.limits.HeapBudget;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.springframework.http.MediaType.APPLICATION_JSON_VALUE;
 import static org.springframework.http.MediaType.APPLICATION_OCTET_STREAM_VALUE;
@@ -67,9 +69,6 @@ final class TreeController {
   private final BlockStore store;
   private final CoordinationService service;
 
-  /** For the calls that keep a block or a tree on the heap while their client is slow. */
-  private final Semaphore transfers = new Semaphore(4, true);
-
   TreeController(Trees trees, FileExchange files, CoordinationService service) {
     this.trees = trees;
     this.store = files.store();
@@ -83,9 +82,8 @@ final class TreeController {
       @RequestParam @Nullable String base,
       @RequestParam(defaultValue = "false") boolean executable,
       HttpServletRequest request)
-      throws IOException, InterruptedException {
-    enter();
-    try {
+      throws IOException {
+    try (var _ = reserve(base)) {
       Tree before = base == null ? Tree.of(List.of()) : tree(base);
       String name = Tree.Entry.folder(Objects.requireNonNullElse(path, "")).path();
       BlobId content = Blobs.write(store, request.getInputStream());
@@ -96,8 +94,6 @@ final class TreeController {
     } catch (IllegalArgumentException wrong) {
       throw Parameters.wrong(
           "path", "must be a relative path that fits the tree, such as src/a.py");
-    } finally {
-      transfers.release();
     }
   }
 
@@ -157,9 +153,8 @@ final class TreeController {
       @RequestParam @Nullable String path,
       HttpServletRequest request,
       HttpServletResponse response)
-      throws IOException, InterruptedException {
-    enter();
-    try {
+      throws IOException {
+    try (var _ = reserve(id)) {
       Tree tree = tree(id);
       if (path != null) {
         if (tree.find(path).filter(entry -> entry.type() == Tree.Type.FOLDER).isEmpty()) {
@@ -174,8 +169,6 @@ final class TreeController {
       if (request.getMethod().equals("GET")) {
         new TarWriter(trees, response.getOutputStream()).write(tree);
       }
-    } finally {
-      transfers.release();
     }
   }
 
@@ -194,11 +187,10 @@ final class TreeController {
     return Trees.parse(id).flatMap(trees::find).orElseThrow(Trees::notFound);
   }
 
-  private void enter() throws InterruptedException {
-    if (!transfers.tryAcquire(10, TimeUnit.SECONDS)) {
-      throw ProblemException.temporary(
-          ProblemType.OVERLOADED, "Too many clients upload files or read archives. Retry later.");
-    }
+  /** For the calls that keep a block and a tree on the heap while their client is slow. */
+  private static HeapBudget.Reserved reserve(@Nullable String tree) {
+    long size = Optional.ofNullable(tree).flatMap(Trees::parse).map(BlobId::size).orElse(0L);
+    return HeapBudget.CLIENTS.reserveAtMost(2L * BlobId.BLOCK_SIZE + 4 * size);
   }
 
   private static ProblemException noEntry(String what) {

@@ -1,5 +1,6 @@
 package io.grapevine.rest.files;
 
+import java.util.stream.IntStream;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.DiskFullException;
@@ -90,7 +91,8 @@ final class Trees {
   /** Whether all blocks of a file are here. */
   boolean has(BlobId file) {
     try {
-      return blocks(file).stream().allMatch(store::has);
+      List<Digest> blocks = Blobs.digests(store, file);
+return IntStream.range(0, blocks.size()).allMatch(at -> store.has(new BlobId(blocks.get(at), Blobs.blockSize(file, at))));
     } catch (IOException absent) {
       return false;
     }
@@ -111,14 +113,6 @@ final class Trees {
           }
         },
         file.size());
-  }
-
-  private List<BlobId> blocks(BlobId file) throws IOException {
-    List<BlobId> blocks = new ArrayList<>();
-    for (Digest digest : Blobs.digests(store, file)) {
-      blocks.add(new BlobId(digest, Blobs.blockSize(file, blocks.size())));
-    }
-    return blocks;
   }
 
   /**

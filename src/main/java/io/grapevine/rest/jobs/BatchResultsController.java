@@ -1,5 +1,8 @@
 package io.grapevine.rest.jobs;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import java.util.stream.Collectors;
+import java.util.regex.Pattern;
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.BatchService;
 import io.grapevine.job.BatchItem;
@@ -31,7 +34,9 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class BatchResultsController {
 
-  private final BatchService batches;
+  private static final Pattern FAILURE = Pattern.compile("(?md)^\\{\"item\":[0-9]+,(\"url\":\"[^\"]*\",)?\"failure\":.*\n");
+
+private final BatchService batches;
   private final Semaphore streams;
   private final Duration pause;
 
@@ -59,9 +64,9 @@ final class BatchResultsController {
     send(
         JobId.parse(id)
             .flatMap(batch -> batches.results(batch, last))
-            .map(all -> failed ? new FailedResults(all) : all)
             .orElseThrow(() -> Parameters.batchNotFound(id)),
-        // Nothing is written to such a client, so its stream would not notice that it has left.
+        failed,
+// Nothing is written to such a client, so its stream would not notice that it has left.
         follow && !request.getMethod().equals(HttpMethod.HEAD.name()),
         response);
   }
@@ -69,10 +74,11 @@ final class BatchResultsController {
   /**
    * Streams results to a client.
    *
+   * @param failed whether to leave out the items that succeeded
    * @param follow whether to continue until the batch ends
    * @throws ProblemException if too many clients read results
    */
-  private void send(BatchResults results, boolean follow, HttpServletResponse response)
+  private void send(BatchResults results, boolean failed, boolean follow, HttpServletResponse response)
       throws IOException, InterruptedException {
     if (!streams.tryAcquire()) {
       throw ProblemException.temporary(
@@ -85,16 +91,16 @@ final class BatchResultsController {
         ResponseHeaders.disableBuffering(response);
         response.flushBuffer();
       }
-      write(results, follow, response.getOutputStream());
+      write(results, failed, follow, response.getOutputStream());
     } finally {
       streams.release();
     }
   }
 
-  private void write(BatchResults results, boolean follow, OutputStream out)
+  private void write(BatchResults results, boolean failed, boolean follow, OutputStream out)
       throws IOException, InterruptedException {
     results.await(follow ? pause : Duration.ZERO);
-    Optional<Integer> written = writeNext(results, out);
+    Optional<Integer> written = writeNext(results, failed, out);
     while (written.isPresent() && (follow || written.get() > 0 || !results.isCaughtUp())) {
       if (results.isCaughtUp()) {
         if (written.get() == 0) {
@@ -103,19 +109,19 @@ final class BatchResultsController {
         out.flush();
       }
       results.await(follow ? pause : Duration.ZERO);
-      written = writeNext(results, out);
+      written = writeNext(results, failed, out);
     }
     out.flush();
   }
 
   /** Writes the next lines, if there are any now. Returns their size; empty at the end. */
-  private Optional<Integer> writeNext(BatchResults results, OutputStream out)
+  private Optional<Integer> writeNext(BatchResults results, boolean failed, OutputStream out)
       throws IOException, InterruptedException {
     Optional<byte[]> lines;
     HeapBudget.Reserved memory;
     reads.acquire();
     try {
-      lines = results.next();
+      lines = results.next().map(all -> failed ? failures(all) : all);
       memory = HeapBudget.CLIENTS.reserveAtMost(lines.map(bytes -> bytes.length).orElse(0));
     } finally {
       reads.release();
@@ -124,5 +130,10 @@ final class BatchResultsController {
       out.write(lines.orElse(new byte[0]));
       return lines.map(bytes -> bytes.length);
     }
+  }
+
+  private static byte[] failures(byte[] lines) {
+    var found = FAILURE.matcher(new String(lines, UTF_8)).results();
+    return found.map(line -> line.group()).collect(Collectors.joining()).getBytes(UTF_8);
   }
 }

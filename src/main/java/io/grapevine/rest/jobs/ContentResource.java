@@ -51,8 +51,7 @@ public final class ContentResource extends AbstractResource {
 
   @Override
   public InputStream getInputStream() {
-    HeapBudget.Body memory = HeapBudget.CLIENTS.new Body();
-    memory.growTo(Math.min(bytes.size(), Bytes.PIECE_MAX));
+    var memory = HeapBudget.CLIENTS.reserve(0).growTo(Math.min(bytes.size(), Bytes.PIECE_MAX));
     return new FilterInputStream(bytes.stream()) {
       @Override
       public void close() {

@@ -77,14 +77,11 @@ record LargeJob(Bytes options, Bytes payload) {
           ProblemType.CONTENT_TOO_LARGE,
           "The job has more than %d bytes outside of its payload.".formatted(OPTIONS_SIZE_MAX));
     }
-    ByteArrayOutputStream options = new ByteArrayOutputStream();
-    options.writeBytes(body.slice(0, start).array());
-    options.writeBytes(end == 0 ? new byte[0] : new byte[] {'0'});
-    options.writeBytes(body.slice(end, body.size()).array());
+    Bytes filler = Bytes.wrap(end == 0 ? new byte[0] : new byte[] {'0'});
     Bytes payload = body.slice(start, end);
     check(payload);
     return new LargeJob(
-        Bytes.wrap(options.toByteArray()),
+        body.slice(0, start).followedBy(filler).followedBy(body.slice(end, body.size())),
         payload.isLarge() ? payload : Bytes.wrap(payload.array()));
   }
 

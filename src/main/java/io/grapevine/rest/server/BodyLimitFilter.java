@@ -61,7 +61,7 @@ final class BodyLimitFilter extends OncePerRequestFilter {
               "The body has a Content-Encoding. Send it uncompressed, without that header."));
       return;
     }
-    try (HeapBudget.Body memory = budget.new Body()) {
+    try (HeapBudget.Reserved memory = budget.reserve(0)) {
       chain.doFilter(new LimitedRequest(request, isSpooled, memory), response);
     }
   }
@@ -87,10 +87,10 @@ final class BodyLimitFilter extends OncePerRequestFilter {
   /** A request whose body ends with a problem when it passes a limit. */
   private static final class LimitedRequest extends HttpServletRequestWrapper {
     private final boolean isSpooled;
-    private final HeapBudget.Body memory;
+    private final HeapBudget.Reserved memory;
     private long read;
 
-    LimitedRequest(HttpServletRequest request, boolean isSpooled, HeapBudget.Body memory) {
+    LimitedRequest(HttpServletRequest request, boolean isSpooled, HeapBudget.Reserved memory) {
       super(request);
       this.memory = memory;
       this.isSpooled = isSpooled;

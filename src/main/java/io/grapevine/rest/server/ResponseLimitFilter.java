@@ -38,8 +38,7 @@ final class ResponseLimitFilter extends OncePerRequestFilter {
     if (size == 0) {
       return;
     }
-    try (HeapBudget.Body memory = budget.new Body()) {
-      memory.growTo(size);
+    try (var _ = budget.reserve(0).growTo(size)) {
       response.setContentLength(size);
       answer.content.writeTo(response.getOutputStream());
     } catch (HeapBudget.NoMemoryException none) {
