@@ -102,24 +102,21 @@ public final class Bytes {
 
   /** Reads bytes of any size. The stream skips without reading, and need not be closed. */
   public InputStream stream() {
-    return source == null ? new ByteArrayInputStream(content) : new Pieces(source);
+    return source == null ? new ByteArrayInputStream(content) : new Pieces();
   }
 
-  /** Passes on bytes of any size. Those on the heap are one piece. */
+  /** Passes on bytes of any size, piece by piece. */
   public void forEachPiece(Consumer<byte[]> consumer) throws IOException {
-    if (source == null) {
-      consumer.accept(content);
-      return;
-    }
     for (long position = 0; position < size; ) {
-      byte[] piece = piece(source, position);
+      byte[] piece = pieceAt(position);
       consumer.accept(piece);
       position += piece.length;
     }
   }
 
-  private byte[] piece(Source from, long position) throws IOException {
-    byte[] piece = from.read(position);
+  private byte[] pieceAt(long position) throws IOException {
+    byte[] piece =
+        source == null ? slice(position, position + PIECE_MAX).content : source.read(position);
     return piece.length > size - position ? Arrays.copyOf(piece, (int) (size - position)) : piece;
   }
 
@@ -145,10 +142,6 @@ public final class Bytes {
     return both.isLarge() ? both : wrap(both.array());
   }
 
-  private byte[] pieceAt(long position) throws IOException {
-    return source == null ? slice(position, position + PIECE_MAX).content : piece(source, position);
-  }
-
   @Override
   public boolean equals(Object other) {
     return other instanceof Bytes bytes
@@ -171,13 +164,8 @@ public final class Bytes {
 
   /** Has one piece on the heap. */
   private final class Pieces extends InputStream {
-    private final Source from;
     private InputStream piece = InputStream.nullInputStream();
     private long next;
-
-    Pieces(Source from) {
-      this.from = from;
-    }
 
     @Override
     public int read() throws IOException {
@@ -191,7 +179,7 @@ public final class Bytes {
 
     private InputStream current() throws IOException {
       if (piece.available() == 0 && next < size) {
-        byte[] bytes = piece(from, next);
+        byte[] bytes = pieceAt(next);
         next += bytes.length;
         piece = new ByteArrayInputStream(bytes);
       }

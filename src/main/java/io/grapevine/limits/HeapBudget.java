@@ -22,8 +22,9 @@ public final class HeapBudget {
   /** So many bytes of a body are not counted: probes and small jobs pass slow clients. */
   private static final int FREE = 8 << 10;
 
-  private static final String BUSY = "This peer is short of memory. Retry later or use another peer.";
-private static final int UNIT = 1_024;
+  private static final String BUSY =
+      "This peer is short of memory. Retry later or use another peer.";
+  private static final int UNIT = 1_024;
 
   private final int units;
   private final Semaphore free;

@@ -32,10 +32,10 @@ final class Transfer {
   /** The number of bytes that the sender may leave out. */
   long resume() {
     Bytes known = BROKEN.get(key);
-if (known != null) {
-received = known;
-}
-return known == null ? 0 : known.size();
+    if (known != null) {
+      received = known;
+    }
+    return known == null ? 0 : known.size();
   }
 
   /** Reads the bytes from an offset on, as {@link WorkChannel#readContent}, and returns all. */

@@ -41,8 +41,8 @@ final class UnacknowledgedResults {
   private enum DiskCopy {
     NONE,
     /** Also if the disk did not take it. */
-WRITING,
-WRITTEN
+    WRITING,
+    WRITTEN
   }
 
   /**
@@ -188,7 +188,8 @@ WRITTEN
   private void write(Assignment assignment) {
     Kept kept = results.get(assignment);
     if (unwritten.remove(assignment) && kept != null && kept.content() != null) {
-      results.put(assignment, new Kept(kept.about(), kept.content(), kept.isAwaited(), DiskCopy.WRITING));
+      results.put(
+          assignment, new Kept(kept.about(), kept.content(), kept.isAwaited(), DiskCopy.WRITING));
       context.emit(new WorkerEffect.StoreResult(kept.about(), kept.content()));
     }
   }

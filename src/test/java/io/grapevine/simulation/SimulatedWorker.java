@@ -167,8 +167,8 @@ final class SimulatedWorker {
               disk.put(assignment, written);
             }
             if (works) {
-peer.tellWorker(new WorkerEvent.ResultStored(assignment));
-}
+              peer.tellWorker(new WorkerEvent.ResultStored(assignment));
+            }
           }
         });
   }

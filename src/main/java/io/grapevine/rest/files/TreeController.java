@@ -1,7 +1,5 @@
 package io.grapevine.rest.files;
 
-import java.util.Optional;
-import io.grapevine.limits.HeapBudget;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.springframework.http.MediaType.APPLICATION_JSON_VALUE;
 import static org.springframework.http.MediaType.APPLICATION_OCTET_STREAM_VALUE;
@@ -14,6 +12,7 @@ import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.jobs.ContentResource;
 import io.grapevine.rest.jobs.ResponseHeaders;
@@ -27,8 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.Resource;
 import org.springframework.http.ContentDisposition;

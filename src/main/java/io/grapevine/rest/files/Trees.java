@@ -1,6 +1,5 @@
 package io.grapevine.rest.files;
 
-import java.util.stream.IntStream;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.DiskFullException;
@@ -19,7 +18,6 @@ import java.io.InputStream;
 import java.lang.ref.SoftReference;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +26,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 import org.springframework.stereotype.Component;
 
 /** Reads trees and their files for clients, and fetches those that are at other peers. */
@@ -92,7 +91,8 @@ final class Trees {
   boolean has(BlobId file) {
     try {
       List<Digest> blocks = Blobs.digests(store, file);
-return IntStream.range(0, blocks.size()).allMatch(at -> store.has(new BlobId(blocks.get(at), Blobs.blockSize(file, at))));
+      return IntStream.range(0, blocks.size())
+          .allMatch(at -> store.has(new BlobId(blocks.get(at), Blobs.blockSize(file, at))));
     } catch (IOException absent) {
       return false;
     }

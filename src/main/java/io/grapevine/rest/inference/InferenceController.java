@@ -13,7 +13,6 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.rest.jobs.LiveResponses;
-import io.grapevine.rest.jobs.SubmissionReader;
 import io.grapevine.rest.jobs.Submissions;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -59,7 +58,6 @@ final class InferenceController {
 
   private final CoordinationService service;
   private final Submissions submissions;
-  private final SubmissionReader reader;
   private final Spool spool;
   private final LiveResponses responses;
   private final ModelDirectory models;
@@ -70,7 +68,6 @@ final class InferenceController {
   InferenceController(
       CoordinationService service,
       Submissions submissions,
-      SubmissionReader reader,
       Spool spool,
       LiveResponses responses,
       ModelDirectory models,
@@ -79,7 +76,6 @@ final class InferenceController {
     this.attemptsMax = attemptsMax;
     this.service = service;
     this.submissions = submissions;
-    this.reader = reader;
     this.spool = spool;
     this.responses = responses;
     this.models = models;
@@ -117,7 +113,7 @@ final class InferenceController {
       return json.finish();
     }
     // Not through Spring, which changes a body that is declared as a form, as curl does.
-    return reader.body(request);
+    return spool.read(request.getInputStream(), Long.MAX_VALUE);
   }
 
   /** The answer to one call. */

@@ -1,8 +1,7 @@
 package io.grapevine.rest.jobs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import java.util.stream.Collectors;
-import java.util.regex.Pattern;
+
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.BatchService;
 import io.grapevine.job.BatchItem;
@@ -20,6 +19,8 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpMethod;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -34,9 +35,10 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 final class BatchResultsController {
 
-  private static final Pattern FAILURE = Pattern.compile("(?md)^\\{\"item\":[0-9]+,(\"url\":\"[^\"]*\",)?\"failure\":.*\n");
+  private static final Pattern FAILURE =
+      Pattern.compile("(?md)^\\{\"item\":[0-9]+,(\"url\":\"[^\"]*\",)?\"failure\":.*\n");
 
-private final BatchService batches;
+  private final BatchService batches;
   private final Semaphore streams;
   private final Duration pause;
 
@@ -66,7 +68,7 @@ private final BatchService batches;
             .flatMap(batch -> batches.results(batch, last))
             .orElseThrow(() -> Parameters.batchNotFound(id)),
         failed,
-// Nothing is written to such a client, so its stream would not notice that it has left.
+        // Nothing is written to such a client, so its stream would not notice that it has left.
         follow && !request.getMethod().equals(HttpMethod.HEAD.name()),
         response);
   }
@@ -78,7 +80,8 @@ private final BatchService batches;
    * @param follow whether to continue until the batch ends
    * @throws ProblemException if too many clients read results
    */
-  private void send(BatchResults results, boolean failed, boolean follow, HttpServletResponse response)
+  private void send(
+      BatchResults results, boolean failed, boolean follow, HttpServletResponse response)
       throws IOException, InterruptedException {
     if (!streams.tryAcquire()) {
       throw ProblemException.temporary(

@@ -26,17 +26,18 @@ public final class ContentResource extends AbstractResource {
   /** The response with these bytes, or with the ranges that the request names. */
   public ResponseEntity<Resource> send(
       ResponseEntity.BodyBuilder answer, HttpServletRequest request) {
+    String range = request.getHeader(HttpHeaders.RANGE);
     try {
-      var _ =
-          HttpRange.toResourceRegions(
-              HttpRange.parseRanges(request.getHeader(HttpHeaders.RANGE)), this);
-      return answer.body(this);
+      if (range == null
+          || !HttpRange.toResourceRegions(HttpRange.parseRanges(range), this).isEmpty()) {
+        return answer.body(this);
+      }
     } catch (IllegalArgumentException invalid) {
       // Spring would send all bytes with the status of an error.
-      return ResponseEntity.status(HttpStatus.REQUESTED_RANGE_NOT_SATISFIABLE)
-          .header(HttpHeaders.CONTENT_RANGE, "bytes */" + bytes.size())
-          .build();
     }
+    return ResponseEntity.status(HttpStatus.REQUESTED_RANGE_NOT_SATISFIABLE)
+        .header(HttpHeaders.CONTENT_RANGE, "bytes */" + bytes.size())
+        .build();
   }
 
   @Override

@@ -9,7 +9,6 @@ import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import java.io.ByteArrayOutputStream;
 import java.io.Writer;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayDeque;

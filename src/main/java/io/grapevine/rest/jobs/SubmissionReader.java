@@ -47,7 +47,7 @@ import tools.jackson.databind.node.ObjectNode;
  * schema never sees the payload, which is kept as it was sent.
  */
 @Component
-public final class SubmissionReader {
+final class SubmissionReader {
   /** Longest text of one option; 32 labels or 64 workers of full length are shorter. */
   private static final int OPTION_LENGTH_MAX = 1 << 17;
 
@@ -72,11 +72,11 @@ public final class SubmissionReader {
   }
 
   /**
-   * Receives a body of any size.
+   * Receives the body of a job, which may have any size.
    *
    * @throws Spool.FullException if it does not fit on the disk
    */
-  public Bytes body(HttpServletRequest request) throws Spool.FullException {
+  Bytes body(HttpServletRequest request) throws Spool.FullException {
     try {
       long declared = request.getContentLengthLong();
       spool.requireRoom(declared);

@@ -215,8 +215,8 @@ final class RunContext implements JobContext, AutoCloseable {
   private static Content digested(String mediaType, Bytes bytes)
       throws IOException, InterruptedException {
     if (!bytes.isLarge()) {
-return Content.of(mediaType, bytes.array());
-}
+      return Content.of(mediaType, bytes.array());
+    }
     DIGESTS.acquire();
     try {
       return Content.of(mediaType, bytes, () -> {});
