@@ -93,7 +93,8 @@ class LineBudgetTest {
       work             350  a hung model server is left, and one model has many names
       config            50  aliases of models
       doctor           550  firewalls, NATs, changed addresses, failed joins and hung servers are named
-      network          100  large payloads and results continue after a break
+      network          150  large payloads and results continue after a break
+      config            50  commands go only to machines that are trusted
       work             100  commands go only to machines that are trusted
       """;
 
