@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
@@ -27,8 +25,7 @@ import java.util.concurrent.ThreadLocalRandom;
 /**
  * A core is a function of its events and the time it is told: the same input gives the same output.
  */
-@AnalyzeClasses(packages = "io.grapevine", importOptions = ImportOption.DoNotIncludeTests.class)
-class PureCoreArchTest {
+class PureCores {
   private static final String[] CORES = {
     "io.grapevine.scheduler..",
     "io.grapevine.worker..",

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import io.grapevine.job.JobOptions;
 import io.grapevine.rest.model.OptionsView;
@@ -22,8 +20,7 @@ import java.util.stream.Stream;
  * and the class that acts on it. These rules find a fifth file that would have to name it, and one
  * of the first three that lacks it.
  */
-@AnalyzeClasses(packages = "io.grapevine", importOptions = ImportOption.DoNotIncludeTests.class)
-class JobOptionsArchTest {
+class JobOptionFiles {
   private static final List<String> OPTIONS =
       Stream.of(JobOptions.class.getRecordComponents()).map(RecordComponent::getName).toList();
 
@@ -52,7 +49,7 @@ class JobOptionsArchTest {
   static void constructorsWithEveryOptionAreCalledInTheirOwnFiles(JavaClasses classes) {
     for (Class<?> type : List.of(JobOptions.class, OptionsView.class)) {
       assertThat(classes.get(type).getConstructorCallsToSelf())
-          .extracting(JobOptionsArchTest::file)
+          .extracting(JobOptionFiles::file)
           .containsOnly(type.getSimpleName());
     }
   }
@@ -78,8 +75,7 @@ class JobOptionsArchTest {
                     || access.getOrigin().getName().equals("toBuilder"))
         .collect(
             Collectors.groupingBy(
-                JobOptionsArchTest::file,
-                Collectors.mapping(JavaAccess::getName, Collectors.toSet())));
+                JobOptionFiles::file, Collectors.mapping(JavaAccess::getName, Collectors.toSet())));
   }
 
   private static String file(JavaAccess<?> access) {
