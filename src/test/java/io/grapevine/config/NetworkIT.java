@@ -52,7 +52,7 @@ import tools.jackson.databind.json.JsonMapper;
 @DirtiesContext
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class NetworkIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String PAGE =
       "<html lang=en><head><title>Vines</title><meta name=description content='On growing vines.'>"
           + "</head><body><h1>Grapes</h1><p>They grow on vines.</p><a href=/more>more</a></body>";

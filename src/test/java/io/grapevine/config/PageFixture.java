@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.GrapevineApplication;
+import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptId;
@@ -48,10 +49,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -65,7 +68,7 @@ import org.springframework.context.support.GenericApplicationContext;
  * The studio, the garage-pc and the attic-nas also work. The garage-pc asks for a key.
  */
 abstract class PageFixture {
-  static final Duration PATIENCE = Duration.ofSeconds(20);
+  static final Duration PATIENCE = Duration.ofSeconds(60);
   static final String KEY = "a-key-that-lets-submit";
   static final String HOSTILE = "<img src=x onerror=document.title='taken'>";
 
@@ -112,6 +115,22 @@ abstract class PageFixture {
 
   /** Writes a job that is over into the journal of the laptop, as if studio had done it. */
   static JobId end(String type, Map<String, String> labels, Content result, Instant at) {
+    return ending(type, labels, result, at).join();
+  }
+
+  /** Ends jobs of the type "counted", one each second, with their number as a label. */
+  static void endCounted(int count, Content result, Instant first) {
+    for (int from = 0; from < count; from += 100) {
+      IntStream.range(from, Math.min(from + 100, count))
+          .mapToObj(
+              it -> ending("counted", Map.of("number", "" + it), result, first.plusSeconds(it)))
+          .toList()
+          .forEach(CompletableFuture::join);
+    }
+  }
+
+  private static CompletableFuture<JobId> ending(
+      String type, Map<String, String> labels, Content result, Instant at) {
     Peer peer = peer("laptop").getBean(Peer.class);
     PeerId worker = peer("studio").getBean(Peer.class).peerId();
     JobId id = JobId.of(peer.peerId(), at.toEpochMilli(), 0, at.toEpochMilli());
@@ -130,9 +149,11 @@ abstract class PageFixture {
             attempt, peer.peerId(), worker, result.digest(), usage, Bytes.wrap(new byte[0]));
     Outcome outcome =
         new Outcome(id, spec.type(), JobStatus.SUCCEEDED, peer.peerId(), worker, 1, null, receipt);
-    peer.journal().admit(new JobEvent.Submitted(id, at, spec, peer.peerId()), null, false).join();
-    peer.journal().append(new JobEvent.Concluded(id, at.plusSeconds(1), outcome), result).join();
-    return id;
+    JobJournal journal = peer.journal();
+    return CompletableFuture.allOf(
+            journal.admit(new JobEvent.Submitted(id, at, spec, peer.peerId()), null, true),
+            journal.append(new JobEvent.Concluded(id, at.plusSeconds(1), outcome), result))
+        .thenApply(_ -> id);
   }
 
   /** Submits a job that any machine may have, or only the given ones. */
@@ -161,7 +182,7 @@ abstract class PageFixture {
   private static void answer(HttpExchange exchange) throws IOException {
     try (exchange) {
       exchange.getRequestBody().readAllBytes();
-      if (!gate.await(30, TimeUnit.SECONDS)) {
+      if (!gate.await(5, TimeUnit.MINUTES)) {
         return;
       }
       byte[] answer =

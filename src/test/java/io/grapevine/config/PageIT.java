@@ -247,10 +247,7 @@ class PageIT extends PageFixture {
   @Test
   void longListKeepsFewRowsAndReachesAll() {
     Instant past = Instant.now().minusSeconds(MANY + 60);
-    for (int number = 0; number < MANY; number++) {
-      Instant at = past.plusSeconds(number);
-      end("counted", Map.of("number", "" + number), Content.of("text/plain", new byte[1]), at);
-    }
+    endCounted(MANY, Content.of("text/plain", new byte[1]), past);
     browser.open(page("laptop") + "#/jobs?type=counted");
     browser.see("number=" + (MANY - 1));
     browser.script("document.querySelector('.rows a').focus()");

@@ -192,9 +192,7 @@ class PageListsIT extends PageFixture {
   @Test
   void searchAndSelectionReachBeyondTheFirstPages() {
     Instant past = Instant.now().minus(Duration.ofDays(1));
-    for (int number = 0; number < 2_500; number++) {
-      end("counted", Map.of("number", "" + number), RESULT, past.plusSeconds(number));
-    }
+    endCounted(2_500, RESULT, past);
     browser.open(page("laptop") + "#/jobs?type=counted");
 
     browser.click("Select all");

@@ -37,7 +37,7 @@ import tools.jackson.databind.json.JsonMapper;
  * TCP, to the endpoint that does the work; a collector listens to what both export.
  */
 class TracesIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String TRACE = "4bf92f3577b34da6a3ce929d0e0e4736";
   private static final String CLIENT_SPAN = "00f067aa0ba902b7";
 

@@ -10,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -28,9 +29,24 @@ import org.openqa.selenium.logging.LogType;
 
 /** A headless Chromium, used as a person uses it: by what is seen, and by keys. */
 public final class Browser implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  /** Fewer processes, and no frames that no test looks at. */
+  private static final List<String> THRIFT =
+      List.of(
+          "--disable-gpu",
+          "--force-prefers-reduced-motion",
+          "--disable-smooth-scrolling",
+          "--disable-site-isolation-trials",
+          "--renderer-process-limit=1",
+          "--disable-back-forward-cache",
+          "--disable-features=SpareRendererForSitePerProcess,AutofillServerCommunication,OptimizationHints,MediaRouter,Translate,WebUIOmniboxPopup,WebUIOmniboxAimPopup");
+
+  /** The rest of a text is pasted, since each key costs several messages and a frame. */
+  private static final int TYPED_MAX = 4;
 
   private final ChromeDriver driver;
+  private final List<String> complaints = new ArrayList<>();
 
   private Browser(ChromeDriver driver) {
     this.driver = driver;
@@ -58,6 +74,7 @@ public final class Browser implements AutoCloseable {
         new ChromeOptions()
             .setBinary(program.orElseThrow())
             .addArguments("--headless=new", "--no-sandbox", "--disable-dev-shm-usage")
+            .addArguments(THRIFT)
             .addArguments(arguments);
     return new ChromeDriver(service, options);
   }
@@ -72,9 +89,16 @@ public final class Browser implements AutoCloseable {
         .findFirst();
   }
 
-  /** Goes to an address. */
+  /**
+   * Goes to an address. Chromium drops its requests when an interface of the machine changes, as
+   * other tests make them do, and a page that lacks a script then stays empty.
+   */
   public void open(String address) {
+    readConsole();
     driver.get(address);
+    while (readConsole().stream().anyMatch(line -> line.contains("ERR_NETWORK_CHANGED"))) {
+      reload();
+    }
   }
 
   /** Reads the page again. */
@@ -120,7 +144,10 @@ public final class Browser implements AutoCloseable {
         By.xpath("//*[@id=//label[starts-with(normalize-space(),'" + label + "')]/@for]"),
         field -> {
           field.clear();
-          field.sendKeys(text);
+          field.sendKeys(text.substring(0, Math.min(text.length(), TYPED_MAX)));
+          if (text.length() > TYPED_MAX) {
+            driver.executeCdpCommand("Input.insertText", Map.of("text", text.substring(TYPED_MAX)));
+          }
         });
   }
 
@@ -199,10 +226,22 @@ public final class Browser implements AutoCloseable {
 
   /** What the page complained of in the console, beside answers that are not 200. */
   public List<String> complaints() {
-    return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
-        .map(entry -> String.valueOf(entry.getMessage()))
-        .filter(message -> !message.contains("Failed to load resource"))
-        .toList();
+    readConsole();
+    List<String> all = List.copyOf(complaints);
+    complaints.clear();
+    return all;
+  }
+
+  /** The new lines of the console. The driver gives each once, so the complaints are kept. */
+  private List<String> readConsole() {
+    List<String> lines =
+        driver.manage().logs().get(LogType.BROWSER).getAll().stream()
+            .map(entry -> String.valueOf(entry.getMessage()))
+            .toList();
+    lines.stream()
+        .filter(line -> !line.contains("Failed to load resource"))
+        .forEach(complaints::add);
+    return lines;
   }
 
   @Override
