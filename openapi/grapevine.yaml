@@ -1499,6 +1499,33 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/usage:
+    get:
+      operationId: sumUsage
+      tags: [network]
+      summary: Sum up the tokens of language models
+      description: >-
+        What the clients of this peer have used, by key, model and machine. An administrator gets the sums of all keys,
+        and another client its own.
+      security: [{key: [read]}]
+      parameters:
+        - name: days
+          in: query
+          description: Number of days (UTC), up to today.
+          schema: {type: integer, format: int32, default: 1, maximum: 92, minimum: 1}
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/TokenUsage"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/work-types:
     get:
       operationId: listWorkTypes
@@ -3111,6 +3138,35 @@ components:
           description: Bytes of the result.
       required: [payloadSize, resultSize, runTime]
 
+    TokenSum:
+      type: object
+      description: What one key has used of one model on one machine.
+      properties:
+        key: {type: string}
+        model: {type: string}
+        machine: {type: string}
+        requests: {type: integer, format: int64}
+        input:
+          type: integer
+          format: int64
+          description: Tokens of the requests.
+        output:
+          type: integer
+          format: int64
+          description: Tokens of the answers.
+      required: [input, key, machine, model, output, requests]
+
+    TokenUsage:
+      type: object
+      description: The 1 000 largest sums, the largest first.
+      properties:
+        items: {type: array, items: {$ref: "#/components/schemas/TokenSum"}}
+        tokensPerDay:
+          type: [integer, "null"]
+          format: int64
+          description: The limit of the key that asks; null if it has none.
+      required: [items, tokensPerDay]
+
     WorkTotal:
       type: object
       description: Sum over successful outcomes.
@@ -3189,6 +3245,14 @@ components:
           type: array
           description: Language models that it serves now.
           items: {type: string}
+        freeMemoryMb:
+          type: [integer, "null"]
+          format: int64
+          description: Memory that a model could use, in MiB; null if unknown.
+        freeGpuMemoryMb:
+          type: [integer, "null"]
+          format: int64
+          description: Free memory of its NVIDIA GPUs together, in MiB; null without such a GPU or a model server.
         load:
           anyOf: [{$ref: "#/components/schemas/Load"}, {type: "null"}]
           description: Its latest load; null for a peer that does no work.
@@ -3205,7 +3269,7 @@ components:
         reach:
           anyOf: [{$ref: "#/components/schemas/Reach"}, {type: "null"}]
           description: Null for a peer that was never dialled from here, and for this peer while it cannot tell.
-      required: [lastSeen, load, models, name, peerId, reach, self, version, workTypes]
+      required: [freeGpuMemoryMb, freeMemoryMb, lastSeen, load, models, name, peerId, reach, self, version, workTypes]
 
     Reach:
       type: object

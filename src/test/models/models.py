@@ -1,9 +1,12 @@
 """Three machines with model servers, and clients that others wrote. Started by the script "check" beside it."""
 
+import concurrent.futures
 import contextlib
 import json
 import os
 import pathlib
+import re
+import signal
 import socket
 import statistics
 import subprocess
@@ -13,6 +16,7 @@ import time
 import unittest
 import urllib.request
 
+import anthropic
 import ollama
 import openai
 
@@ -23,6 +27,20 @@ STORY = [{"role": "user", "content": "Tell a long story about a fox."}]
 QUESTION = [{"role": "user", "content": "What is the capital of France?"}]
 SHORT = {"temperature": 0, "max_tokens": 20}
 START_SECONDS_MAX = 90
+GUEST_KEY, GUEST_TOKENS = "guest-0123456789abcdef", 100
+CITY = {"type": "object", "properties": {"city": {"type": "string"}}, "required": ["city"]}
+WITH_TOOL = {
+    "messages": [{"role": "user", "content": "Call the tool weather for Paris."}],
+    "tools": [{"name": "weather", "description": "The weather of a city.", "input_schema": CITY}],
+    "max_tokens": 100,
+}
+# The small model calls no tool by itself, but it can copy a line.
+TOOL_TEMPLATE = """{{ if .Tools }}{{ end }}{{ range .Messages }}{{ range .ToolCalls }}\
+{"name":"{{ .Function.Name }}","arguments":{{ .Function.Arguments }}}{{ end }}{{ end }}Copy the line.
+Line: {"name":"time","arguments":{"city":"Rome"}}
+Copy: {"name":"time","arguments":{"city":"Rome"}}
+Line: {"name":"weather","arguments":{"city":"Paris"}}
+Copy:"""
 
 
 def free_port():
@@ -102,10 +120,11 @@ class Machine:
 
     def __init__(self, name, kind, *models):
         self.name, self.http, self.model_port = name, free_port(), free_port()
-        subprocess.run([PROGRAM, kind, str(self.model_port), *models], check=True, stdout=subprocess.DEVNULL)
+        self.command = [PROGRAM, kind, str(self.model_port), *models]
+        self.start_server()
         self.relay = Relay(self.model_port)
         self.address = f"/ip4/127.0.0.1/tcp/{free_port()}"
-        home = WORK / name
+        self.home = home = WORK / name
         home.mkdir()
         options = [
             f"--server.port={self.http}",
@@ -114,6 +133,10 @@ class Machine:
             f"--grapevine.network.listen={self.address}",
             f"--grapevine.inference.servers=http://127.0.0.1:{self.relay.port}",
             "--grapevine.storage.url=memory",
+            "--grapevine.access.open-models=true",
+            f"--grapevine.access.keys.guest.key={GUEST_KEY}",
+            "--grapevine.access.keys.guest.right=submit",
+            f"--grapevine.access.keys.guest.tokens-per-day={GUEST_TOKENS}",
         ]
         if Machine.all:
             options.append(f"--grapevine.network.bootstrap={Machine.all[0].address}")
@@ -130,18 +153,40 @@ class Machine:
             return {model["id"] for model in json.load(answer)["data"]}
         return set()
 
+    def get(self, path, key):
+        with urllib.request.urlopen(urllib.request.Request(self.url + path, headers={"Authorization": f"Bearer {key}"})) as answer:
+            return json.load(answer)
+
+    def start_server(self):
+        subprocess.run(self.command, check=True, stdout=subprocess.DEVNULL)
+
+    def derive(self, name, **changes):
+        ollama.Client(host=f"http://127.0.0.1:{self.model_port}").create(name, from_="shared", **changes)
+
+    def stop_server(self):
+        subprocess.run([PROGRAM, "stop", str(self.model_port)], stdout=subprocess.DEVNULL)
+
+    def signal_server(self, number):
+        listener = subprocess.check_output(["ss", "-Hltnp", f"sport = :{self.model_port}"], text=True)
+        os.kill(int(re.search(r"pid=(\d+)", listener)[1]), number)
+
     def stop(self):
         self.process.terminate()
-        subprocess.run([PROGRAM, "stop", str(self.model_port)], stdout=subprocess.DEVNULL)
+        self.stop_server()
         self.process.wait()
 
 
 def setUpModule():
     unittest.addModuleCleanup(lambda: [machine.stop() for machine in Machine.all])
-    Machine("attic", "start", "shared", "untried", "paused")
-    Machine("cellar", "start", "shared", "only-cellar", "untried", "paused")
-    Machine("desk", "fast", "only-desk")
-    expected = {"shared:latest", "untried:latest", "paused:latest", "only-cellar:latest", "only-desk"}
+    attic = Machine("attic", "start", "shared", "untried", "paused")
+    cellar = Machine("cellar", "start", "shared", "untried", "paused", "smol2:135m")
+    Machine("desk", "fast", "only-desk", "Smol-2-135M-Q8_0.gguf")
+    # Parameters change the digest.
+    cellar.derive("only-cellar", parameters={"seed": 1})
+    attic.derive("attics-name", parameters={"seed": 2})
+    cellar.derive("cellars-name", parameters={"seed": 2})
+    cellar.derive("tools", template=TOOL_TEMPLATE, parameters={"stop": ["\n"], "temperature": 0})
+    expected = {"shared:latest", "untried:latest", "paused:latest", "tools:latest", "attics-name:latest", "only-desk"}
     await_true("models of all machines", lambda: all(m.models() >= expected for m in Machine.all))
 
 
@@ -155,6 +200,8 @@ class Case(unittest.TestCase):
     def setUp(self):
         for machine in Machine.all:
             machine.relay.works, machine.relay.pause, machine.relay.answers = True, 0.0, 0
+        key = (self.desk.home / "data/access.key").read_text().strip()
+        await_true("all servers", lambda: all(one["models"] for one in self.desk.get("/api/v1/workers", key)["items"]))
 
     def stream(self, model="shared", messages=QUESTION, **options):
         return self.client.chat.completions.create(model=model, messages=messages, stream=True, **SHORT | options)
@@ -188,6 +235,59 @@ class Models(Case):
             self.assertTrue(parts[-1].done)
             self.assertTrue(client.generate(model=model, prompt="Hello", options=options).response)
             self.assertTrue(client.embed(model=model, input="Paris").embeddings[0])
+
+    def test_limit_of_tokens_holds_under_its_newer_name(self):
+        answer = self.client.chat.completions.create(model="shared", messages=STORY, max_completion_tokens=3)
+        self.assertEqual(answer.usage.completion_tokens, 3)
+
+    def test_anthropic_python_streams_and_uses_tools(self):
+        client = anthropic.Anthropic(base_url=self.attic.url, api_key="unused", max_retries=0)
+        for model in ("only-cellar", "only-desk"):
+            with client.messages.stream(model=model, messages=QUESTION, max_tokens=20, extra_body={"temperature": 0}) as stream:
+                self.assertIn("Paris", stream.get_final_text())
+        call = client.messages.create(model="tools", **WITH_TOOL).content[-1]
+        self.assertEqual((call.type, call.input), ("tool_use", {"city": "Paris"}))
+        self.assertGreater(client.messages.count_tokens(model="only-desk", messages=QUESTION).input_tokens, 0)
+        with self.assertRaises(anthropic.BadRequestError) as refused:
+            client.messages.create(model="only-cellar", **WITH_TOOL)
+        self.assertIn("tools", refused.exception.body["error"]["message"])
+
+    def test_anthropic_javascript_streams_and_uses_tools(self):
+        program = ["node", WORK / "messages.mjs", self.attic.url, "only-desk", json.dumps(WITH_TOOL | {"model": "tools"})]
+        seen = json.loads(subprocess.check_output(program))
+        self.assertIn("Paris", seen["text"])
+        self.assertEqual(seen["content"][-1]["input"], {"city": "Paris"})
+        self.assertEqual(seen["error"]["error"]["type"], "not_found_error")
+
+    def test_audio_reaches_the_server(self):
+        """The model hears nothing, but Ollama has read the form."""
+        sound = ("a.wav", b"RIFF" + bytes(100))
+        self.assertIsInstance(self.client.audio.transcriptions.create(model="only-cellar", file=sound).text, str)
+
+    def test_lasting_error_costs_one_call(self):
+        picture = [{"role": "user", "content": [{"type": "image_url", "image_url": {"url": "data:image/png;base64,AAAA"}}]}]
+        with self.assertRaisesRegex(openai.InternalServerError, "desk.*image"):
+            self.client.with_options(max_retries=2).chat.completions.create(model="only-desk", messages=picture)
+        self.assertEqual(self.desk.relay.answers, 1)
+
+    def test_model_is_found_by_its_digest_and_by_another_spelling(self):
+        self.attic.relay.cut()
+        list(self.stream("attics-name"))
+        self.assertEqual(self.cellar.relay.answers, 1)
+        self.cellar.relay.cut()
+        list(self.stream("smol2:135m"))
+        self.assertEqual(self.desk.relay.answers, 1)
+
+    def test_key_uses_its_tokens(self):
+        client = self.client.with_options(api_key=GUEST_KEY)
+        request = {"model": "only-cellar", "messages": STORY, "temperature": 0, "max_tokens": GUEST_TOKENS // 2}
+        usage = client.chat.completions.create(**request).usage
+        self.assertTrue(all(chunk.choices for chunk in client.chat.completions.create(stream=True, **request)))
+        expected = {"key": "guest", "model": "only-cellar:latest", "machine": "cellar", "requests": 2}
+        expected |= {"input": 2 * usage.prompt_tokens, "output": 2 * usage.completion_tokens}
+        await_true(expected, lambda: self.desk.get("/api/v1/usage", GUEST_KEY)["items"] == [expected], 20)
+        with self.assertRaises(openai.RateLimitError):
+            client.chat.completions.create(**request)
 
     def test_unknown_model_is_an_error_of_the_client(self):
         with self.assertRaisesRegex(openai.NotFoundError, "no-such-model"):
@@ -236,6 +336,35 @@ class Models(Case):
         print(f"model stopped {time.monotonic() - began:.2f} s after its client left")
 
 
+class Outages(Case):
+    """What takes most of a minute each."""
+
+    def test_request_leaves_a_server_that_hangs(self):
+        request = {"model": "shared", "messages": [{"role": "user", "content": "Stay here."}], **SHORT}
+        name = self.client.chat.completions.with_raw_response.create(**request).headers["Grapevine-Worker"]
+        hung = next(machine for machine in Machine.all if machine.name == name)
+        hung.signal_server(signal.SIGSTOP)
+        self.addCleanup(hung.signal_server, signal.SIGCONT)
+        began = time.monotonic()
+        with self.client.chat.completions.with_streaming_response.create(stream=True, **request) as answer:
+            lines = [(time.monotonic() - began, line) for line in answer.iter_lines() if line]
+        print(f"comment after {lines[0][0]:.1f} s, answer after {lines[-1][0]:.1f} s")
+        self.assertEqual((lines[0][1], lines[-1][1]), (": waiting", "data: [DONE]"))
+
+    def test_request_waits_for_a_server_that_restarts(self):
+        self.desk.stop_server()
+        self.addCleanup(self.desk.start_server)
+        began = time.monotonic()
+        with self.assertRaises(openai.InternalServerError) as refused:
+            self.stream("only-desk")
+        print(f"{refused.exception.status_code} after {time.monotonic() - began:.1f} s")
+        self.assertIn("Retry-After", refused.exception.response.headers)
+        threading.Timer(10, self.desk.start_server).start()
+        began = time.monotonic()
+        self.assertTrue(list(self.stream("only-desk")))
+        print(f"answer after {time.monotonic() - began:.1f} s, with a start of the server after 10 s")
+
+
 class Speed(Case):
     """What depends on figures, and can fail while the machine is busy."""
 
@@ -260,24 +389,29 @@ class Speed(Case):
         self.assertGreaterEqual(self.attic.relay.answers, 8)
 
     def test_answers_through_peers_are_hardly_later(self):
-        """Side by side: the same server, directly and through two peers."""
+        """Side by side: the same server, directly and through two peers; then a burst that two machines can share."""
+        direct = openai.OpenAI(base_url=f"http://127.0.0.1:{self.cellar.relay.port}/v1", api_key="unused")
 
-        def measure(url):
+        def measure(client, model, tokens):
             began, count, first = time.perf_counter(), 0, None
-            client = openai.OpenAI(base_url=url, api_key="unused")
-            options = SHORT | {"max_tokens": 100}
-            for _ in client.chat.completions.create(model="only-cellar", messages=STORY, stream=True, **options):
+            for _ in client.chat.completions.create(model=model, messages=STORY, stream=True, **SHORT | {"max_tokens": tokens}):
                 first = first or time.perf_counter()
                 count += 1
             return 1000 * (first - began), count / (time.perf_counter() - first)
 
-        direct, through = [], []
-        for _ in range(15):
-            direct.append(measure(f"http://127.0.0.1:{self.cellar.relay.port}/v1"))
-            through.append(measure(f"{self.attic.url}/v1"))
-        for name, runs in (("direct", direct), ("through two peers", through)):
+        def burst(client, model):
+            began = time.perf_counter()
+            with concurrent.futures.ThreadPoolExecutor(8) as pool:
+                list(pool.map(lambda _: measure(client, model, 20), range(8)))
+            return time.perf_counter() - began
+
+        clients = {"direct": direct, "through two peers": self.client}
+        singles = [[measure(client, "only-cellar", 40) for client in clients.values()] for _ in range(15)]
+        bursts = [[burst(client, "only-cellar") for client in clients.values()] for _ in range(3)]
+        for name, runs, times in zip(clients, zip(*singles), zip(*bursts)):
             first, speed = (statistics.median(column) for column in zip(*runs))
-            print(f"{name}: first token {first:.1f} ms, {speed:.1f} tokens/s")
+            print(f"{name}: first token {first:.1f} ms, {speed:.1f} tokens/s, burst of eight {statistics.median(times):.2f} s")
+        print(f"with two machines: burst of eight {statistics.median(burst(self.client, 'shared') for _ in range(3)):.2f} s")
 
 
 if __name__ == "__main__":

@@ -9,6 +9,7 @@ import io.grapevine.work.http.HttpEndpoint;
 import io.grapevine.work.http.HttpForwardHandler;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.models.InferenceHandler;
+import io.grapevine.work.models.PullHandler;
 import io.grapevine.work.models.RecentModels;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.web.NameResolver;
@@ -80,6 +81,11 @@ class HandlerConfiguration {
         recent,
         MODEL_ANSWER_SIZE_MAX,
         look -> Thread.ofVirtual().name("grapevine-models").start(look));
+  }
+
+  @Bean
+  PullHandler pullHandler(InferenceHandler models, InferenceProperties properties) {
+    return new PullHandler(models, properties.allowPull(), new FreeMemory(models::hasServer));
   }
 
   /**

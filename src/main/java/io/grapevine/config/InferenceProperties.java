@@ -23,13 +23,18 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param slots requests that a model answers at once, for servers that do not report it, such as
  *     Ollama and LM Studio; by default the variable OLLAMA_NUM_PARALLEL, or else 1
  * @param aliases further names for models of this machine, each as ALIAS=MODEL
+ * @param allowPull whether the administrators of all peers may have Ollama on this machine download
+ *     models
+ * @param metersByKey whether the meter of tokens names the keys; each key may read meters
  */
 @ConfigurationProperties("grapevine.inference")
 public record InferenceProperties(
     @DefaultValue({OLLAMA, LLAMA_CPP, LM_STUDIO, VLLM}) List<String> servers,
     @Nullable String key,
     @Min(1) @Nullable Integer slots,
-    @DefaultValue List<String> aliases) {
+    @DefaultValue List<String> aliases,
+    @DefaultValue("false") boolean allowPull,
+    @DefaultValue("false") boolean metersByKey) {
   private static final String OLLAMA = "http://127.0.0.1:11434";
   private static final String LLAMA_CPP = "http://127.0.0.1:8080";
   private static final String LM_STUDIO = "http://127.0.0.1:1234";

@@ -19,6 +19,7 @@ import io.grapevine.observability.NetworkHealthIndicator;
 import io.grapevine.observability.NetworkMeters;
 import io.grapevine.observability.PeerGauges;
 import io.grapevine.observability.Spans;
+import io.grapevine.observability.UsageMeters;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -57,6 +58,11 @@ class ObservabilityConfiguration {
         new NetworkMeters(registry),
         List.of(new JobMeters(registry, identity.peerId(), catalog.concurrency().keySet()), jobs),
         tracing);
+  }
+
+  @Bean
+  UsageMeters usageMeters(MeterRegistry registry, InferenceProperties models) {
+    return new UsageMeters(registry, models.metersByKey());
   }
 
   @Bean

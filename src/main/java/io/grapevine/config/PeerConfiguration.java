@@ -8,6 +8,7 @@ import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.UsageStore;
 import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.doctor.EndpointCheck;
 import io.grapevine.doctor.EndpointCheck.Server;
@@ -22,6 +23,7 @@ import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.network.membership.Membership;
+import io.grapevine.storage.jobs.SqlUsageStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.work.run.RunHandler;
 import java.io.IOException;
@@ -55,6 +57,11 @@ class PeerConfiguration {
   @Bean
   Store openStore(StorageProperties properties, JobProperties jobs) {
     return Store.open(properties, jobs);
+  }
+
+  @Bean
+  UsageStore usageStore(Store store) {
+    return new SqlUsageStore(store.database());
   }
 
   @Bean

@@ -23,7 +23,7 @@ import java.util.stream.LongStream;
 /**
  * Every meter of Grapevine. The constant gives the name: {@code JOBS_ACTIVE} is {@code
  * grapevine.jobs.active}, and {@code grapevine_jobs_active} in Prometheus. Tags have few values:
- * never a peer or a job, and of the work types that clients name only the first ones.
+ * never a job, and of work types, models and machines only the first ones.
  */
 public enum GrapevineMeter {
   JOBS_SUBMITTED(
@@ -41,6 +41,7 @@ public enum GrapevineMeter {
       "owner"),
   REQUESTS_REFUSED(COUNTER, "Submissions that were answered with 429 or 503", "reason"),
   HEDGES(COUNTER, "Second attempts of hedged jobs: started, or won", "kind"),
+  TOKENS(COUNTER, "Tokens that clients used", "model", "machine", "key", "direction"),
   STORE_COMMITS(TIMER, "Committed groups of writes, and their duration"),
   STORE_WRITES(COUNTER, "Committed writes"),
   STORE_WRITES_FAILED(COUNTER, "Writes that did not become durable"),
@@ -159,13 +160,13 @@ public enum GrapevineMeter {
     add(registry, 1, tagValues);
   }
 
-  void add(MeterRegistry registry, double amount, String... tagValues) {
+  void add(MeterRegistry registry, long amount, String... tagValues) {
     Counter.builder(meterName())
         .description(description)
         .baseUnit(unit.isEmpty() ? null : unit)
         .tags(tags(tagValues))
         .register(registry)
-        .increment(amount);
+        .increment((double) amount);
   }
 
   void record(MeterRegistry registry, Duration time, String... tagValues) {

@@ -96,6 +96,9 @@ class LineBudgetTest {
       network          150  large payloads and results continue after a break
       config            50  commands go only to machines that are trusted
       work             100  commands go only to machines that are trusted
+      rest             150  tokens are counted and limited
+      work              50  a machine pulls models for others
+      config            50  free memory is measured
       """;
 
   @ParameterizedTest

@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
+import io.grapevine.coordination.UsageStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.work.models.Model;
 import io.grapevine.work.run.Lending;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -17,6 +19,8 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -61,7 +65,7 @@ class JobPageIT extends PageFixture {
         .until(
             () ->
                 laptop().coordination().workers().stream()
-                    .anyMatch(known -> !known.announcement().variants().isEmpty()));
+                    .anyMatch(known -> !Model.allOf(known.announcement()).isEmpty()));
   }
 
   @AfterAll
@@ -94,6 +98,20 @@ class JobPageIT extends PageFixture {
       browser.click("Cancel");
       browser.see("Cancelled after");
     }
+  }
+
+  @Test
+  void modelsPageShowsMemoryAndTokens() {
+    UsageStore.Use use = new UsageStore.Use("ci", "tiny", "gpu-box", 1, 987, 654);
+    peer("laptop").getBean(UsageStore.class).add(LocalDate.now(ZoneOffset.UTC), use);
+
+    browser.open(page("laptop") + "#/models?days=7");
+
+    browser.see("987");
+    await()
+        .atMost(PATIENCE)
+        .until(() -> browser.textOf("table").matches("(?s).*tiny\\s+[0-9.]+\\s[MG]B.*"));
+    browser.see("allow-pull");
   }
 
   @Test

@@ -1,11 +1,17 @@
 package io.grapevine.rest;
 
+import static io.grapevine.rest.jobs.LiveJobsTest.output;
+import static io.grapevine.rest.jobs.LiveJobsTest.success;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.test.context.TestPropertySource;
 
@@ -16,6 +22,9 @@ import org.springframework.test.context.TestPropertySource;
       "grapevine.access.keys.reader.key=" + AccessTest.READER,
       "grapevine.access.keys.client.key=" + AccessTest.CLIENT_KEY,
       "grapevine.access.keys.client.right=submit",
+      "grapevine.access.keys.guest.key=" + AccessTest.GUEST,
+      "grapevine.access.keys.guest.right=run",
+      "grapevine.access.keys.guest.tokens-per-day=100",
       "grapevine.access.keys.runner.key=" + AccessTest.RUNNER,
       "grapevine.access.keys.runner.right=run",
       "grapevine.access.keys.operator.key=" + AccessTest.OPERATOR,
@@ -24,6 +33,7 @@ import org.springframework.test.context.TestPropertySource;
 class AccessTest extends RestTest {
   static final String READER = "reader-0123456789";
   static final String CLIENT_KEY = "client-0123456789";
+  static final String GUEST = "guest-0123456789";
   static final String RUNNER = "runner-0123456789";
   static final String OPERATOR = "operator-0123456789";
 
@@ -92,6 +102,63 @@ class AccessTest extends RestTest {
     assertThat(problem(answer, 403, "right-missing", "Right is missing").toString())
         .contains("the right run");
     assertThat(service.requests()).isEmpty();
+  }
+
+  @Test
+  void keyUsesItsTokensAndSeesOnlyItsOwn() throws Exception {
+    String usage = "{\"prompt_eval_count\":40,\"eval_count\":30}\n";
+    service.happensLive(
+        List.of(
+            output("application/x-ndjson", usage),
+            success(),
+            output("application/x-ndjson", usage),
+            success()));
+    String chat = "{\"model\":\"m\"}";
+
+    assertThat(post("/api/chat", chat, "X-Api-Key", GUEST).statusCode()).isEqualTo(200);
+    assertThat(post("/api/chat", chat, "X-Api-Key", GUEST).statusCode()).isEqualTo(200);
+
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .untilAsserted(() -> assertThat(usageFor(GUEST)).contains("\"input\":80,\"output\":60"));
+    HttpResponse<String> refused = post("/v1/messages", chat, "X-Api-Key", GUEST);
+    assertThat(json(refused).at("/error/type").asString()).isEqualTo("rate_limit_error");
+    assertThat(header(refused, "Retry-After")).isNotEmpty();
+    assertThat(usageFor(OPERATOR)).contains("guest");
+    assertThat(usageFor(RUNNER)).doesNotContain("guest");
+    assertThat(get("/api/v1/usage", "X-Api-Key", OPERATOR).statusCode()).isEqualTo(401);
+  }
+
+  private String usageFor(String key) throws Exception {
+    return get("/api/v1/usage?days=2", "Authorization", "Bearer " + key).body();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "jobs, inference",
+    "jobs/live, inference",
+    "batches, inference",
+    "jobs, pull-model",
+    "batches, pull-model"
+  })
+  void limitedKeyNeitherAsksModelsByJobsNorPullsThem(String path, String type) throws Exception {
+    String body =
+        "{\"type\":\"%s\",%s}"
+            .formatted(type, path.equals("batches") ? "\"items\":[{}]" : "\"payload\":{}");
+
+    problem(
+        post("/api/v1/" + path, body, "Authorization", "Bearer " + GUEST),
+        403,
+        "right-missing",
+        "Right is missing");
+    assertThat(
+            post(
+                    "/api/v1/batches",
+                    "{\"type\":\"%s\",\"items\":[{}]}".formatted(type),
+                    "Authorization",
+                    "Bearer " + OPERATOR)
+                .statusCode())
+        .isEqualTo(202);
   }
 
   @Test

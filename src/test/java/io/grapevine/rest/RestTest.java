@@ -6,8 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.Spool;
+import io.grapevine.coordination.UsageStore;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.access.AccessProperties;
+import io.grapevine.storage.jobs.SqlUsageStore;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeFiles;
 import io.grapevine.testing.Settings;
@@ -149,6 +153,11 @@ public abstract class RestTest {
     @Bean
     FakeCoordinationService coordinationService() {
       return new FakeCoordinationService();
+    }
+
+    @Bean
+    UsageStore usageStore() {
+      return new SqlUsageStore(Database.open(DatabaseConfig.of(Database.MEMORY)));
     }
 
     @Bean

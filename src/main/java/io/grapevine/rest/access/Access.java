@@ -15,6 +15,7 @@ import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -37,6 +38,7 @@ public final class Access {
 
   private final @Nullable String ownKey;
   private final Path keyFile;
+  private final Map<String, AccessProperties.Key> configured;
   private final boolean areModelsOpen;
   private final List<HashedKey> keys = new ArrayList<>();
 
@@ -51,6 +53,7 @@ public final class Access {
    */
   Access(AccessProperties properties, boolean exposed, boolean issuer) {
     this.keyFile = properties.keyFile().toAbsolutePath();
+    this.configured = properties.keys();
     this.ownKey = properties.open() ? null : readOrMake(keyFile);
     this.areModelsOpen =
         Objects.requireNonNullElse(
@@ -99,6 +102,12 @@ public final class Access {
         .filter(key -> key.name().equals(client))
         .map(HashedKey::digest)
         .findFirst();
+  }
+
+  /** The most tokens of language models that a client may use in a day; null for any number. */
+  public @Nullable Long tokensPerDay(String client) {
+    AccessProperties.Key key = configured.get(client);
+    return key == null ? null : key.tokensPerDay();
   }
 
   /** The digests of the keys of administrators. */

@@ -17,7 +17,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param keyFile file with the key that this peer makes at its first start; it has the right admin
  * @param keys keys of clients by name: {@code grapevine.access.keys.NAME.key} has at least 16
  *     characters; {@code grapevine.access.keys.NAME.right} is metrics, read (the default), submit,
- *     run or admin, and each right includes the ones before it
+ *     run or admin, and each right includes the ones before it; {@code
+ *     grapevine.access.keys.NAME.tokens-per-day} limits its use of language models
  */
 @ConfigurationProperties(value = "grapevine.access", ignoreUnknownFields = false)
 public record AccessProperties(
@@ -66,8 +67,10 @@ public record AccessProperties(
    *
    * @param key what the client sends
    * @param right what the client may do
+   * @param tokensPerDay of language models, in and out together; absent for no limit
    */
-  public record Key(@Nullable String key, @DefaultValue("read") Right right) {
+  public record Key(
+      @Nullable String key, @DefaultValue("read") Right right, @Nullable Long tokensPerDay) {
 
     /** Without the key. */
     @Override

@@ -55,8 +55,7 @@ final class FormBody {
       json.writeEndObject();
     } catch (IOException | JacksonException | IllegalArgumentException malformed) {
       throw ProblemException.of(
-          ProblemType.INVALID_REQUEST,
-          "The body is no form with a file and short fields. Send multipart/form-data.");
+          ProblemType.INVALID_REQUEST, "Send a file and short fields as multipart/form-data.");
     }
   }
 

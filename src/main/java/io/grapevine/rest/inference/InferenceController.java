@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Spool;
+import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Digest;
@@ -61,6 +62,7 @@ final class InferenceController {
   private final Spool spool;
   private final LiveResponses responses;
   private final ModelDirectory models;
+  private final UsageController usage;
   private final Duration timeout;
   private final int attemptsMax;
   private final Bytes conversationKey;
@@ -71,6 +73,7 @@ final class InferenceController {
       Spool spool,
       LiveResponses responses,
       ModelDirectory models,
+      UsageController usage,
       @Value("${grapevine.jobs.max-timeout:1h}") Duration timeoutMax,
       @Value("${grapevine.jobs.max-attempts:10}") int attemptsMax) {
     this.attemptsMax = attemptsMax;
@@ -79,6 +82,7 @@ final class InferenceController {
     this.spool = spool;
     this.responses = responses;
     this.models = models;
+    this.usage = usage;
     this.timeout = min(TIMEOUT_MAX, timeoutMax);
     byte[] key = new byte[Digest.SIZE_BYTES];
     new SecureRandom().nextBytes(key);
@@ -102,8 +106,15 @@ final class InferenceController {
   void answer(HttpServletRequest request, HttpServletResponse response) throws IOException {
     InferenceCall call =
         InferenceCall.read(request.getServletPath(), body(request), conversationKey);
-    JobId job = submissions.accept(toJob(call, submissions.client(request))).id();
-    responses.send(job, new Answer(call, job, response), request, response);
+    String client = submissions.client(request);
+    usage.requireTokens(client);
+    JobId job = submissions.acceptCounted(toJob(call, client)).id();
+    Answer answer = new Answer(call, client, job, response);
+    try {
+      responses.send(job, answer, request, response);
+    } finally {
+      service.find(job).ifPresent(answer::ended);
+    }
   }
 
   private Bytes body(HttpServletRequest request) throws IOException {
@@ -119,29 +130,35 @@ final class InferenceController {
   /** The answer to one call. */
   private final class Answer implements LiveResponses.Listener {
     private final InferenceCall call;
+    private final String client;
     private final JobId job;
     private final HttpServletResponse response;
+    private final TokenCount tokens = new TokenCount();
     private Duration servedAt = Duration.ZERO;
     private boolean hasOutput;
+    private boolean isRecorded;
 
-    Answer(InferenceCall call, JobId job, HttpServletResponse response) {
+    Answer(InferenceCall call, String client, JobId job, HttpServletResponse response) {
+      this.client = client;
       this.call = call;
       this.job = job;
       this.response = response;
     }
 
-    /**
-     * Without a machine the stream does not begin, since clients repeat a request by its status.
-     */
+    /** Without a machine no stream begins, since clients repeat a request by its status. */
     @Override
     public Optional<MediaType> waited(Duration time) {
       String model = call.model();
-      if (models.find(model).isPresent()
-          || service.find(job).flatMap(Job::liveAttempt).isPresent()) {
+      boolean hasWorker = service.find(job).flatMap(Job::liveAttempt).isPresent();
+      if (!hasWorker && time.toMillisPart() == 0) {
+        // Once a second, or a key could queue any number of requests while it has tokens.
+        usage.requireTokens(client);
+      }
+      if (hasWorker || models.find(model).isPresent()) {
         servedAt = time;
-        return Optional.of(
-                call.call().isOllama() ? MediaType.APPLICATION_NDJSON : MediaType.TEXT_EVENT_STREAM)
-            .filter(_ -> call.isStreamed());
+        MediaType stream =
+            call.call().isOllama() ? MediaType.APPLICATION_NDJSON : MediaType.TEXT_EVENT_STREAM;
+        return call.isStreamed() ? Optional.of(stream) : Optional.empty();
       }
       Duration patience = models.wasServed(model) ? RETURN_TIME : SEARCH_TIME;
       if (time.minus(servedAt).compareTo(patience) >= 0) {
@@ -154,7 +171,20 @@ final class InferenceController {
     @Override
     public boolean passes(Bytes piece) {
       hasOutput = true;
+      tokens.add(piece);
       return !piece.slice(0, Math.min(piece.size(), USAGE_COMMENT.size())).equals(USAGE_COMMENT);
+    }
+
+    /** A request counts if a model has worked for it, also when its client has left. */
+    @Override
+    public void ended(Job last) {
+      if (!isRecorded && last.worker() != null && call.call().kind() != ModelCall.Kind.LOOKUP) {
+        AttemptEnd end = last.attempts().getLast().end();
+        if (hasOutput || end == null || end == AttemptEnd.CANCELLED) {
+          usage.record(last, call.payload(), tokens);
+        }
+      }
+      isRecorded = true;
     }
 
     @Override

@@ -73,8 +73,8 @@ final class ModelController {
         response,
         ProblemException.of(
             ProblemType.NOT_FOUND,
-            "A peer does not manage models. Do that on the machine that serves them, such as:"
-                + " ollama pull MODEL."));
+            "This call names no machine. Make it on the one that serves the model, or pull on the"
+                + " page Models."));
   }
 
   private static ObjectNode forOpenAi(ModelDirectory.Entry entry) {

@@ -39,7 +39,7 @@ public final class ModelDirectory implements AutoCloseable {
   private static final int NAMED_MAX = 20;
 
   private static final Duration RETRY_AFTER = Duration.ofSeconds(20);
-  private static final long READ_INTERVAL_SECONDS = 2;
+  private static final long READ_SECONDS = 2;
 
   private final CoordinationService service;
   private final RecentModels recent;
@@ -53,14 +53,11 @@ public final class ModelDirectory implements AutoCloseable {
   /** What is served, by each key of a name and by digest. */
   private Map<String, List<Entry>> index = Map.of();
 
-  /**
-   * Reads the announcements from time to time, so that it knows models that no client asked for.
-   */
+  /** Reads the announcements regularly, to know also models that no client has asked for. */
   ModelDirectory(CoordinationService service, RecentModels recent) {
     this.service = service;
     this.recent = recent;
-    Future<?> _ =
-        timer.scheduleWithFixedDelay(this::read, 1, READ_INTERVAL_SECONDS, TimeUnit.SECONDS);
+    Future<?> _ = timer.scheduleWithFixedDelay(this::read, 1, READ_SECONDS, TimeUnit.SECONDS);
   }
 
   /**

@@ -99,18 +99,21 @@ public final class LiveResponses {
         switch (live.next(CHECK_INTERVAL).orElse(null)) {
           case Step.Output(PeerId worker, String mediaType, Bytes piece) -> {
             if (listener.passes(piece)) {
-              begin(worker, mediaType, response);
+              if (!response.isCommitted()) {
+                begin(worker, mediaType, response);
+              }
               latest = piece;
               silence = Duration.ZERO;
               write(piece, response);
             }
           }
           case Step.Over(Job ended, Content result) -> {
+            boolean isWhole = latest == null && result != null && listener.passes(result.bytes());
             listener.ended(ended);
             if (ended.status() != JobStatus.SUCCEEDED) {
               throw listener.explained(problem(ended));
             }
-            if (latest == null && result != null && listener.passes(result.bytes())) {
+            if (isWhole && result != null) {
               begin(ended.worker(), result.mediaType(), response);
               response.setContentLengthLong(result.size());
               write(result.bytes(), response);
@@ -145,9 +148,6 @@ public final class LiveResponses {
   }
 
   private void begin(@Nullable PeerId worker, String mediaType, HttpServletResponse response) {
-    if (response.isCommitted()) {
-      return;
-    }
     if (worker != null) {
       response.setHeader("Grapevine-Worker", service.names().label(worker));
     }

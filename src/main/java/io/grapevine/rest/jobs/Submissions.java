@@ -19,6 +19,8 @@ import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.work.models.InferenceHandler;
+import io.grapevine.work.models.PullHandler;
 import io.grapevine.work.run.Lenders;
 import io.grapevine.work.run.Lending;
 import io.grapevine.work.web.CrawlPlan;
@@ -213,7 +215,23 @@ public final class Submissions {
     return accepted(answer(request), request);
   }
 
+  /** The same for a call of a language model, whose tokens the caller limits. */
+  public Job acceptCounted(JobRequest request) {
+    return accepted(service.submit(request), request);
+  }
+
   private Submission answer(JobRequest request) {
+    Authentication client = SecurityContextHolder.getContext().getAuthentication();
+    if (request.type().equals(PullHandler.TYPE)
+        && (client == null || !Right.ADMIN.isHeldBy(client))) {
+      throw ProblemException.of(
+          ProblemType.RIGHT_MISSING, "Pulling a model needs the right admin. Use another key.");
+    }
+    if (request.type().equals(InferenceHandler.TYPE)
+        && access.tokensPerDay(request.client()) != null) {
+      throw ProblemException.of(
+          ProblemType.RIGHT_MISSING, "This key has a limit of tokens. Use the calls below /v1.");
+    }
     if (request.type().equals(Lending.TYPE)) {
       requireRightToRun();
       return service.submit(request.options().workers().isEmpty() ? toLenders(request) : request);

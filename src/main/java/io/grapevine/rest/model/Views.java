@@ -20,9 +20,8 @@ public final class Views {
     String text = detail;
     for (Job.Attempt attempt : job.attempts()) {
       PeerId worker = attempt.worker();
-      if (names.find(worker).isPresent()) {
-        text = text.replace("…" + worker.toShortString(), names.label(worker));
-      }
+      String end = "…" + worker.toShortString();
+      text = names.find(worker).isEmpty() ? text : text.replace(end, names.label(worker));
     }
     return text;
   }

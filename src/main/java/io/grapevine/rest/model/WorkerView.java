@@ -18,6 +18,8 @@ public record WorkerView(
     @Nullable String name,
     List<String> workTypes,
     List<String> models,
+    @Nullable Long freeMemoryMb,
+    @Nullable Long freeGpuMemoryMb,
     @Nullable Load load,
     Instant lastSeen,
     String version,
@@ -31,6 +33,15 @@ public record WorkerView(
     }
   }
 
+  private static @Nullable Long free(Announcement said, String detail) {
+    return said.variants().stream()
+        .flatMap(variant -> variant.details().find(detail).stream())
+        .filter(number -> number.matches("[0-9]{1,12}"))
+        .map(Long::valueOf)
+        .findFirst()
+        .orElse(null);
+  }
+
   public static WorkerView of(KnownPeer known, NetworkSnapshot network, PeerNames names) {
     Announcement said = known.announcement();
     NetworkSnapshot.Reach reach = network.reach().get(said.peer());
@@ -39,6 +50,8 @@ public record WorkerView(
         Views.name(names, said.peer()),
         said.workTypes().stream().map(WorkType::name).toList(),
         Model.allOf(said).stream().map(Model::name).toList(),
+        free(said, "free-memory-mb"),
+        free(said, "free-gpu-memory-mb"),
         said.load(),
         known.lastSeen(),
         said.version(),

@@ -21,16 +21,10 @@ record Candidate(
     Optional<Duration> runTime) {
   /** A free server comes first, and among such the one with the least to do before its answer. */
   static final Comparator<Candidate> BEST_FIRST =
-      Comparator.comparing((Candidate candidate) -> !candidate.isReady())
-          .thenComparing(candidate -> !candidate.isFree())
+      Comparator.comparing((Candidate candidate) -> !candidate.isFree())
           .thenComparing(candidate -> !candidate.isWarm)
           .thenComparing(candidate -> !candidate.isLoaded())
           .thenComparingInt(Candidate::running);
-
-  /** Whether the server answers at the moment, and does not start or load its model. */
-  boolean isReady() {
-    return state.slots() > 0;
-  }
 
   /** Whether a request begins at once. Requests for other models may have filled the server. */
   boolean isFree() {

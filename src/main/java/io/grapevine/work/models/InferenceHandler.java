@@ -18,6 +18,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -51,9 +52,7 @@ public final class InferenceHandler implements WorkHandler {
 
   private static final String MODEL = "model";
   private static final Readiness NO_SERVER =
-      Readiness.unequipped("no model server with a model runs here");
-  private static final Readiness STARTING =
-      Readiness.unavailable("the model server is starting, or loads its model");
+      Readiness.unequipped("no model server with a model answers here");
 
   private static final String SCHEMA =
       """
@@ -143,21 +142,31 @@ public final class InferenceHandler implements WorkHandler {
 
   @Override
   public List<Variant> variants() {
-    return models().stream().limit(Variant.COUNT_MAX).map(Model::toVariant).toList();
+    return models().stream().map(Model::toVariant).toList();
   }
 
-  /** Those that can be asked now. */
   List<Model> models() {
     Map<String, Model> models = new LinkedHashMap<>();
     states()
-        .filter(state -> state.slots() > 0)
         .flatMap(state -> state.all().stream())
         .forEach(model -> models.putIfAbsent(model.name(), model));
     return List.copyOf(models.values());
   }
 
+  /** Whether a model server runs here, with or without a model. */
+  public boolean hasServer() {
+    return states().findAny().isPresent();
+  }
+
+  Optional<ServerClient> ollama() {
+    return servers.stream()
+        .filter(server -> server.watch().state().filter(ServerState::isOllama).isPresent())
+        .map(ModelServer::client)
+        .findFirst();
+  }
+
   private Stream<ServerState> states() {
-    return servers.stream().flatMap(server -> server.state().stream());
+    return servers.stream().flatMap(server -> server.watch().state().stream());
   }
 
   @Override
@@ -183,11 +192,17 @@ public final class InferenceHandler implements WorkHandler {
     if (states().allMatch(state -> state.models().isEmpty())) {
       return NO_SERVER;
     }
+    return modelOf(wanted)
+        .map(model -> readiness(model, wanted.hard().contains(SHOW)))
+        .orElse(Readiness.READY);
+  }
+
+  /** The model that a job requires. */
+  public static Optional<String> modelOf(Requirements wanted) {
     return wanted.hard().stream()
         .filter(one -> one.attribute().equals(MODEL) && one.comparison() == Comparison.EQUALS)
-        .findFirst()
-        .map(model -> readiness(model.value(), wanted.hard().contains(SHOW)))
-        .orElse(Readiness.READY);
+        .map(Requirement::value)
+        .findFirst();
   }
 
   private Readiness readiness(String model, boolean isShow) {
@@ -196,9 +211,7 @@ public final class InferenceHandler implements WorkHandler {
       return Readiness.READY; // The worker refuses, and names the missing attribute.
     }
     int slots = candidates.stream().mapToInt(server -> server.state().slots()).sum();
-    if (slots == 0) {
-      return STARTING;
-    }
+
     if (isShow) {
       return new Readiness(
           null, Attributes.of(Map.of(MODEL, model, SHOW.attribute(), SHOW.value())));
@@ -235,16 +248,8 @@ public final class InferenceHandler implements WorkHandler {
   }
 
   private Candidate find(ModelRequest request) throws WorkException {
-    Candidate best =
-        candidates(request.model(), request.conversation())
-            .min(Candidate.BEST_FIRST)
-            .orElseThrow(
-                () ->
-                    WorkException.retryable(
-                        "this worker does not have the model " + request.model()));
-    if (!best.isReady()) {
-      throw WorkException.deferred("the model server does not answer yet");
-    }
-    return best;
+    return candidates(request.model(), request.conversation())
+        .min(Candidate.BEST_FIRST)
+        .orElseThrow(() -> WorkException.deferred("no server here has " + request.model()));
   }
 }

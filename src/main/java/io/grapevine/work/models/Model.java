@@ -50,11 +50,6 @@ public record Model(String name, long size, String digest, boolean isLoaded) {
     return new Variant(InferenceHandler.TYPE, name, Attributes.of(details));
   }
 
-  /** The same model in memory. */
-  public Model loaded() {
-    return new Model(name, size, digest, true);
-  }
-
   /** The same for all names that a machine has for this model. */
   String identity() {
     return digest.isEmpty() ? name : digest;

@@ -82,8 +82,9 @@ record ModelRequest(String url, ObjectNode body, String model, String conversati
    * @throws WorkException (permanent) if the file of a form is not in Base64
    */
   HttpEntity bodyFor(Candidate server) throws WorkException {
-    ObjectNode sent = body.objectNode();
-    sent.setAll(body).put("model", server.model().name());
+    // Ollama reads names in any case, and the last one counts.
+    ObjectNode sent = body.objectNode().setAll(body).remove(List.of("model"));
+    sent.put("model", server.model().name());
     if (call().kind() == ModelCall.Kind.FORM) {
       return form(sent);
     }
@@ -103,10 +104,9 @@ record ModelRequest(String url, ObjectNode body, String model, String conversati
   private static HttpEntity form(ObjectNode fields) throws WorkException {
     MultipartEntityBuilder form = MultipartEntityBuilder.create();
     JsonNode file = fields.path("file");
-    fields.remove("file");
     for (Map.Entry<String, JsonNode> field : fields.properties()) {
       JsonNode value = field.getValue();
-      if (FIELD.matcher(field.getKey()).matches()) {
+      if (!value.isObject() && FIELD.matcher(field.getKey()).matches()) {
         for (JsonNode one : value.isArray() ? value : List.of(value)) {
           form.addTextBody(
               field.getKey(), one.asString(""), ContentType.TEXT_PLAIN.withCharset(UTF_8));

@@ -2,7 +2,6 @@ package io.grapevine.work.models;
 
 import io.grapevine.job.Variant;
 import io.grapevine.limits.BoundedMap;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -32,9 +31,8 @@ final class ModelServer {
     return client;
   }
 
-  /** What it offers at the moment; empty if it is not there. */
-  Optional<ServerState> state() {
-    return watch.state();
+  ServerWatch watch() {
+    return watch;
   }
 
   /**
@@ -88,15 +86,5 @@ final class ModelServer {
     if (!conversation.isEmpty()) {
       conversations.putLast(conversation, name);
     }
-  }
-
-  /** A piece of an answer has come. */
-  void heard() {
-    watch.heard();
-  }
-
-  /** A request failed. */
-  void failed(IOException fault) {
-    watch.failed(fault);
   }
 }

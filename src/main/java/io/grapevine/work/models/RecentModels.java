@@ -23,22 +23,19 @@ public final class RecentModels {
 
   private record Seen(String digest, long at) {}
 
-  /** Knows no model yet. */
   public RecentModels(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
   }
 
   /** Records all models that are served now. A name with two digests has none. */
-  public void record(List<Model> models) {
+  public synchronized void record(List<Model> models) {
     Map<String, String> digests = new HashMap<>();
     for (Model model : models) {
       ModelNames.keysOf(model.name())
           .forEach(key -> digests.merge(key, model.digest(), (a, b) -> a.equals(b) ? a : ""));
     }
     long now = nanoTime.getAsLong();
-    synchronized (this) {
-      digests.forEach((key, digest) -> names.putLast(key, new Seen(digest, now)));
-    }
+    digests.forEach((key, digest) -> names.putLast(key, new Seen(digest, now)));
   }
 
   /** Whether a machine has served the model of late. */

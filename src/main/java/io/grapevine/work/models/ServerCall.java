@@ -89,7 +89,7 @@ final class ServerCall {
     } catch (ServerClient.HangException silent) {
       throw WorkException.retryable("the model server has stopped answering");
     } catch (IOException fault) {
-      server.server().failed(fault);
+      server.server().watch().failed();
       String detail = "the model server " + BoundedHttpClient.describe(fault);
       // Such a server has done nothing, and may be back soon.
       throw fault instanceof ConnectException
@@ -152,7 +152,7 @@ final class ServerCall {
     write(OllamaAnswer.STREAM, translation.end());
   }
 
-  private static @Nullable String line(InputStream in) throws IOException {
+  static @Nullable String line(InputStream in) throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     int next = in.read();
     if (next < 0) {
@@ -168,7 +168,7 @@ final class ServerCall {
   }
 
   private void write(String mediaType, byte[] piece) throws IOException {
-    server.server().heard();
+    server.server().watch().heard();
     if (piece.length == 0) {
       return;
     }
@@ -185,9 +185,7 @@ final class ServerCall {
   private WorkResult result(EndpointResponse response) throws WorkException {
     if (!response.isSuccess()) {
       if (response.isRetryable() && !response.isLimit()) {
-        server
-            .server()
-            .failed(response.status() == 503 ? new StartingException() : new IOException());
+        server.server().watch().failed();
       }
       throw failure(response);
     }

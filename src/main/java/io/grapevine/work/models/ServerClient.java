@@ -173,7 +173,7 @@ final class ServerClient {
     return switch (owner) {
       case "vllm", "sglang" -> BATCH_SLOTS;
       case "llamacpp" ->
-          before == null || before.slots() == 0
+          before == null
               ? Math.clamp(get("/props").path("total_slots").asInt(defaultSlots), 1, BATCH_SLOTS)
               : before.slots();
       default -> defaultSlots;
@@ -187,16 +187,14 @@ final class ServerClient {
 
   private JsonNode read(ClassicHttpResponse response) throws IOException {
     int status = response.getCode();
-    if (status == 401 && !isKeyMissing) {
+    if (status == 401 && !isKeyMissing && !response.containsHeader(PEER_HEADER)) {
       isKeyMissing = true;
       LOG.info("{} wants another key. If it is a model server, set grapevine.inference.key", base);
     }
     if (response.containsHeader(PEER_HEADER) || (status != 200 && status < 500)) {
       return MissingNode.getInstance();
     }
-    if (status == 503) {
-      throw new StartingException();
-    }
+
     if (status >= 500) {
       throw new IOException("the server answered " + status);
     }

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * What a model server offers at the moment.
  *
  * @param isOllama whether it speaks Ollama's API besides OpenAI's
- * @param slots requests that it answers at once, while more wait; 0 while it starts
+ * @param slots requests that it answers at once, while more wait
  * @param models by the names that the server uses, and by their aliases
  * @param loaded names of the models that are in memory
  */
@@ -28,11 +28,6 @@ record ServerState(
     inAnyCase.putAll(models);
     models = Collections.unmodifiableSortedMap(inAnyCase);
     loaded = Set.copyOf(loaded);
-  }
-
-  /** The same server while it starts again, or loads its model. */
-  ServerState starting() {
-    return new ServerState(isOllama, 0, models, Set.of());
   }
 
   ServerState withLoaded(String model) {

@@ -1,10 +1,12 @@
 package io.grapevine.work.models;
 
+import io.grapevine.work.http.ExchangeTimeoutException;
 import java.io.IOException;
-import java.net.ConnectException;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,14 +20,14 @@ final class ServerWatch {
   /** Between two looks. */
   static final Duration PAUSE = Duration.ofSeconds(5);
 
-  /** Between two looks at a server that loads its model, for which requests may wait. */
+  /** Between two looks at a server that may be starting again, for which requests wait. */
   static final Duration STARTING_PAUSE = Duration.ofSeconds(1);
 
   /** Between two looks at a program that is no model server; it may log each of them. */
   static final Duration OTHER_PAUSE = Duration.ofMinutes(1);
 
-  /** A server may be busy or start again, so it counts as gone after some failures in a row. */
-  static final int FAILURES_MAX = 3;
+  /** A server may be busy, so it hangs only after some looks in a row without an answer. */
+  static final int SILENCES_MAX = 3;
 
   private static final Logger LOG = LoggerFactory.getLogger(ServerWatch.class);
 
@@ -34,9 +36,10 @@ final class ServerWatch {
   private final Runnable hangs;
   private final Executor executor;
   private final LongSupplier nanoTime;
+  private final AtomicInteger silences = new AtomicInteger();
   private @Nullable ServerState state;
   private boolean isLooking;
-  private int failures;
+  private volatile boolean wasThere;
   private long nextLook;
 
   /** Looks at a server. */
@@ -54,7 +57,7 @@ final class ServerWatch {
 
   /**
    * @param server its address, for the log
-   * @param hangs runs when the server is gone although it takes connections
+   * @param hangs runs when the server takes connections, but has long been silent
    */
   ServerWatch(
       String server, Probe probe, Runnable hangs, Executor executor, LongSupplier nanoTime) {
@@ -81,19 +84,15 @@ final class ServerWatch {
     Duration pause = PAUSE;
     try {
       found = probe.look(before);
-      pause = found == null && before == null ? OTHER_PAUSE : PAUSE;
+      pause = found == null && !wasThere ? OTHER_PAUSE : PAUSE;
       heard();
-    } catch (StartingException loading) {
-      found = before == null ? null : before.starting();
-      pause = found == null ? PAUSE : STARTING_PAUSE;
-      heard();
-    } catch (IOException fault) {
-      if (countFailure() < FAILURES_MAX) {
-        found = before == null ? null : before.starting();
-      } else if (!(fault instanceof ConnectException)) {
-        // A server that has closed its port may still finish its requests.
+    } catch (ExchangeTimeoutException | SocketTimeoutException silent) {
+      if (silences.incrementAndGet() >= SILENCES_MAX) {
         hangs.run();
       }
+    } catch (IOException fault) {
+      // A server that has closed its port may still finish its requests.
+      pause = wasThere ? STARTING_PAUSE : PAUSE;
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     } finally {
@@ -101,14 +100,9 @@ final class ServerWatch {
     }
   }
 
-  private synchronized int countFailure() {
-    failures = Math.min(failures + 1, FAILURES_MAX);
-    return failures;
-  }
-
   /** The server has sent something, so it does not hang. */
-  synchronized void heard() {
-    failures = 0;
+  void heard() {
+    silences.set(0);
   }
 
   private synchronized void looked(@Nullable ServerState next, Duration pause) {
@@ -120,6 +114,7 @@ final class ServerWatch {
       LOG.info("The model server at {} is gone", server);
     }
     state = next;
+    wasThere |= next != null;
   }
 
   /** A request has brought a model into memory. */
@@ -128,9 +123,7 @@ final class ServerWatch {
   }
 
   /** A request failed, so the server may have changed. */
-  synchronized void failed(IOException fault) {
-    boolean isStarting = fault instanceof StartingException || fault instanceof ConnectException;
-    state = state != null && isStarting ? state.starting() : state;
+  synchronized void failed() {
     nextLook = nanoTime.getAsLong();
   }
 }

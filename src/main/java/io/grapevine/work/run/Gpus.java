@@ -4,6 +4,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -12,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The NVIDIA GPUs of this machine, by their numbers. Each is for one run at a time. */
-final class Gpus {
+public final class Gpus {
   private static final Pattern LINE = Pattern.compile("(?m)^(\\d{1,3}), *(\\d{1,3})?");
   private static final int BUSY_PERCENT = 25;
 
@@ -30,6 +31,18 @@ final class Gpus {
   static Gpus ofThisMachine() {
     String[] query = {"--query-gpu=index,utilization.gpu", "--format=csv,noheader,nounits"};
     return new Gpus(() -> Programs.ask("nvidia-smi", query).orElse(""));
+  }
+
+  /** The free memory of all GPUs together; empty if there is none. May take seconds. */
+  public static Optional<Long> freeMemoryMb() {
+    return Programs.ask("nvidia-smi", "--query-gpu=memory.free", "--format=csv,noheader,nounits")
+        .flatMap(
+            report ->
+                report
+                    .lines()
+                    .filter(line -> line.matches("\\d{1,9}"))
+                    .map(Long::valueOf)
+                    .reduce(Long::sum));
   }
 
   /** Finds the GPUs and their load. May take seconds. */

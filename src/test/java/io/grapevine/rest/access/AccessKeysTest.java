@@ -95,7 +95,7 @@ class AccessKeysTest {
 
   @Test
   void keyWithFewerRightsCannotShareTheJobsOfTheOwnKey() {
-    var key = new AccessProperties.Key(KEY, Right.READ);
+    var key = new AccessProperties.Key(KEY, Right.READ, null);
 
     assertThatThrownBy(() -> properties(false, Map.of("admin", key)))
         .hasMessageContaining("grapevine.access.keys.admin.right");
@@ -114,7 +114,7 @@ class AccessKeysTest {
   }
 
   private static Map<String, AccessProperties.Key> key(@Nullable String key) {
-    return Map.of("ci", new AccessProperties.Key(key, Right.READ));
+    return Map.of("ci", new AccessProperties.Key(key, Right.READ, null));
   }
 
   private AccessProperties properties(boolean open, Map<String, AccessProperties.Key> keys) {

@@ -386,7 +386,7 @@ class LanguageModelsTest extends RestTest {
     assertThat(models.path(0).path("digest").asString()).isEqualTo(DIGEST);
     assertThat(models.path(1).path("model").asString()).isEqualTo("org/tiny:1b");
     assertThat(json(get("/api/ps")).path("models")).isEmpty();
-    know(3, new Model("llama3:latest", 7, DIGEST, false).loaded());
+    know(3, new Model("llama3:latest", 7, DIGEST, true));
     JsonNode loaded = json(get("/api/ps")).path("models");
     assertThat(loaded).hasSize(1);
     assertThat(loaded.path(0).path("name").asString()).isEqualTo("llama3:latest");

@@ -12,6 +12,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.UsageStore;
+import io.grapevine.coordination.UsageStore.Use;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
@@ -36,6 +38,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -77,9 +80,24 @@ abstract class MigrationContract {
           .containsExactly(job(8));
       assertThat(journal.recall(new JobJournal.Key("order 9", Digest.of(new byte[] {1}))))
           .hasValueSatisfying(answer -> assertThat(answer).isInstanceOf(Submission.Repeated.class));
+      assertThatUsageAddsUp(database);
       journal.append(refused(1), null).join();
       assertThat(journal.find(job(1)).map(Job::status)).contains(JobStatus.REFUSED);
     }
+  }
+
+  private static void assertThatUsageAddsUp(Database database) {
+    UsageStore usage = new SqlUsageStore(database);
+    LocalDate day = LocalDate.of(2026, 3, 1);
+    usage.add(day.minusDays(UsageStore.DAYS_KEPT), new Use("old", "v", "m", 1, 1, 1));
+    usage.add(day.minusDays(1), new Use("a", "v", "m", 1, 2, 3));
+    usage.add(day, new Use("a", "v", "m", 1, 20, 30));
+    usage.add(day, new Use("a", "v", "m", 1, 200, 300));
+    usage.add(day, new Use("b", "v", "m", 1, 0, 0));
+    database.writer().submit(_ -> {}).join();
+    assertThat(usage.since(day, "a")).containsExactly(new Use("a", "v", "m", 2, 220, 330));
+    assertThat(usage.since(LocalDate.EPOCH, null))
+        .containsExactly(new Use("a", "v", "m", 3, 222, 333), new Use("b", "v", "m", 1, 0, 0));
   }
 
   @Test

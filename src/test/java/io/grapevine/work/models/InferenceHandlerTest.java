@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.grapevine.job.Attributes;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -108,8 +109,7 @@ class InferenceHandlerTest {
       assertThat(handler(empty).readiness(Requirements.NONE).obstacle()).isNotNull();
     }
     assertThat(handler(server).readiness(Requirements.NONE)).isEqualTo(Readiness.READY);
-    assertThat(handler(server, server).models())
-        .containsExactly(new Model("m", 0, "", false).loaded());
+    assertThat(handler(server, server).models()).containsExactly(new Model("m", 0, "", true));
   }
 
   @Test
@@ -136,7 +136,7 @@ class InferenceHandlerTest {
           .stream(CHAT, out -> out.write(EVENT.repeat(20).getBytes(UTF_8)));
       InferenceHandler handler = handler(ollama);
       handler.run(streamed());
-      assertThat(handler.models()).containsExactly(new Model("m:latest", 0, "", false).loaded());
+      assertThat(handler.models()).containsExactly(new Model("m:latest", 0, "", true));
     }
   }
 
@@ -145,7 +145,7 @@ class InferenceHandlerTest {
     server.json(CHAT, "{\"choices\": []}");
     WorkResult result = handler(server).run(job(CHAT, "{'model':'m:latest','x':1.50}"));
     assertThat(result).isEqualTo(WorkResult.of(Content.JSON, "{\"choices\": []}".getBytes(UTF_8)));
-    assertThat(server.requests()).last().isEqualTo(CHAT + " {\"model\":\"m\",\"x\":1.5}");
+    assertThat(server.requests()).last().isEqualTo(CHAT + " {\"x\":1.5,\"model\":\"m\"}");
   }
 
   @Test
@@ -281,12 +281,12 @@ class InferenceHandlerTest {
     if (isClosed) {
       server.close();
     } else {
-      server.answer("/props", 503, Map.of(), "").answer(CHAT, 503, Map.of(), "");
+      server.answer("/v1/models", 503, Map.of(), "").answer(CHAT, 503, Map.of(), "");
     }
     Failure failure =
         catchThrowableOfType(WorkException.class, () -> handler.run(streamed())).failure();
     assertThat(failure.retryable()).isTrue();
-    assertThat(handler.readiness(wanted("m")).obstacle()).contains("starting");
+    assertThat(handler.readiness(wanted("m")).obstacle()).contains("no model server");
     assertThat(handler.models()).isEmpty();
   }
 
@@ -333,7 +333,7 @@ class InferenceHandlerTest {
         "{'model':'M','x[]':['a','b'],'a\\r\\nb':1,'file':{'name':'../my.wav','data':'UklGRg=='}}";
     assertThat(handler(server).run(job(path, body)).content().bytes().text()).isEqualTo("Hello");
     assertThat(server.requests().getLast())
-        .containsSubsequence("name=\"model\"", "\r\nm\r\n", "x[]", "\r\na\r\n", "x[]", "\r\nb\r\n")
+        .containsSubsequence("x[]", "\r\na\r\n", "x[]", "\r\nb\r\n", "model", "\r\nm\r\n")
         .containsSubsequence("filename=\"audio.wav\"", "RIFF")
         .doesNotContain("name=\"a\r", "\r\n1\r\n");
   }
@@ -350,6 +350,43 @@ class InferenceHandlerTest {
     assertThatThrownBy(
             () -> hung.send(CHAT, null, Duration.ofMinutes(1), it -> Responses.body(it, 1)))
         .isInstanceOf(ServerClient.HangException.class);
+  }
+
+  @Test
+  void pullNeedsTheLeaveOfTheOwnerAndReportsWhatOllamaSays() throws Exception {
+    server
+        .json("/api/version", "{\"version\":\"1\"}")
+        .json("/api/tags", "{\"models\":[]}")
+        .json("/api/pull", "{\"total\":2,\"completed\":1}\n{\"status\":\"success\"}\n");
+    TestContext job = TestContext.of("{\"model\":\"m\",\"insecure\":true}");
+    PullHandler closed = new PullHandler(handler(server), false, () -> Attributes.NONE);
+    PullHandler open = new PullHandler(handler(server), true, () -> Attributes.NONE);
+
+    assertThat(closed.readiness(Requirements.NONE).obstacle()).contains("allow-pull");
+    assertThatThrownBy(() -> closed.run(job)).hasMessageContaining("allow-pull");
+    assertThat(server.requests()).noneMatch(one -> one.contains("pull"));
+    assertThat(open.run(job).content().isJson()).isTrue();
+    assertThat(server.requests()).last().isEqualTo("/api/pull {\"model\":\"m\"}");
+    server.json("/api/pull", "{\"error\":\"no such model\"}");
+    assertThatThrownBy(() -> open.run(job)).hasMessage("Ollama: no such model");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "llama3.2:3b, true",
+    "me/m, true",
+    "hf.co/me/m:Q8_0, true",
+    "evil.example/me/m, false",
+    "localhost/me/m, false",
+    "10.0.0.1/m, false",
+    "http://a/b/c, false",
+    "../m, false"
+  })
+  void pullCallsNoOtherRegistry(String model, boolean isValid) throws Exception {
+    HandlerCatalog catalog =
+        new HandlerCatalog(List.of(new PullHandler(handler(), true, () -> Attributes.NONE)));
+    Content payload = WorkResult.json(Map.of("model", model)).content();
+    assertThat(catalog.check(PullHandler.TYPE, payload).isEmpty()).isEqualTo(isValid);
   }
 
   @Test

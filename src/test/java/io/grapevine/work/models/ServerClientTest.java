@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.job.Variant;
 import io.grapevine.work.http.BoundedHttpClient;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
@@ -125,11 +126,11 @@ class ServerClientTest {
     assertThat(found).isNotNull();
     // Older releases of llama.cpp list their models all the time.
     server.answer("/props", 503, Map.of(), "loading");
-    assertThatThrownBy(() -> look(found.starting())).isInstanceOf(StartingException.class);
+    assertThatThrownBy(() -> look(null)).isInstanceOf(IOException.class);
     server.json("/props", "{\"total_slots\":4}");
-    assertThat(look(found.starting())).isEqualTo(found);
+    assertThat(look(null)).isEqualTo(found);
     server.answer("/v1/models", 503, Map.of(), "loading");
-    assertThatThrownBy(() -> look(found)).isInstanceOf(StartingException.class);
+    assertThatThrownBy(() -> look(found)).isInstanceOf(IOException.class);
   }
 
   @Test

@@ -82,9 +82,9 @@ class ServerWatchTest {
   void silentServerGetsNoRequestsAndLosesItsOwnAfterSomeLooks() {
     looksAfter(Duration.ZERO);
     fault = new SocketTimeoutException("late");
-    for (int failure = 1; failure < ServerWatch.FAILURES_MAX; failure++) {
+    for (int failure = 1; failure < ServerWatch.SILENCES_MAX; failure++) {
       assertThat(looksAfter(ServerWatch.PAUSE)).isTrue();
-      assertThat(watch.state()).contains(FOUND.starting());
+      assertThat(watch.state()).isEmpty();
     }
     assertThat(aborts).isZero();
     looksAfter(ServerWatch.PAUSE);
@@ -96,7 +96,7 @@ class ServerWatchTest {
   void serverThatSendsTokensKeepsItsRequests() {
     looksAfter(Duration.ZERO);
     fault = new SocketTimeoutException("late");
-    for (int look = 0; look < 2 * ServerWatch.FAILURES_MAX; look++) {
+    for (int look = 0; look < 2 * ServerWatch.SILENCES_MAX; look++) {
       watch.heard();
       looksAfter(ServerWatch.PAUSE);
     }
@@ -104,39 +104,25 @@ class ServerWatchTest {
   }
 
   @Test
-  void serverThatRestartsIsKnownButNotReady() {
+  void serverThatRestartsIsAskedOftenAndKeepsItsRequests() {
     looksAfter(Duration.ZERO);
     fault = new ConnectException("refused");
-    for (int failure = 1; failure < ServerWatch.FAILURES_MAX; failure++) {
-      looksAfter(ServerWatch.PAUSE);
-      assertThat(watch.state()).contains(FOUND.starting());
-    }
-    looksAfter(ServerWatch.PAUSE);
-    assertThat(watch.state()).isEmpty();
-    assertThat(aborts).isZero();
-  }
-
-  @Test
-  void serverMayLoadItsModelForMinutes() {
-    looksAfter(Duration.ZERO);
-    fault = new StartingException();
     looksAfter(ServerWatch.PAUSE);
     for (int look = 0; look < 100; look++) {
       assertThat(looksAfter(ServerWatch.STARTING_PAUSE)).isTrue();
-      assertThat(watch.state()).contains(FOUND.starting());
+      assertThat(watch.state()).isEmpty();
     }
+
     fault = null;
     looksAfter(ServerWatch.STARTING_PAUSE);
     assertThat(watch.state()).contains(FOUND);
+    assertThat(aborts).isZero();
   }
 
   @Test
   void failedRequestCausesALook() {
     looksAfter(Duration.ZERO);
-    watch.failed(new SocketTimeoutException("late"));
-    assertThat(watch.state()).contains(FOUND);
-    watch.failed(new ConnectException("refused"));
-    assertThat(watch.state()).contains(FOUND.starting());
-    assertThat(looks).hasSize(1);
+    watch.failed();
+    assertThat(looksAfter(Duration.ZERO)).isTrue();
   }
 }
