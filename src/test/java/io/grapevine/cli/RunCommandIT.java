@@ -93,6 +93,17 @@ class RunCommandIT {
   }
 
   @Test
+  void runFailsWithTheRemedyWhileItsMachineIsNotTrusted() throws Exception {
+    assertThat(run("trust", "--off", "box").out()).contains("this machine only");
+    Ended refused = run("run", "true");
+    Ended trusted = run("trust", "box");
+
+    assertThat(refused.exitCode()).isEqualTo(125);
+    assertThat(refused.errors()).contains("box is not trusted", "grapevine trust NAME");
+    assertThat(trusted.out()).contains("and to box");
+  }
+
+  @Test
   void machineThatIsLentOnlyToOthersAnnouncesTheWorkType() {
     Peer laptop = Objects.requireNonNull(peers.get("laptop")).getBean(Peer.class);
 
