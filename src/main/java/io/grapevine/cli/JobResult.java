@@ -25,13 +25,11 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
 
   /** The tree with the output and the files; empty if the command left nothing. */
   static Optional<BlobId> outputs(JsonNode result) throws CommandException {
-    try {
-      return result.hasNonNull("outputs")
-          ? Optional.of(BlobId.parse(result.path("outputs").asString("")))
-          : Optional.empty();
-    } catch (IllegalArgumentException malformed) {
+    Optional<BlobId> tree = BlobId.ofText(result.path("outputs").asString(""));
+    if (tree.isEmpty() && result.hasNonNull("outputs")) {
       throw new CommandException("The machine sent a malformed result. Look at its log.");
     }
+    return tree;
   }
 
   /** The requester has the files of each result. It is another peer after {@code --home}. */

@@ -11,7 +11,6 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
-import java.util.Optional;
 
 /**
  * Receives the messages for a peer from its {@link JobNetwork}. Any thread may call it. Never
@@ -37,23 +36,13 @@ public interface NetworkEvents {
   boolean outputReceived(AttemptId attempt, LiveJob.Step.Output output) throws InterruptedException;
 
   /**
-   * The work that is left before a result is complete: fetching the files that it names. Empty if
-   * it names none.
+   * Fetches the files that a result names. It blocks as long as bytes arrive.
+   *
+   * @throws java.nio.file.NoSuchFileException if the worker does not have them
    */
-  default Optional<Fetch> filesOf(JobSpec job, Content result, PeerId worker) {
-    return Optional.empty();
-  }
-
-  /** A transfer. It takes as long as bytes arrive. */
-  @FunctionalInterface
-  interface Fetch {
-    /**
-     * Blocks until the files are here.
-     *
-     * @throws java.nio.file.NoSuchFileException if the worker does not have the files
-     */
-    void run(FileExchange.Listener listener) throws IOException, InterruptedException;
-  }
+  default void fetchFiles(
+      JobSpec job, Content result, PeerId worker, FileExchange.Listener listener)
+      throws IOException, InterruptedException {}
 
   /**
    * Something happened to this peer's worker.

@@ -74,7 +74,7 @@ public final class Blobs {
     return (int) Math.ceilDiv(id.size(), BLOCK_SIZE) * Digest.SIZE_BYTES;
   }
 
-  private static byte[] checked(byte[] block, int size, BlobId id) throws IOException {
+  static byte[] checked(byte[] block, int size, BlobId id) throws IOException {
     if (block.length != size) {
       throw new IOException("the blocks of " + id + " do not fit its size");
     }

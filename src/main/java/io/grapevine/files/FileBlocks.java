@@ -112,10 +112,9 @@ final class FileBlocks implements Blocks {
         id.size(),
         number -> {
           if (number >= present.size() || !present.get(number).equals(digests.get(number))) {
-            ByteBuffer block = ByteBuffer.wrap(blocks.read(digests.get(number)));
-            if (block.capacity() != Blobs.blockSize(id, number)) {
-              throw new IOException("The blocks of " + id + " do not fit its size.");
-            }
+            byte[] bytes = blocks.read(digests.get(number));
+            ByteBuffer block =
+                ByteBuffer.wrap(Blobs.checked(bytes, Blobs.blockSize(id, number), id));
             while (block.hasRemaining()) {
               channel.write(block, (long) number * BLOCK_SIZE + block.position());
             }

@@ -1,5 +1,6 @@
 package io.grapevine.job;
 
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -36,11 +37,16 @@ public record BlobId(Digest digest, long size) {
    * @throws IllegalArgumentException if it is malformed
    */
   public static BlobId parse(String text) {
+    return ofText(text).orElseThrow(() -> new IllegalArgumentException("an id is malformed"));
+  }
+
+  /** The id with this text; empty if it is malformed. */
+  public static Optional<BlobId> ofText(String text) {
     Matcher parts = TEXT.matcher(text);
-    if (!parts.matches()) {
-      throw new IllegalArgumentException("an id has 64 hexadecimal digits, a dash and a size");
-    }
-    return new BlobId(new Digest(parts.group(1)), Long.parseLong(parts.group(2)));
+    long size = parts.matches() ? Long.parseLong(parts.group(2)) : Long.MAX_VALUE;
+    return size > SIZE_MAX
+        ? Optional.empty()
+        : Optional.of(new BlobId(new Digest(parts.group(1)), size));
   }
 
   /** Whether the digest names an index. */

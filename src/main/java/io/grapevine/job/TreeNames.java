@@ -82,11 +82,8 @@ public final class TreeNames {
     }
     Beginning text = new Beginning();
     parser.readString(text);
-    try {
-      trees.putIfAbsent(BlobId.parse(text.kept.toString()), pointer);
-    } catch (IllegalArgumentException noId) {
-      // The schema of the work type decides whether that is allowed.
-    }
+    // The schema of the work type decides whether another text is allowed.
+    BlobId.ofText(text.kept.toString()).ifPresent(id -> trees.putIfAbsent(id, pointer));
   }
 
   /** A string may have any length. This keeps more of it than an id has. */

@@ -127,11 +127,7 @@ public final class CheckpointExchange implements Checkpoints, AutoCloseable {
   }
 
   private static BlobId tree(String text) throws MalformedException {
-    try {
-      return BlobId.parse(text);
-    } catch (IllegalArgumentException wrong) {
-      throw new MalformedException("a checkpoint has no id of a tree");
-    }
+    return BlobId.ofText(text).orElseThrow(() -> new MalformedException("it names no tree"));
   }
 
   private String answer(PeerId worker, String request) throws IOException, InterruptedException {

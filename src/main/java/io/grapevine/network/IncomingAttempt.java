@@ -135,7 +135,9 @@ final class IncomingAttempt {
         channel.awaitEnd(WorkChannel.END_LIMIT);
         return null;
       }
-      arrival.keep();
+      if (!award.live()) {
+        arrival.keep();
+      }
       reportRequesterLost();
       throw lost;
     }

@@ -3,7 +3,7 @@ package io.grapevine.network;
 import static io.grapevine.network.wire.WireFields.require;
 
 import io.grapevine.coordination.LiveJob;
-import io.grapevine.coordination.NetworkEvents;
+import io.grapevine.files.FileExchange;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
@@ -27,7 +27,6 @@ import java.nio.file.NoSuchFileException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -273,10 +272,7 @@ final class OutgoingAttempt {
       require(
           receipt.usage().resultSize() == digest.size() && receipt.result().equals(digest.finish()),
           "the result is not the one in the receipt");
-      Optional<NetworkEvents.Fetch> files = context.events().filesOf(job, content, award.worker());
-      if (files.isPresent()) {
-        await(files.get(), onProgress);
-      }
+      fetchFiles(content, onProgress);
       synchronized (this) {
         delivered = true;
       }
@@ -292,15 +288,16 @@ final class OutgoingAttempt {
   /**
    * Fetches the files of a result, until the attempt ends. The worker sends no heartbeats any more.
    */
-  private void await(NetworkEvents.Fetch files, Runnable renewLease) throws IOException {
+  private void fetchFiles(Content result, Runnable renewLease) throws IOException {
+    FileExchange.Listener listener =
+        (_, _) -> {
+          if (isOver()) {
+            throw new IOException("the attempt is over");
+          }
+          renewLease.run();
+        };
     try {
-      files.run(
-          (_, _) -> {
-            if (isOver()) {
-              throw new IOException("the attempt is over");
-            }
-            renewLease.run();
-          });
+      context.events().fetchFiles(job, result, award.worker(), listener);
     } catch (NoSuchFileException missing) {
       throw new MalformedException("the worker does not have the files of its result", missing);
     } catch (InterruptedException stopping) {

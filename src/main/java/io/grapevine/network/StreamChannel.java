@@ -184,10 +184,7 @@ final class StreamChannel implements WorkChannel {
           @Override
           public int read(byte[] into, int offset, int most) {
             try {
-              if (failure != null) {
-                return -1;
-              }
-              int count = in.read(into, offset, most);
+              int count = failure == null ? in.read(into, offset, most) : -1;
               onArrival.run();
               return count;
             } catch (IOException broken) {

@@ -22,9 +22,7 @@ final class Transfer {
   private final List<?> key;
   private volatile Bytes received = Bytes.wrap(new byte[0]);
 
-  /**
-   * @param key names both peers and the content, so that no peer continues the bytes of another
-   */
+  /** The key names both peers and the content, so that no peer continues another's bytes. */
   Transfer(Object... key) {
     this.key = List.of(key);
   }

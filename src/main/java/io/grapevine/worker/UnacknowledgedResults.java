@@ -15,6 +15,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,7 @@ final class UnacknowledgedResults {
 
   private final WorkerContext context;
   private final WorkerConfig config;
-  private final Map<Assignment, Kept> results = new LinkedHashMap<>();
+  private final SequencedMap<Assignment, Kept> results = new LinkedHashMap<>();
 
   /** Results that may have to be copied to disk, the oldest first. */
   private final Set<Assignment> unwritten = new LinkedHashSet<>();
@@ -87,7 +88,7 @@ final class UnacknowledgedResults {
       write(assignment);
     }
     while (results.size() > config.resultsMax()) {
-      expire(oldest());
+      expire(results.firstEntry().getKey());
     }
     if (isConnected) {
       context.emit(new WorkerEffect.SendResult(assignment, result, usage, slotFor));
@@ -174,7 +175,7 @@ final class UnacknowledgedResults {
         .forEach(kept -> diskBytes += kept.size());
     results.putAll(newer);
     while (results.size() > config.resultsMax()) {
-      expire(oldest());
+      expire(results.firstEntry().getKey());
     }
     makeRoomOnDisk();
     expire();
@@ -247,7 +248,7 @@ final class UnacknowledgedResults {
     }
     // All are kept for the same time, so the oldest expires first.
     while (nextExpiry().filter(context::isPast).isPresent()) {
-      expire(oldest());
+      expire(results.firstEntry().getKey());
     }
   }
 
@@ -266,10 +267,6 @@ final class UnacknowledgedResults {
         .findFirst()
         .flatMap(first -> Optional.ofNullable(results.get(first)))
         .map(oldest -> oldest.about().since().plus(ACKNOWLEDGEMENT_WAIT));
-  }
-
-  private Assignment oldest() {
-    return results.keySet().iterator().next();
   }
 
   /** Removes a result that was not acknowledged. */

@@ -3,7 +3,6 @@ package io.grapevine.coordination.peer;
 import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.OtherRequesters;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
@@ -180,17 +179,12 @@ public final class JobFiles {
     }
   }
 
-  /** The transfer of the trees that a result names; empty if it names none. */
-  Optional<NetworkEvents.Fetch> ofResult(JobSpec job, Content result, PeerId worker) {
-    Set<BlobId> trees = trees(job.type(), result).keySet();
-    return trees.isEmpty()
-        ? Optional.empty()
-        : Optional.of(listener -> fetch(trees, worker, job, listener));
-  }
-
   /** Fetches the trees of a result, and keeps them as long as their job. */
-  private void fetch(Set<BlobId> trees, PeerId worker, JobSpec job, FileExchange.Listener listener)
+  void fetch(JobSpec job, Content result, PeerId worker, FileExchange.Listener listener)
       throws IOException, InterruptedException {
+    if (!mayHaveTrees(job.type())) {
+      return;
+    }
     // The client of a job that was handed over reads the files at its own peer.
     List<String> readers =
         Optional.ofNullable(job.client()).flatMap(Client::handedOverBy).stream()
@@ -199,7 +193,7 @@ public final class JobFiles {
             .toList();
     Object owner = new Object();
     try {
-      for (BlobId tree : trees) {
+      for (BlobId tree : trees(job.type(), result).keySet()) {
         exchange.fetch(owner, tree, List.of(worker), listener);
         exchange.store().keep(tree, Instant.now().plus(keptFor), readers);
       }

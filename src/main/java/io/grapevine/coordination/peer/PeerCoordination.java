@@ -21,6 +21,7 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
+import io.grapevine.files.FileExchange.Listener;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
@@ -46,6 +47,7 @@ import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.SchedulerLoad;
 import io.grapevine.worker.WorkerEvent;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -538,8 +540,9 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     }
 
     @Override
-    public Optional<Fetch> filesOf(JobSpec job, Content result, PeerId worker) {
-      return components.files().ofResult(job, result, worker);
+    public void fetchFiles(JobSpec job, Content result, PeerId worker, Listener listener)
+        throws IOException, InterruptedException {
+      components.files().fetch(job, result, worker, listener);
     }
 
     @Override

@@ -81,7 +81,9 @@ final class BlockServer {
     try {
       while (true) {
         BlockRequest request = WireFields.read(stream.input(), BlockRequest.parser(), FRAME_MAX);
-        Optional<ServedTree> tree = trees.apply(treeOf(request), stream.remotePeer());
+        BlobId id =
+            BlobId.ofText(request.getTree()).orElseThrow(() -> new MalformedException("no tree"));
+        Optional<ServedTree> tree = trees.apply(id, stream.remotePeer());
         if (tree.isEmpty()) {
           WireFields.send(stream.output(), BlockAnswer.newBuilder().setUnknown(true));
           return true;
@@ -97,14 +99,6 @@ final class BlockServer {
     } catch (SocketException | SocketTimeoutException gone) {
       // A download ends its streams as soon as it has all blocks.
       return false;
-    }
-  }
-
-  private static BlobId treeOf(BlockRequest request) throws MalformedException {
-    try {
-      return BlobId.parse(request.getTree());
-    } catch (IllegalArgumentException malformed) {
-      throw new MalformedException("a request names no tree", malformed);
     }
   }
 

@@ -99,7 +99,7 @@ final class BlockController {
   }
 
   private static BlobId id(String line) {
-    return Trees.parse(line.strip())
+    return BlobId.ofText(line.strip())
         .filter(id -> !id.hasIndex())
         .orElseThrow(
             () ->

@@ -71,7 +71,7 @@ final class JobWatch implements AutoCloseable {
           .filter(result -> !result.bytes().isLarge())
           .filter(_ -> job.spec().type().equals(Lending.TYPE))
           .map(result -> JsonMapper.shared().readTree(result.bytes().array()))
-          .flatMap(result -> Trees.parse(result.path("outputs").asString("")));
+          .flatMap(result -> BlobId.ofText(result.path("outputs").asString("")));
     } catch (JacksonException notJson) {
       return Optional.empty();
     }

@@ -103,7 +103,7 @@ final class TreeController {
             .limit(SOURCES_MAX)
             .map(name -> Objects.requireNonNull(Parameters.peer("from", name, service.names())))
             .toList();
-    return trees.fetch(Trees.parse(id).orElseThrow(Trees::notFound), sources, FETCH_WAIT);
+    return trees.fetch(BlobId.ofText(id).orElseThrow(Trees::notFound), sources, FETCH_WAIT);
   }
 
   @GetMapping(path = "/{id}", produces = APPLICATION_JSON_VALUE)
@@ -182,12 +182,12 @@ final class TreeController {
   }
 
   private Tree tree(String id) {
-    return Trees.parse(id).flatMap(trees::find).orElseThrow(Trees::notFound);
+    return BlobId.ofText(id).flatMap(trees::find).orElseThrow(Trees::notFound);
   }
 
   /** For the calls that keep a block and a tree on the heap while their client is slow. */
   private static HeapBudget.Reserved reserve(@Nullable String tree) {
-    long size = Optional.ofNullable(tree).flatMap(Trees::parse).map(BlobId::size).orElse(0L);
+    long size = Optional.ofNullable(tree).flatMap(BlobId::ofText).map(BlobId::size).orElse(0L);
     return HeapBudget.CLIENTS.reserveAtMost(2L * BlobId.BLOCK_SIZE + 4 * size);
   }
 

@@ -51,14 +51,6 @@ final class Trees {
     this.store = exchange.store();
   }
 
-  static Optional<BlobId> parse(String id) {
-    try {
-      return Optional.of(BlobId.parse(id));
-    } catch (IllegalArgumentException malformed) {
-      return Optional.empty();
-    }
-  }
-
   /**
    * One at a time, since a tree can be large. Empty also for a blob that is no tree, so that a
    * client cannot test whether a file is here.

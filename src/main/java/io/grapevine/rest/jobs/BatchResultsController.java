@@ -63,26 +63,12 @@ final class BatchResultsController {
       HttpServletResponse response)
       throws IOException, InterruptedException {
     int last = after == null ? 0 : (int) Parameters.number("after", after, 1, BatchItem.NUMBER_MAX);
-    send(
+    BatchResults results =
         JobId.parse(id)
             .flatMap(batch -> batches.results(batch, last))
-            .orElseThrow(() -> Parameters.batchNotFound(id)),
-        failed,
-        // Nothing is written to such a client, so its stream would not notice that it has left.
-        follow && !request.getMethod().equals(HttpMethod.HEAD.name()),
-        response);
-  }
-
-  /**
-   * Streams results to a client.
-   *
-   * @param failed whether to leave out the items that succeeded
-   * @param follow whether to continue until the batch ends
-   * @throws ProblemException if too many clients read results
-   */
-  private void send(
-      BatchResults results, boolean failed, boolean follow, HttpServletResponse response)
-      throws IOException, InterruptedException {
+            .orElseThrow(() -> Parameters.batchNotFound(id));
+    // Nothing is written to such a client, so its stream would not notice that it has left.
+    boolean follows = follow && !request.getMethod().equals(HttpMethod.HEAD.name());
     if (!streams.tryAcquire()) {
       throw ProblemException.temporary(
           ProblemType.TOO_MANY_STREAMS, "Too many clients read batch results. Retry later.");
@@ -90,11 +76,11 @@ final class BatchResultsController {
     try {
       response.setContentType(ShareFormat.ITEMS_MEDIA_TYPE);
       ResponseHeaders.sandbox(response);
-      if (follow) {
+      if (follows) {
         ResponseHeaders.disableBuffering(response);
         response.flushBuffer();
       }
-      write(results, failed, follow, response.getOutputStream());
+      write(results, failed, follows, response.getOutputStream());
     } finally {
       streams.release();
     }

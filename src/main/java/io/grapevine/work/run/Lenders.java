@@ -72,9 +72,7 @@ public final class Lenders {
   public synchronized Set<PeerId> workers(PeerId self, Collection<PeerId> lending)
       throws IOException {
     if (!isOpen()) {
-      return Stream.concat(Stream.of(self), trusted.stream())
-          .limit(JobOptions.WORKERS_MAX)
-          .collect(Collectors.toSet());
+      return Stream.concat(Stream.of(self), trusted.stream()).collect(Collectors.toSet());
     }
     if (!trusted.containsAll(lending)) {
       store(

@@ -8,7 +8,6 @@ import io.grapevine.work.JobContext;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -83,10 +82,7 @@ public final class Lending {
   private static Terms read(Path file) throws IOException {
     try {
       Stored stored = JsonMapper.shared().readValue(Files.readAllBytes(file), Stored.class);
-      List<PeerId> to = new ArrayList<>();
-      for (String id : stored.to()) {
-        to.add(PeerId.parse(id));
-      }
+      List<PeerId> to = stored.to().stream().map(id -> PeerId.ofText(id).orElseThrow()).toList();
       return new Terms(to, stored.read().stream().map(Path::of).toList());
     } catch (IOException | RuntimeException damaged) {
       throw new IOException(

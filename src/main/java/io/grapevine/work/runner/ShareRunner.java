@@ -147,9 +147,7 @@ final class ShareRunner {
         ItemResult line = ItemResult.succeeded(item.number(), result);
         Bytes text = line.text();
         if (text.size() <= room) {
-          return text.isLarge()
-              ? new ItemResult(line.item(), line.kind(), spool.read(text.stream(), room))
-              : line;
+          return new ItemResult(line.item(), line.kind(), spool.read(text.stream(), room));
         }
       }
     }
