@@ -14,10 +14,10 @@ public final class HeapBudget {
   public static final HeapBudget PARSING = ofHeap(4);
 
   /**
-   * An eighth of the heap, for the bodies of requests and responses. Clients send and read them at
-   * their own pace, so they must not hold the memory of jobs.
+   * A sixteenth of the heap, for the bodies of requests and responses. Clients send and read them
+   * at their own pace, so they must not hold the memory of jobs.
    */
-  public static final HeapBudget CLIENTS = ofHeap(8);
+  public static final HeapBudget CLIENTS = ofHeap(16);
 
   /** So many bytes of a body are not counted: probes and small jobs pass slow clients. */
   private static final int FREE = 8 << 10;
@@ -112,15 +112,18 @@ public final class HeapBudget {
     }
 
     /**
-     * Grows to the size of a body. It does not wait, since bodies would wait for each other.
+     * Grows to the size of a body. It does not wait, since bodies would wait for each other. Bodies
+     * above 1 MiB leave a quarter to the others.
      *
      * @throws NoMemoryException if others have the memory
      */
     public Reserved growTo(long bytes) {
-      int wanted = Math.clamp((bytes - FREE) / UNIT, held, units);
-      if (!free.tryAcquire(wanted - held)) {
+      int spare = bytes > 1 << 20 ? units / 4 : 0;
+      int wanted = Math.max(held, Math.clamp((bytes - FREE) / UNIT, 0, units - spare));
+      if (!free.tryAcquire(wanted - held + spare)) {
         throw new NoMemoryException(BUSY, true);
       }
+      free.release(spare);
       held = wanted;
       return this;
     }

@@ -35,6 +35,15 @@ class HeapBudgetTest {
   }
 
   @Test
+  void largeBodiesLeaveRoomForSmallerOnes() {
+    try (var _ = budget.reserve(0).growTo(6 * MB)) {
+      assertThatExceptionOfType(NoMemoryException.class)
+          .isThrownBy(() -> budget.reserve(0).growTo(2 * MB));
+      budget.reserve(4 * MB).close();
+    }
+  }
+
+  @Test
   void moreThanTheBudgetIsRefusedForGoodUnlessItMayRunAlone() {
     assertThatExceptionOfType(NoMemoryException.class)
         .isThrownBy(() -> budget.reserve(11 * MB))
