@@ -119,6 +119,10 @@ function showList(view) {
 
   /** Reads the first page again and keeps what was read behind it. */
   async function refresh() {
+    // The answer can be older than the changes that arrive before it.
+    const meanwhile = [];
+    const keep = event => meanwhile.push(event.detail);
+    live.addEventListener('job', keep);
     try {
       const page = await get('jobs', { ...query, limit: query.search ? FURTHER : FIRST }, signal);
       // The cursor is the last job that was looked at, which a search need not have found.
@@ -127,9 +131,13 @@ function showList(view) {
       items = [...page.items, ...older];
       waiting = [];
       isRead = true;
+      meanwhile.forEach(changed);
       draw();
+      drawChanges();
     } catch (failure) {
       fail(failure);
+    } finally {
+      live.removeEventListener('job', keep);
     }
   }
 

@@ -147,6 +147,38 @@ class PageIT extends PageFixture {
   }
 
   @Test
+  void listThatArrivesLateUndoesNoChange() {
+    gate = new CountDownLatch(1);
+    browser.open(page("laptop") + "#/jobs?type=summarise");
+    JobId job = submit("summarise");
+    browser.see("Running summarise");
+    browser.script(
+        """
+        const usual = fetch;
+        window.fetch = async (address, options) => {
+          const answer = await usual(address, options);
+          if (!address.includes('jobs?')) return answer;
+          window.fetch = usual;
+          const list = await answer.json();
+          answer.json = () => new Promise(resolve => (window.arrive = () => resolve(list)));
+          return answer;
+        };
+        import(new URL('page/live.js', document.baseURI))
+          .then(({ live }) => live.dispatchEvent(new Event('reload')));
+        """);
+    await().atMost(PATIENCE).until(() -> browser.script("return !!window.arrive"), "true"::equals);
+    gate.countDown();
+    browser.seeNo("Running summarise");
+
+    browser.script("window.arrive()");
+    browser.script("return new Promise(drawn => requestAnimationFrame(() => setTimeout(drawn)))");
+
+    assertThat(
+            browser.script("return document.querySelector('[data-key=\"" + job + "\"]').innerText"))
+        .contains("Succeeded");
+  }
+
+  @Test
   void keyboardAloneIsEnough() {
     browser.open(page("laptop"));
     browser.see("New job");
