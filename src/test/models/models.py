@@ -389,7 +389,7 @@ class Speed(Case):
         self.assertGreaterEqual(self.attic.relay.answers, 8)
 
     def test_answers_through_peers_are_hardly_later(self):
-        """Side by side: the same server, directly and through two peers; then a burst that two machines can share."""
+        """Side by side: the same server, directly and through two peers."""
         direct = openai.OpenAI(base_url=f"http://127.0.0.1:{self.cellar.relay.port}/v1", api_key="unused")
 
         def measure(client, model, tokens):
@@ -406,12 +406,13 @@ class Speed(Case):
             return time.perf_counter() - began
 
         clients = {"direct": direct, "through two peers": self.client}
+        for _ in range(200):  # until the peers' code is compiled
+            measure(self.client, "only-cellar", 1)
         singles = [[measure(client, "only-cellar", 40) for client in clients.values()] for _ in range(15)]
         bursts = [[burst(client, "only-cellar") for client in clients.values()] for _ in range(3)]
         for name, runs, times in zip(clients, zip(*singles), zip(*bursts)):
             first, speed = (statistics.median(column) for column in zip(*runs))
             print(f"{name}: first token {first:.1f} ms, {speed:.1f} tokens/s, burst of eight {statistics.median(times):.2f} s")
-        print(f"with two machines: burst of eight {statistics.median(burst(self.client, 'shared') for _ in range(3)):.2f} s")
 
 
 if __name__ == "__main__":
