@@ -85,6 +85,8 @@ function showList(view) {
   let isRead = isReturn;
   let reading = null;
   let waiting = [];
+  let asked = 0;
+  let answered = 0;
 
   const note = h('div');
   const row = view.may('submit') ? job => [selection.checkbox(job), jobRow(job)] : jobRow;
@@ -121,10 +123,15 @@ function showList(view) {
   async function refresh() {
     // The answer can be older than the changes that arrive before it.
     const meanwhile = [];
+    const number = ++asked;
     const keep = event => meanwhile.push(event.detail);
     live.addEventListener('job', keep);
     try {
       const page = await get('jobs', { ...query, limit: query.search ? FURTHER : FIRST }, signal);
+      if (number < answered) {
+        return; // A later answer has overtaken this one.
+      }
+      answered = number;
       // The cursor is the last job that was looked at, which a search need not have found.
       const older = page.nextCursor ? items.filter(job => job.id < page.nextCursor) : [];
       cursor = older.length || (query.search && isRead) ? cursor : page.nextCursor;

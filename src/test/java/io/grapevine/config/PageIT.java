@@ -179,6 +179,41 @@ class PageIT extends PageFixture {
   }
 
   @Test
+  void listThatWasOvertakenIsIgnored() {
+    gate = new CountDownLatch(1);
+    browser.open(page("laptop") + "#/jobs?type=summarise");
+    submit("summarise");
+    browser.see("Running summarise");
+
+    String shown =
+        browser.script(
+            """
+            const usual = fetch;
+            const arrive = [];
+            window.fetch = (address, options) => (address.includes('jobs?')
+              ? Promise.resolve(Object.assign(Response.json({}), { json: () => new Promise(it => arrive.push(it)) }))
+              : usual(address, options));
+            const drawn = () => new Promise(it => requestAnimationFrame(() => setTimeout(it)));
+            return (async () => {
+              const { live } = await import(new URL('page/live.js', document.baseURI));
+              const list = await (await usual('api/v1/jobs?type=summarise')).json();
+              live.dispatchEvent(new Event('reload'));
+              live.dispatchEvent(new Event('reload'));
+              await drawn();
+              window.fetch = usual;
+              arrive.pop()(list);
+              await drawn();
+              arrive.pop()({ items: [] });
+              await drawn();
+              return document.body.innerText;
+            })();
+            """);
+    gate.countDown();
+
+    assertThat(shown).doesNotContain("No job matches");
+  }
+
+  @Test
   void keyboardAloneIsEnough() {
     browser.open(page("laptop"));
     browser.see("New job");
