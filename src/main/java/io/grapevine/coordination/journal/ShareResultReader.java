@@ -3,6 +3,7 @@ package io.grapevine.coordination.journal;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
+import io.grapevine.coordination.JournalException;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Content;
 import io.grapevine.job.ItemResult;
@@ -118,10 +119,13 @@ public final class ShareResultReader {
   /** A worker's result that is malformed counts as if it had no line. */
   private static List<ItemResult> results(Content content) {
     try (var _ =
-        HeapBudget.PARSING.reserveAtMost(content.bytes().isLarge() ? COPIES * content.size() : 0)) {
+        HeapBudget.PARSING.await(content.bytes().isLarge() ? COPIES * content.size() : 0)) {
       return ShareFormat.lines(content).stream().map(ItemResult::parse).toList();
     } catch (IllegalArgumentException malformed) {
       return List.of();
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      throw new JournalException("the read of a share was interrupted", stopping);
     }
   }
 }
