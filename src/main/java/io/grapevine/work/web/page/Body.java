@@ -1,8 +1,9 @@
 package io.grapevine.work.web.page;
 
-import java.io.ByteArrayOutputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The bytes of a document.
@@ -12,29 +13,44 @@ import java.io.InputStream;
  */
 @SuppressWarnings("ArrayRecordComponent") // Neither compared nor kept.
 public record Body(byte[] bytes, boolean truncated) {
-  private static final int CHUNK_SIZE = 8 << 10;
-
   /**
    * Reads a stream up to a limit. Browsers show what came before a connection broke; so does this.
    *
    * @throws IOException if the stream breaks before its first byte
    */
   public static Body read(InputStream in, int sizeMax) throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    byte[] chunk = new byte[CHUNK_SIZE];
-    boolean hasMore = true;
-    try {
-      while (hasMore && bytes.size() < sizeMax) {
-        int count = in.read(chunk, 0, Math.min(chunk.length, sizeMax - bytes.size()));
-        hasMore = count >= 0;
-        bytes.write(chunk, 0, Math.max(count, 0));
-      }
-      hasMore = hasMore && in.read() >= 0;
-    } catch (IOException broken) {
-      if (bytes.size() == 0) {
-        throw broken;
-      }
+    UntilBroken patient = new UntilBroken(in);
+    // A growing array would take more than three times the size of the body.
+    byte[] bytes = patient.readNBytes(sizeMax);
+    boolean hasMore = patient.readNBytes(1).length > 0;
+    if (patient.broken != null && bytes.length == 0) {
+      throw patient.broken;
     }
-    return new Body(bytes.toByteArray(), hasMore);
+    return new Body(bytes, hasMore || patient.broken != null);
+  }
+
+  /** Ends where its stream ends or breaks. */
+  private static final class UntilBroken extends FilterInputStream {
+    private boolean isOver;
+    private @Nullable IOException broken;
+
+    UntilBroken(InputStream in) {
+      super(in);
+    }
+
+    @Override
+    public int read(byte[] target, int offset, int length) {
+      if (length == 0) {
+        return 0;
+      }
+      int count = -1;
+      try {
+        count = isOver ? -1 : in.read(target, offset, length);
+      } catch (IOException cause) {
+        broken = cause;
+      }
+      isOver = count < 0;
+      return count;
+    }
   }
 }
