@@ -88,7 +88,8 @@ final class IncomingAttempt {
             assignment.requester(),
             context.host().peerId(),
             award.attempt().job(),
-            award.payloadDigest());
+            award.payloadDigest(),
+            award.payloadSize());
   }
 
   /**

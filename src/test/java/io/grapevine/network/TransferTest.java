@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
+import io.grapevine.job.BlobId;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -13,10 +14,14 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.Settings;
+import java.io.EOFException;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -25,6 +30,19 @@ import org.junit.jupiter.api.Test;
 class TransferTest {
   /** More than a stream has in flight, and than a receiver keeps at least. */
   private static final int SIZE = 12 << 20;
+
+  /** Breaks after one block of each content. */
+  private static final WorkChannel BREAKING =
+      (WorkChannel)
+          Proxy.newProxyInstance(
+              WorkChannel.class.getClassLoader(),
+              new Class<?>[] {WorkChannel.class},
+              (_, _, arguments) -> {
+                @SuppressWarnings("unchecked") // Only readContent is called.
+                var onBreak = (Consumer<Bytes>) arguments[3];
+                onBreak.accept(Bytes.of(_ -> new byte[1], BlobId.BLOCK_SIZE));
+                throw new EOFException();
+              });
 
   private final AtomicInteger starts = new AtomicInteger();
   private final AtomicInteger ends = new AtomicInteger();
@@ -59,6 +77,32 @@ class TransferTest {
 
     assertThatThrownBy(() -> new Transfer("key").read(channel, 1, 2, Settings.spool(), () -> {}))
         .isInstanceOf(MalformedException.class);
+  }
+
+  /** Else each break could add a link to a chain that holds all earlier bytes. */
+  @Test
+  void contentContinuesOnlyWhereItBroke() {
+    Transfer transfer = broken(new Object());
+
+    assertThatThrownBy(() -> transfer.read(BREAKING, 1, SIZE, Settings.spool(), () -> {}))
+        .isInstanceOf(MalformedException.class);
+  }
+
+  @Test
+  void onlyTheLatestBreaksAreKept() {
+    Object first = new Object();
+    assertThat(broken(first).resume()).isEqualTo(BlobId.BLOCK_SIZE);
+
+    IntStream.range(0, 100).forEach(_ -> broken(new Object()));
+
+    assertThat(new Transfer(first).resume()).isZero();
+  }
+
+  private static Transfer broken(Object key) {
+    Transfer transfer = new Transfer(key);
+    assertThatThrownBy(() -> transfer.read(BREAKING, 0, SIZE, Settings.spool(), () -> {}))
+        .isInstanceOf(EOFException.class);
+    return transfer;
   }
 
   /** A content whose last piece cannot be read once, so that its sender resets the stream. */
