@@ -94,6 +94,23 @@ public final class HeapBudget {
     throw new NoMemoryException(BUSY, true);
   }
 
+  /**
+   * Reserves as {@link #reserveAtMost} does, for as long as a client takes. More than 1 MiB leaves
+   * a quarter to the others.
+   */
+  public Reserved reserveForClient(long bytes) {
+    int spare = spare(bytes);
+    int wanted = Math.clamp(bytes / UNIT, 0, units - spare);
+    Reserved memory = reserveAtMost((long) (wanted + spare) * UNIT);
+    memory.held = wanted;
+    free.release(spare);
+    return memory;
+  }
+
+  private int spare(long bytes) {
+    return bytes > 1 << 20 ? units / 4 : 0;
+  }
+
   /** Reserves as {@link #reserveAtMost} does, and waits as long as it takes. */
   public Reserved await(long bytes) throws InterruptedException {
     int wanted = Math.clamp(bytes / UNIT, 0, units);
@@ -118,7 +135,7 @@ public final class HeapBudget {
      * @throws NoMemoryException if others have the memory
      */
     public Reserved growTo(long bytes) {
-      int spare = bytes > 1 << 20 ? units / 4 : 0;
+      int spare = spare(bytes);
       int wanted = Math.max(held, Math.clamp((bytes - FREE) / UNIT, 0, units - spare));
       if (!free.tryAcquire(wanted - held + spare)) {
         throw new NoMemoryException(BUSY, true);

@@ -99,6 +99,7 @@ class LineBudgetTest {
       rest             150  tokens are counted and limited
       work              50  a machine pulls models for others
       config            50  free memory is measured
+      limits            50  slow downloads leave memory to other clients
       """;
 
   @ParameterizedTest

@@ -188,7 +188,7 @@ final class TreeController {
   /** For the calls that keep a block and a tree on the heap while their client is slow. */
   private static HeapBudget.Reserved reserve(@Nullable String tree) {
     long size = Optional.ofNullable(tree).flatMap(BlobId::ofText).map(BlobId::size).orElse(0L);
-    return HeapBudget.CLIENTS.reserveAtMost(2L * BlobId.BLOCK_SIZE + 4 * size);
+    return HeapBudget.CLIENTS.reserveForClient(2L * BlobId.BLOCK_SIZE + 4 * size);
   }
 
   private static ProblemException noEntry(String what) {

@@ -111,7 +111,7 @@ final class BatchResultsController {
     reads.acquire();
     try {
       lines = results.next().map(all -> failed ? failures(all) : all);
-      memory = HeapBudget.CLIENTS.reserveAtMost(lines.map(bytes -> bytes.length).orElse(0));
+      memory = HeapBudget.CLIENTS.reserveForClient(lines.map(bytes -> bytes.length).orElse(0));
     } finally {
       reads.release();
     }

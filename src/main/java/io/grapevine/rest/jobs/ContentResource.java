@@ -52,7 +52,7 @@ public final class ContentResource extends AbstractResource {
 
   @Override
   public InputStream getInputStream() {
-    var memory = HeapBudget.CLIENTS.reserveAtMost(Math.min(bytes.size(), Bytes.PIECE_MAX));
+    var memory = HeapBudget.CLIENTS.reserveForClient(Math.min(bytes.size(), Bytes.PIECE_MAX));
     return new FilterInputStream(bytes.stream()) {
       @Override
       public void close() {
