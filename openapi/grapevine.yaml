@@ -345,7 +345,7 @@ paths:
       summary: Hand a job or batch over to another machine
       description: >-
         That machine continues it under the same id, so this one can be switched off. It sees the payload, and gives up
-        attempts that run already. Send the call to the peer that has the job.
+        attempts that run already. Send the call to the peer that has the job. Readers of the job may not.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"

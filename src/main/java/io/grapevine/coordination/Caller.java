@@ -34,6 +34,11 @@ public record Caller(Set<Client> names, boolean isAdministrator) {
     return isAdministrator || !Collections.disjoint(names, clientsOf(job));
   }
 
+  /** Whether the client may also feed the job, and hand it over. Its readers may not. */
+  public boolean mayDirect(JobSpec job) {
+    return isAdministrator || (job.client() != null && names.contains(Client.local(job.client())));
+  }
+
   /** The clients that may use a job without being administrators. */
   public static Set<Client> clientsOf(JobSpec job) {
     Set<Client> clients = new HashSet<>();

@@ -5,7 +5,6 @@ import static org.springframework.http.MediaType.APPLICATION_OCTET_STREAM_VALUE;
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.Consoles;
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.job.Client;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.ClientConnection;
@@ -142,9 +141,7 @@ final class ConsoleController {
 
   /** The readers of a job may follow it, but may not tell its command what to do. */
   private static void requireSubmitter(Job job, Caller caller) {
-    String submitter = job.spec().client();
-    if (!caller.isAdministrator()
-        && (submitter == null || !caller.names().contains(Client.local(submitter)))) {
+    if (!caller.mayDirect(job.spec())) {
       throw ProblemException.of(
           ProblemType.RIGHT_MISSING, "Only the client that submitted a job may send it input.");
     }

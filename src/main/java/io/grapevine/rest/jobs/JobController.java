@@ -18,6 +18,8 @@ import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.ResultView;
 import io.grapevine.rest.model.Views;
 import io.grapevine.rest.model.WaitText;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.util.List;
@@ -121,8 +123,18 @@ final class JobController {
   /** Hands a job or batch over to another member, so that this peer can be switched off. */
   @PutMapping(path = "/{id}/requester/{peerId}", produces = MediaType.ALL_VALUE)
   @ResponseStatus(HttpStatus.NO_CONTENT)
-  void handOver(@PathVariable String id, @PathVariable String peerId) throws HandOverException {
-    service.others().handOver(Parameters.jobId(id), Parameters.peerId(peerId));
+  void handOver(
+      @PathVariable String id,
+      @PathVariable String peerId,
+      @RequestAttribute(JobGate.CALLER) Caller caller)
+      throws HandOverException {
+    JobId job = Parameters.jobId(id);
+    // The heir gets the secrets and files that readers do not see.
+    if (service.find(job).filter(found -> !caller.mayDirect(found.spec())).isPresent()) {
+      throw ProblemException.of(
+          ProblemType.RIGHT_MISSING, "Only the client that submitted a job may hand it over.");
+    }
+    service.others().handOver(job, Parameters.peerId(peerId));
   }
 
   @PostMapping("/{id}/cancel")
