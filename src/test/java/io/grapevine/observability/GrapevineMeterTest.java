@@ -42,7 +42,11 @@ class GrapevineMeterTest {
             "protocol",
             "topic",
             "priority",
-            "owner");
+            "owner",
+            // UsageMeters bounds these.
+            "model",
+            "machine",
+            "key");
   }
 
   @Test

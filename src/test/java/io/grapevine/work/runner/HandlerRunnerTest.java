@@ -400,8 +400,8 @@ class HandlerRunnerTest {
     start(runner, FIRST, LONG);
     entered.await();
     runner.stop(FIRST);
+    stopped.await();
     assertThat(heard.awaitFailure().code()).isEqualTo(FailureCode.CANCELLED);
-    assertThat(stopped.getCount()).isZero();
     assertThat(heard.progress()).isEmpty();
     assertThat(heard.unexpectedEndings()).isZero();
   }
