@@ -48,9 +48,11 @@ final class Joining {
       Path keyFile = Path.of(settings.find("grapevine.identity.key-file").orElse("data/peer.key"));
       PrivateFiles.createDirectoryOf(keyFile);
       redeem(invitation, keyFile);
+      String name = settings.find("grapevine.name").map(" --grapevine.name="::concat).orElse("");
       terminal
           .out()
-          .println("This machine has joined. Next time, start its peer with: grapevine start");
+          .println(
+              "This machine has joined. Next time, start its peer with: grapevine start" + name);
     } catch (MalformedException
         | MembershipException
         | KeyFileException

@@ -53,14 +53,15 @@ record LendCommand(Terminal terminal, PeerClient peer) {
     }
     JsonNode lenders = peer.call("GET", LENDERS);
     String names = names(lenders.path("trusted"));
+    String others = names.isEmpty() ? " only." : ", and to " + names;
     terminal
         .out()
         .println(
             lenders.path("open").asBoolean()
                 ? "On your first day of runs, each machine that lends may get them, and stays"
-                    + " trusted."
-                : "Your runs may go to this machine"
-                    + (names.isEmpty() ? " only." : ", and to " + names));
+                    + " trusted. So far: "
+                    + (names.isEmpty() ? "none" : names)
+                : "Your runs may go to this machine" + others);
   }
 
   private static void change(Set<String> all, String one, boolean isOff) {
@@ -91,7 +92,7 @@ record LendCommand(Terminal terminal, PeerClient peer) {
             ? "in containers (--image)"
             : "as user " + lending.path("user").asString());
     if (isNew) {
-      out.println("A machine that has sent runs for over a day must agree: grapevine trust NAME");
+      out.println("If its first run is over a day ago, run there: grapevine trust THIS-MACHINE");
     }
     if (!lending.path("read").isEmpty()) {
       out.println("They may also read " + String.join(", ", Json.strings(lending.path("read"))));

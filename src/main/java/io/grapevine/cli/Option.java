@@ -26,7 +26,7 @@ enum Option {
   ALL("-a --all", "", "Lists all runs, not only the open and the latest ones"),
   TO("--to", "MACHINE", "Lends to this machine, too"),
   READ("--read", "PATH", "Lets commands read this file or folder, too"),
-  OFF("--off", "", "Takes back what is named; for lend without a name, everything");
+  OFF("--off", "", "Takes back what is named; with lend and no name, all that is lent");
 
   private final String spellings;
   private final String value;

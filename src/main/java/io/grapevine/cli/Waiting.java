@@ -20,6 +20,7 @@ record Waiting(String text, String remedy, int exitCode) {
   private static final String NO_WORKER = "is no worker";
   private static final String NOT_LENT = "does not lend to you";
   private static final String NOT_TRUSTED = "is not trusted";
+  private static final String TRUST = "To trust it with your files, run here: grapevine trust ";
 
   /** Asks the peer about its machines. */
   static Waiting of(JsonNode job, List<String> wanted, PeerClient peer) throws IOException {
@@ -45,6 +46,7 @@ record Waiting(String text, String remedy, int exitCode) {
     List<String> obstacles = new ArrayList<>();
     boolean hasHope = false;
     String self = "NAME";
+    String untrustedLender = "";
     for (JsonNode member : members) {
       String id = MemberCommands.id(member);
       String name = member.path("name").asString("…" + id.substring(Math.max(0, id.length() - 6)));
@@ -58,6 +60,8 @@ record Waiting(String text, String remedy, int exitCode) {
       if (!isSelf && !isTrusted.test(id)) {
         parts.add(name + " " + NOT_TRUSTED);
         obstacles.add(NOT_TRUSTED);
+        boolean lends = Json.strings(last(workers, "peerId", id).path("workTypes")).contains("run");
+        untrustedLender = lends ? name : untrustedLender;
       } else if (!isSelf && !member.path("connected").asBoolean()) {
         parts.add(name + " is off");
         hasHope = true;
@@ -74,6 +78,9 @@ record Waiting(String text, String remedy, int exitCode) {
     if (hasHope) {
       return new Waiting(text, "", RunRecord.FAILED);
     }
+    if (!untrustedLender.isEmpty()) {
+      return new Waiting(text, TRUST + untrustedLender, RunRecord.FAILED);
+    }
     if (obstacles.stream().anyMatch(it -> it.startsWith(NO_PROGRAM))) {
       String remedy =
           "Install it there, or use --image. One outside the system's folders needs lend --read.";
@@ -88,9 +95,7 @@ record Waiting(String text, String remedy, int exitCode) {
     } else if (obstacles.stream().allMatch(it -> isUnlent(it) || it.equals(NOT_TRUSTED))) {
       return "On the machine that is to do the work, run: grapevine lend --to "
           + self
-          + (obstacles.contains(NOT_TRUSTED)
-              ? "\nTo trust it with your files, run here: grapevine trust NAME"
-              : "");
+          + (obstacles.contains(NOT_TRUSTED) ? "\n" + TRUST + "NAME" : "");
     }
     if (obstacles.contains("lends only containers")) {
       return "Add --image NAME, or start that peer as another user than root.";

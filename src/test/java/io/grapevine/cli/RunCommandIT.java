@@ -94,12 +94,15 @@ class RunCommandIT {
 
   @Test
   void runFailsWithTheRemedyWhileItsMachineIsNotTrusted() throws Exception {
+    machineThatIsLentOnlyToOthersAnnouncesTheWorkType();
     assertThat(run("trust", "--off", "box").out()).contains("this machine only");
     Ended refused = run("run", "true");
     Ended trusted = run("trust", "box");
 
     assertThat(refused.exitCode()).isEqualTo(125);
-    assertThat(refused.errors()).contains("box is not trusted", "grapevine trust NAME");
+    assertThat(refused.errors())
+        .contains("box is not trusted", "grapevine trust box")
+        .doesNotContain("lend --to");
     assertThat(trusted.out()).contains("and to box");
   }
 

@@ -229,6 +229,9 @@ final class ServerCall {
               .formatted(response.status()));
     }
     String body = new String(response.content().bytes().array(), UTF_8);
+    if (body.startsWith("404 page not found")) {
+      return lasting("its model server does not have this call; another kind of server may");
+    }
     if (!response.isRetryable()) {
       return WorkException.badInput(message(body));
     }
