@@ -94,7 +94,7 @@ class RunCommandIT {
 
   @Test
   void runFailsWithTheRemedyWhileItsMachineIsNotTrusted() throws Exception {
-    machineThatIsLentOnlyToOthersAnnouncesTheWorkType();
+    awaitThatOnlyTheBoxAnnouncesRuns();
     assertThat(run("trust", "--off", "box").out()).contains("this machine only");
     Ended refused = run("run", "true");
     Ended trusted = run("trust", "box");
@@ -108,6 +108,10 @@ class RunCommandIT {
 
   @Test
   void machineThatIsLentOnlyToOthersAnnouncesTheWorkType() {
+    awaitThatOnlyTheBoxAnnouncesRuns();
+  }
+
+  private void awaitThatOnlyTheBoxAnnouncesRuns() {
     Peer laptop = Objects.requireNonNull(peers.get("laptop")).getBean(Peer.class);
 
     await()
