@@ -19,7 +19,6 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.LargeContents;
-import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.WhereClause;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;
@@ -139,13 +138,12 @@ final class JobTables {
   static void insertEvent(WriteBatch batch, JobId job, int seq, String encoded)
       throws SQLException {
     batch.addRequired(
-        "INSERT INTO job_events (job, seq, version, event) VALUES (?, ?, ?, ?)"
+        "INSERT INTO job_events (job, seq, event) VALUES (?, ?, ?)"
             + " ON CONFLICT (job, seq) DO UPDATE SET event = excluded.event"
             + " WHERE job_events.event = excluded.event",
         () -> new JournalException("another entry has the place " + seq + " in the history"),
         Columns.id(job),
         seq,
-        EventCodec.VERSION,
         encoded);
   }
 
@@ -224,26 +222,16 @@ final class JobTables {
   /** The history without the bytes of the payload; empty if there is no such job. */
   List<JobEvent> history(JobId id) {
     return reads
-        .sql("SELECT version, event FROM job_events WHERE job = ? ORDER BY seq")
+        .sql("SELECT event FROM job_events WHERE job = ? ORDER BY seq")
         .param(Columns.id(id))
-        .query((row, number) -> decode(row.getInt(1), row.getString(2)))
+        .query((row, number) -> decode(row.getString(1)))
         .list();
   }
 
   /**
-   * @throws StoreException if a newer version wrote the event
    * @throws DamagedJobException if it is damaged
    */
-  static JobEvent decode(int version, String stored) {
-    if (version < 1) {
-      throw new DamagedJobException("The store holds an event of version " + version);
-    }
-    if (version > EventCodec.VERSION) {
-      throw new StoreException(
-          ("The store holds events of version %d, and this version of Grapevine reads version %d."
-                  + " Start the version that wrote them, or a newer one.")
-              .formatted(version, EventCodec.VERSION));
-    }
+  static JobEvent decode(String stored) {
     try {
       return EventCodec.decode(stored);
     } catch (IllegalArgumentException damaged) {
@@ -277,7 +265,7 @@ final class JobTables {
     Set<JobId> damaged = new HashSet<>();
     reads
         .sql(
-            "SELECT job, version, event FROM job_events WHERE job IN (?"
+            "SELECT job, event FROM job_events WHERE job IN (?"
                 + ", ?".repeat(ids.size() - 1)
                 + ") ORDER BY job, seq")
         .params(ids.stream().<Object>map(Columns::id).toList())
@@ -285,7 +273,7 @@ final class JobTables {
             (ResultSet row) -> {
               JobId job = Columns.job(row.getBytes(1));
               try {
-                JobEvent event = decode(row.getInt(2), row.getString(3));
+                JobEvent event = decode(row.getString(2));
                 histories.computeIfAbsent(job, _ -> new ArrayList<>()).add(event);
               } catch (DamagedJobException unreadable) {
                 damaged.add(job);
@@ -355,9 +343,9 @@ final class JobTables {
     return ids(where, "ORDER BY id DESC LIMIT " + (query.limit() + 1));
   }
 
-  /** Keeps pages full. {@link JobQuery#matches} decides, also for rows without a client. */
+  /** Keeps pages full; {@link JobQuery#matches} decides. */
   private static void restrict(WhereClause where, Caller caller) {
-    StringBuilder any = new StringBuilder("(client IS NULL");
+    StringBuilder any = new StringBuilder("(FALSE");
     List<String> values = new ArrayList<>();
     for (Client name : caller.names()) {
       any.append(" OR client = ? OR EXISTS (SELECT 1 FROM job_readers readers")

@@ -32,7 +32,6 @@ import io.grapevine.job.ReservationId;
 import io.grapevine.job.ScoredBid;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.job.WorkType;
-import io.grapevine.storage.sql.StoreException;
 import io.grapevine.testing.NoArchive;
 import java.io.IOException;
 import java.io.InputStream;
@@ -42,8 +41,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class EventCodecTest {
   private static final AttemptId ATTEMPT = new AttemptId(job(7), 3);
@@ -53,22 +50,20 @@ class EventCodecTest {
     List<Class<?>> kinds = new ArrayList<>();
     for (JobEvent event : samples()) {
       kinds.add(event.getClass());
-      assertThat(JobTables.decode(EventCodec.VERSION, EventCodec.encode(event))).isEqualTo(event);
+      assertThat(JobTables.decode(EventCodec.encode(event))).isEqualTo(event);
     }
     assertThat(kinds).contains(JobEvent.class.getPermittedSubclasses());
   }
 
-  /** The file holds events as a version stores them; a change that cannot read them is a bug. */
-  @ParameterizedTest
-  @ValueSource(ints = {2, EventCodec.VERSION})
-  void storedEventsAreDecoded(int version) throws IOException {
+  /** The file holds events as stores have them; a change that cannot read them is a bug. */
+  @Test
+  void storedEventsAreDecoded() throws IOException {
     List<String> stored;
-    try (InputStream file =
-        EventCodecTest.class.getResourceAsStream("events-v" + version + ".jsonl")) {
+    try (InputStream file = EventCodecTest.class.getResourceAsStream("events.jsonl")) {
       assertThat(file).isNotNull();
       stored = new String(file.readAllBytes(), UTF_8).lines().toList();
     }
-    List<JobEvent> read = stored.stream().map(line -> JobTables.decode(version, line)).toList();
+    List<JobEvent> read = stored.stream().map(JobTables::decode).toList();
     assertThat(read).isEqualTo(samples());
   }
 
@@ -92,20 +87,16 @@ class EventCodecTest {
   }
 
   @Test
-  void unknownVersionsAndDamagedTextsAreRefused() {
-    assertThatThrownBy(() -> JobTables.decode(99, "{}"))
-        .isInstanceOf(StoreException.class)
-        .hasMessageContaining("version 99")
-        .hasMessageContaining("newer");
+  void damagedTextsAreRefused() {
     for (String damaged :
         List.of(
             "",
             "{}",
             "[]",
             "null",
-            "{\"event\":\"other\"}",
-            "{\"event\":\"resumed\",\"job\":\"x\"}")) {
-      assertThatThrownBy(() -> JobTables.decode(1, damaged))
+            "{\"kind\":\"OTHER\"}",
+            "{\"kind\":\"RESUMED\",\"job\":\"x\"}")) {
+      assertThatThrownBy(() -> JobTables.decode(damaged))
           .as(damaged)
           .isInstanceOf(DamagedJobException.class);
     }
@@ -170,7 +161,7 @@ class EventCodecTest {
         null);
   }
 
-  /** Prints what the file should hold when a version begins. */
+  /** Prints what the file should hold after a change of the form. */
   public static void main(String... arguments) {
     samples().forEach(event -> System.out.println(EventCodec.encode(event)));
   }
