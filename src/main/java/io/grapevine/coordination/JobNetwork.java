@@ -32,11 +32,12 @@ public interface JobNetwork extends AutoCloseable {
   boolean isLive(Assignment assignment);
 
   /**
-   * Sends a piece of the result of a live job, and waits while the client reads slowly.
+   * Sends a piece of a result ahead, and waits while the requester reads slowly.
    *
-   * @throws IOException if the client, or its requester, does not read any more
+   * @param position of the piece in the result
+   * @throws IOException if the stream that had the pieces before this one has ended
    */
-  void sendOutput(Assignment assignment, String mediaType, Bytes piece)
+  void sendOutput(Assignment assignment, String mediaType, long position, Bytes piece)
       throws IOException, InterruptedException;
 
   /** Broadcasts the work types and the load of this peer. */

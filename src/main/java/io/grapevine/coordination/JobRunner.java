@@ -79,13 +79,14 @@ public interface JobRunner extends AutoCloseable {
     }
 
     /**
-     * The handler of a live run has written a piece of the result. Waits while the client reads
+     * A live run or a share has written a piece of its result. Waits while the requester reads
      * slowly.
      *
+     * @param position of the piece in the result
      * @param piece at most {@link #PIECE_MAX} bytes
-     * @throws IOException if the client does not read any more
+     * @throws IOException if the requester does not read any more
      */
-    default void written(Assignment assignment, String mediaType, Bytes piece)
+    default void written(Assignment assignment, String mediaType, long position, Bytes piece)
         throws IOException, InterruptedException {}
 
     /** The handler reports how far it is. */

@@ -208,10 +208,15 @@ public final class Spool {
       }
     }
 
+    /** The bytes that were written so far. Each call for large ones costs a mapping. */
+    public Bytes soFar() throws IOException {
+      return file == null ? Bytes.wrap(buffer.toByteArray()) : map(drain(), size);
+    }
+
     /** The bytes that were written. Called once, at the end. */
     public Bytes finish() throws IOException {
       try {
-        return file == null ? Bytes.wrap(buffer.toByteArray()) : map(drain(), size);
+        return soFar();
       } finally {
         discard();
       }

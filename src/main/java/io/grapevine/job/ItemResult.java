@@ -34,6 +34,9 @@ public record ItemResult(int item, Kind kind, Bytes text) {
   /** Longest text before the value of a line, with room to spare. */
   private static final int HEAD_MAX = 256;
 
+  /** Longest line with a failure, with room to spare. */
+  private static final int FAILURE_MAX = 8 * Failure.DETAIL_LENGTH_MAX;
+
   /** Longest pause because of one worker, or before a deferred item is sent again. */
   private static final Duration WORKER_PAUSE_MAX = Duration.ofMinutes(1);
 
@@ -142,13 +145,16 @@ public record ItemResult(int item, Kind kind, Bytes text) {
   }
 
   /**
-   * The limit for all such jobs that ended a share. Only the first line of the result can report
+   * The limit for all such jobs that ended a share. Only the last line of the result can report
    * one, so that a requester finds it without reading the rest.
    *
    * @param result of a share, which may be anything
    */
   public static Optional<Failure> throttling(Content result) {
-    Matcher head = matcher(result.bytes().slice(0, HEAD_MAX).array());
+    long from = Math.max(0, result.size() - FAILURE_MAX);
+    byte[] tail = result.bytes().slice(from, result.size()).array();
+    int start = new String(tail, ISO_8859_1).lastIndexOf('\n', tail.length - 2) + 1;
+    Matcher head = matcher(Arrays.copyOfRange(tail, start, tail.length));
     return head.lookingAt() && FailureCode.THROTTLED.name().equals(head.group(4))
         ? Optional.of(failure(head))
         : Optional.empty();

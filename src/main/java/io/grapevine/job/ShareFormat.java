@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -74,6 +76,15 @@ public final class ShareFormat {
       out.write('\n');
     }
     return Content.of(MEDIA_TYPE, out.toByteArray());
+  }
+
+  /** The result of a share with these lines. */
+  public static Content result(Bytes lines) {
+    try {
+      return Content.of(RESULT_MEDIA_TYPE, lines, () -> {});
+    } catch (IOException unreadable) {
+      throw new UncheckedIOException(unreadable);
+    }
   }
 
   /**

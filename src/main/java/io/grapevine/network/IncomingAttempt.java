@@ -267,11 +267,15 @@ final class IncomingAttempt {
   /**
    * Sends a piece of the result. Waits while the requester reads slowly.
    *
-   * @throws IOException if the attempt is over
+   * @throws IOException if the attempt is over, or the earlier pieces went on another channel
    */
-  void sendOutput(String mediaType, Bytes piece) throws IOException, InterruptedException {
-    digest.add(piece);
+  void sendOutput(String mediaType, long position, Bytes piece)
+      throws IOException, InterruptedException {
+    if (!confirmed || position != digest.size()) {
+      throw new IOException("the output began on another stream");
+    }
     channel.sendOutput(new WorkMessage.Output(mediaType, piece));
+    digest.add(piece);
   }
 
   /**
@@ -289,15 +293,18 @@ final class IncomingAttempt {
   }
 
   /**
-   * Sends the result. Another thread signs the receipt.
+   * Sends the result, without the pieces that went ahead on this channel. Another thread signs the
+   * receipt.
    *
    * @param slot as for {@link #sendFailure}
    */
-  void sendResult(Content result, Usage usage, Duration slot) {
+  void sendResult(Content whole, Usage usage, Duration slot) {
     if (!confirmed) {
       return;
     }
     slotFor = slot;
+    Content result =
+        whole.from(whole.bytes().slice(Math.min(digest.size(), whole.size()), whole.size()));
     if (result.bytes().source() == null) {
       channel.sendLater(
           () -> {

@@ -3,6 +3,7 @@ package io.grapevine.network;
 import static io.grapevine.network.wire.WireFields.require;
 
 import io.grapevine.coordination.LiveJob;
+import io.grapevine.coordination.Spool;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Bytes;
@@ -64,6 +65,7 @@ final class OutgoingAttempt {
   private boolean confirmed;
   private boolean lastReceived;
   private final KeyedDigest digest = new KeyedDigest(digestKey);
+  private @Nullable ShareOutput lines;
 
   // Guarded by this: one thread opens the channel while another may end the attempt.
   private @Nullable WorkChannel channel;
@@ -208,9 +210,11 @@ final class OutgoingAttempt {
         renewLease(leasePart(), null);
         receiveOutput(open, output);
       }
+      case WorkMessage.Output output when confirmed && job.batch() != null -> receiveLines(output);
       case WorkMessage.Result result when confirmed -> receiveResult(open, result, onLast);
       case WorkMessage.WorkFailure failed when confirmed -> {
         lastReceived = true;
+        discardLines();
         onLast.accept(failed.slotFor());
         reportLast(
             new AttemptEvent.WorkFailed(
@@ -249,19 +253,38 @@ final class OutgoingAttempt {
     }
   }
 
+  private void receiveLines(WorkMessage.Output output) throws IOException {
+    if (lines == null) {
+      lines = new ShareOutput(context.config().spool(), ShareFormat.count(job.payload()));
+    }
+    renewLease(leasePart(), null);
+    digest.add(output.piece());
+    lines
+        .add(output.piece().array())
+        .ifPresent(all -> report(new AttemptEvent.LinesReceived(award.attempt(), all)));
+  }
+
   private void receiveResult(WorkChannel open, WorkMessage.Result result, Consumer<Duration> onLast)
       throws IOException {
     lastReceived = true;
     try {
-      long sizeMax = job.batch() == null ? Long.MAX_VALUE : ShareFormat.RESULT_SIZE_MAX;
+      long sizeMax =
+          job.batch() == null ? Long.MAX_VALUE : ShareFormat.RESULT_SIZE_MAX - digest.size();
       require(
           result.size() <= sizeMax,
           "the result has %d bytes, the limit is %d".formatted(result.size(), sizeMax));
-      require(digest.size() == 0 || result.size() == 0, "the output is followed by more bytes");
+      require(
+          !job.isLive() || digest.size() == 0 || result.size() == 0,
+          "the output is followed by more bytes");
       Runnable onProgress = () -> renewLease(leasePart(), null);
+      Spool spool = context.config().spool();
+      // What follows pieces cannot be continued on another stream, which lacks them.
       Bytes bytes =
-          arrival.read(open, result.offset(), result.size(), context.config().spool(), onProgress);
-      Content content = Content.of(result.mediaType(), bytes, onProgress);
+          lines == null
+              ? arrival.read(open, result.offset(), result.size(), spool, onProgress)
+              : open.readContent(result.size(), spool, onProgress, _ -> {});
+      Bytes whole = lines == null ? bytes : lines.finish().followedBy(bytes);
+      Content content = Content.of(result.mediaType(), whole, onProgress);
       Receipt receipt = ReceiptCodec.open(result.receipt().array());
       require(
           receipt.worker().equals(award.worker())
@@ -313,6 +336,13 @@ final class OutgoingAttempt {
   synchronized boolean leaveStream() {
     channel = null;
     return !over && !confirmed;
+  }
+
+  /** Frees the file of a share's output. */
+  void discardLines() {
+    if (lines != null) {
+      lines.discard();
+    }
   }
 
   /** The stream broke, or could not be opened. */

@@ -49,6 +49,7 @@ final class SlotStream {
     } catch (IOException failure) {
       fail(failure);
     } finally {
+      current().discardLines();
       // The end of the worker's direction does not cut off a last message to it.
       endChannel(WorkChannel.END_LIMIT);
     }

@@ -405,8 +405,7 @@ final class ActiveBatch {
 
   /** Items that are not settled wait again, after a pause if they failed or came too early. */
   private void giveBack(ShareResult result, boolean fromHistory) {
-    Map<Integer, ItemResult> lines = new LinkedHashMap<>();
-    result.results().forEach(line -> lines.putIfAbsent(line.item(), line));
+    Map<Integer, ItemResult> lines = ShareResult.byItem(result.items(), result.results());
     Duration timeLeft = Duration.between(result.endedAt(), deadline);
     List<BatchItem> untried = new ArrayList<>();
     for (BatchItem item : result.items()) {
@@ -419,7 +418,9 @@ final class ActiveBatch {
       } else if (tally.nextAttempt(item.number()) > item.attempt()) {
         // A lost worker says nothing about the items, so another one gets them at once.
         Duration usual =
-            result.failure() == null ? RetryPause.after(item.attempt(), timeLeft) : Duration.ZERO;
+            result.failure() == null || line != null
+                ? RetryPause.after(item.attempt(), timeLeft)
+                : Duration.ZERO;
         queue.giveBack(item, result.endedAt().plus(max(asked, usual)));
         if (result.worker() != null) {
           failedAt.put(item.number(), result.worker());

@@ -5,6 +5,7 @@ import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Delivery;
@@ -98,6 +99,9 @@ final class JobAttempts implements WaitingJob {
 
   /** Whether output has left for the client of a live job. */
   private boolean hasOutput;
+
+  /** The lines of a share's finished items. They are its result if it ends without one. */
+  private @Nullable Bytes lines;
 
   /** What the worker of the latest attempt said of a limit; absent if it met none. */
   private @Nullable Refusal limit;
@@ -258,6 +262,7 @@ final class JobAttempts implements WaitingJob {
       case AttemptEvent.HeartbeatReceived(AttemptId id, Progress progress) ->
           heartbeat(id, progress);
       case AttemptEvent.OutputBegun(AttemptId id) -> outputBegun(id);
+      case AttemptEvent.LinesReceived(AttemptId id, Bytes all) -> linesReceived(id, all);
       case AttemptEvent.ResultReceived result -> resultReceived(result);
       case AttemptEvent.InvalidResultReceived(AttemptId id, String detail) ->
           invalidResult(id, detail);
@@ -349,7 +354,7 @@ final class JobAttempts implements WaitingJob {
 
   private void end(Outcome outcome, @Nullable Content result) {
     over = true;
-    outbox.conclude(outcome, result);
+    outbox.conclude(outcome, result == null && lines != null ? ShareFormat.result(lines) : result);
   }
 
   // Time
@@ -637,6 +642,13 @@ final class JobAttempts implements WaitingJob {
     }
   }
 
+  /** A new stream begins with the first line again. */
+  private void linesReceived(AttemptId id, Bytes all) {
+    if (live(id).isPresent() && (lines == null || all.size() > lines.size())) {
+      lines = all;
+    }
+  }
+
   private void resultReceived(AttemptEvent.ResultReceived event) {
     AttemptId id = event.attempt();
     Receipt receipt = event.receipt();
@@ -661,6 +673,7 @@ final class JobAttempts implements WaitingJob {
   }
 
   private void invalidResult(AttemptId id, String detail) {
+    lines = null;
     live(id)
         .ifPresent(
             each ->

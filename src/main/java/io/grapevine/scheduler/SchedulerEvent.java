@@ -2,6 +2,7 @@ package io.grapevine.scheduler;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Bid;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Failure;
@@ -151,6 +152,9 @@ public sealed interface SchedulerEvent {
 
     /** The first output of a live job is about to leave for the client. */
     record OutputBegun(AttemptId attempt) implements AttemptEvent {}
+
+    /** The whole lines that the worker of a share has sent ahead of its result on one stream. */
+    record LinesReceived(AttemptId attempt, Bytes lines) implements AttemptEvent {}
 
     /**
      * The worker delivered a result; its receipt matches the content and the worker's key.

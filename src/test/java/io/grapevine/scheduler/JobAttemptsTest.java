@@ -15,8 +15,10 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.RefusalReason;
+import io.grapevine.job.ShareFormat;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.SendPayload;
+import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -480,5 +482,22 @@ class JobAttemptsTest {
             .build(),
         null,
         null);
+  }
+
+  @Test
+  void lostShareHasItsLinesAsItsResult() {
+    JobFixture share = JobFixture.of(1, Delivery.AT_LEAST_ONCE).award(1).confirmed(1);
+    share.linesReceived(1, "a\nb\n").connectionLost(1).confirmed(1).linesReceived(1, "a\n");
+
+    share.during(Duration.ofMinutes(1));
+
+    assertThat(share.outcome().status()).isEqualTo(JobStatus.FAILED);
+    assertThat(share.result()).isEqualTo(ShareFormat.result(JobSamples.content("a\nb\n").bytes()));
+  }
+
+  @Test
+  void linesOfAWorkerWithAnInvalidResultAreDropped() {
+    JobFixture share = JobFixture.of(1, Delivery.AT_LEAST_ONCE).award(1).confirmed(1);
+    assertThat(share.linesReceived(1, "a\n").invalidResult(1).result()).isNull();
   }
 }

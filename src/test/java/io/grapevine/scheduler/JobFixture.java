@@ -143,6 +143,10 @@ final class JobFixture {
     return send(new AttemptEvent.OutputBegun(attempt(attempt)));
   }
 
+  JobFixture linesReceived(int attempt, String lines) {
+    return send(new AttemptEvent.LinesReceived(attempt(attempt), content(lines).bytes()));
+  }
+
   JobFixture result(int attempt, int worker) {
     Content content = content("result");
     Receipt receipt = receipt(attempt(attempt), peer(requester), peer(worker), content);

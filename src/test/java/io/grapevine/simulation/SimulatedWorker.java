@@ -221,7 +221,30 @@ final class SimulatedWorker {
     Duration needed = world.upTo(longest);
     boolean inTime = behaviour != Behaviour.SILENT && needed.compareTo(start.limit()) < 0;
     later(inTime ? needed.dividedBy(2) : start.limit().dividedBy(2), progress(assignment));
-    later(inTime ? needed : start.limit(), inTime ? ending(start) : late(assignment));
+    WorkerEvent ending = inTime ? ending(start) : late(assignment);
+    later(inTime ? needed : start.limit(), ending);
+    if (ShareFormat.isShare(start.payload()) && ending instanceof WorkerEvent.RunCompleted done) {
+      sendAhead(assignment, done.result(), needed);
+    }
+  }
+
+  /** Sends the lines of a share one by one, on the stream on which it began. */
+  private void sendAhead(Assignment assignment, Content result, Duration needed) {
+    WorkStream stream = streams.get(assignment);
+    List<byte[]> lines = ShareFormat.lines(result);
+    long size = 0;
+    for (int done = 1; done < lines.size(); done++) {
+      size += lines.get(done - 1).length + 1;
+      var event =
+          new AttemptEvent.LinesReceived(assignment.attempt(), result.bytes().slice(0, size));
+      world.after(
+          needed.multipliedBy(done).dividedBy(lines.size()),
+          () -> {
+            if (streams.get(assignment) == stream) {
+              send(assignment, event);
+            }
+          });
+    }
   }
 
   private WorkerEvent ending(WorkerEffect.StartRun start) {

@@ -8,6 +8,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.journal.FinishedShares;
 import io.grapevine.coordination.journal.JournalBatchResults;
 import io.grapevine.coordination.journal.ShareResultReader;
+import io.grapevine.job.BatchItem;
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
@@ -28,6 +29,7 @@ import io.grapevine.scheduler.JobQueueLimits;
 import io.grapevine.scheduler.ReconnectPolicy;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.batch.ShareResult;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
@@ -36,6 +38,7 @@ import io.grapevine.worker.WorkerEvent;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -457,10 +460,15 @@ final class Simulation {
     JournalBatchResults results =
         new JournalBatchResults(journal, job, BatchPlan.FIXED, items, shares, 0);
     List<Integer> seen = new ArrayList<>();
+    Set<Integer> succeeded = new LinkedHashSet<>();
     Optional<byte[]> lines = results.next();
     while (lines.isPresent()) {
       for (byte[] line : ShareFormat.lines(Content.of(Content.JSON, lines.get()))) {
-        seen.add(ItemResult.parse(line).item());
+        ItemResult result = ItemResult.parse(line);
+        seen.add(result.item());
+        if (result.kind() == ItemResult.Kind.SUCCEEDED) {
+          succeeded.add(result.item());
+        }
       }
       lines = results.next();
     }
@@ -469,6 +477,23 @@ final class Simulation {
         "every item of a batch has one result",
         batch.job.id(),
         seen);
+    requireSuccessesAreKept(journal, batch.job.id(), succeeded);
+  }
+
+  private static void requireSuccessesAreKept(
+      JobJournal journal, JobId batch, Set<Integer> succeeded) {
+    ShareResultReader reader = new ShareResultReader(journal);
+    Set<Integer> done = new LinkedHashSet<>();
+    for (JobId share : reader.sharesOf(batch)) {
+      for (BatchItem item : reader.read(share).map(ShareResult::items).orElse(List.of())) {
+        require(!done.contains(item.number()), "a finished item is in no later share", share, item);
+      }
+      journal.result(share).map(ShareFormat::lines).orElse(List.of()).stream()
+          .map(ItemResult::parse)
+          .filter(line -> line.kind() == ItemResult.Kind.SUCCEEDED)
+          .forEach(line -> done.add(line.item()));
+    }
+    require(done.equals(succeeded), "readers get each success, also of lost shares", batch, done);
   }
 
   /** With one honest worker and no faults, a job succeeds, whoever else bids for it. */

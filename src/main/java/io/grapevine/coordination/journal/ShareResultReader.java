@@ -53,9 +53,7 @@ public final class ShareResultReader {
         new ShareResult(
             share,
             ShareFormat.decode(payload),
-            delivered
-                ? journal.result(share).map(ShareResultReader::results).orElse(List.of())
-                : List.of(),
+            journal.result(share).map(ShareResultReader::results).orElse(List.of()),
             outcome.failure(),
             delivered ? outcome.worker() : null,
             endOfStarted(job),

@@ -233,9 +233,9 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   }
 
   @Override
-  public void written(Assignment assignment, String mediaType, Bytes piece)
+  public void written(Assignment assignment, String mediaType, long position, Bytes piece)
       throws IOException, InterruptedException {
-    network.sendOutput(assignment, mediaType, piece);
+    network.sendOutput(assignment, mediaType, position, piece);
   }
 
   @Override

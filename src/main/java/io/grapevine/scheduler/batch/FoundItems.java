@@ -45,16 +45,12 @@ public final class FoundItems {
     this.plan = plan;
   }
 
-  /**
-   * Adds what follows from the results of a share. Only the first line of each of its own items
-   * counts.
-   */
+  /** Adds what follows from the results of a share. */
   public void add(List<BatchItem> share, List<ItemResult> lines) {
     if (!plan.growth().isAllowed()) {
       return;
     }
-    Map<Integer, ItemResult> first = new LinkedHashMap<>();
-    lines.forEach(line -> first.putIfAbsent(line.item(), line));
+    Map<Integer, ItemResult> first = ShareResult.byItem(share, lines);
     for (BatchItem parent : share) {
       Optional.ofNullable(first.get(parent.number()))
           .flatMap(ItemResult::json)

@@ -24,10 +24,10 @@ import java.util.function.IntPredicate;
 
 /**
  * The waiting items of a batch, and the size of the next share. A share has as many items as take
- * {@link #SHARE_TIME}, so that short items cost little and a long one is alone: a worker that is
- * lost takes few with it. Shares get smaller towards the end, so that all workers finish at about
- * the same time (guided self-scheduling, Polychronopoulos and Kuck, 1987): a share has at most half
- * of what is left, divided by the number of slots.
+ * {@link #SHARE_TIME}, so that short items cost little and a long one is alone. Shares get smaller
+ * towards the end, so that all workers finish at about the same time (guided self-scheduling,
+ * Polychronopoulos and Kuck, 1987): a share has at most half of what is left, divided by the number
+ * of slots.
  *
  * <p>Groups take turns: a list that is sorted by group would otherwise leave all workers waiting
  * for one slow group. If a worker says that it is too early for an item, the others of its group
@@ -157,7 +157,7 @@ public final class ItemQueue {
    * unwanted items only keep their turn.
    *
    * @param isUnwanted whether an item with this number is better left to another worker; such items
-   *     are taken only if there are no others, and so are slow ones
+   *     are taken only if there are no others, and so are isolated ones
    * @param itemsMax at least 1
    */
   public List<BatchItem> cut(int slots, int itemsMax, IntPredicate isUnwanted) {
@@ -166,7 +166,7 @@ public final class ItemQueue {
       return List.of(new BatchItem(suspect, tally.nextAttempt(suspect), payloads.get(suspect - 1)));
     }
     int count = Math.min(nextShare(slots), itemsMax);
-    List<BatchItem> wanted = cutWanted(count, isUnwanted.or(tally::isSlow));
+    List<BatchItem> wanted = cutWanted(count, isUnwanted.or(tally::isIsolated));
     wanted = wanted.isEmpty() ? cutWanted(count, isUnwanted) : wanted;
     return wanted.isEmpty() ? cutWanted(count, _ -> false) : wanted;
   }

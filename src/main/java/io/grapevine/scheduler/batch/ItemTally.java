@@ -1,5 +1,7 @@
 package io.grapevine.scheduler.batch;
 
+import static java.util.function.Predicate.not;
+
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Delivery;
@@ -11,7 +13,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -21,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * attempt. The same shares in the same order give the same results again, so that clients can read
  * them from the journal.
  *
- * <p>Only an item's own failures use up its attempts. A loss, such as that of a worker, may be the
- * fault of any item that was there. After its first loss an item has a share for itself. After the
- * second it is a suspect, and runs while no other item of its batch does. Only then can a loss end
- * it.
+ * <p>Only an item's own failures use up its attempts. A loss, such as that of a worker, counts for
+ * the first item of each share without a line, which was running. After its first loss an item has
+ * a share for itself. After the second it is a suspect, and runs while no other item of its batch
+ * does. Only then can a loss end it.
  */
 public final class ItemTally {
   private static final Failure LEFT_OUT =
@@ -41,8 +42,11 @@ public final class ItemTally {
 
   private final BitSet settled = new BitSet();
 
-  /** Items that were stopped because others of their share waited for them. */
-  private final BitSet slow = new BitSet();
+  /**
+   * Items that run alone and last: those that held up their share, and those behind a lost one. The
+   * last lines may have been lost with the worker, so any of these may have ended it.
+   */
+  private final BitSet isolated = new BitSet();
 
   private int[] losses = new int[0];
   private int[] attempts = new int[0];
@@ -83,52 +87,56 @@ public final class ItemTally {
   }
 
   /**
-   * Counts the results of a share. A share without any result counts as an attempt, so that items
-   * cannot circulate for ever, unless an item has to wait.
+   * Counts the results of a share. An item without a line was not begun. A share without any result
+   * counts as an attempt, so that items cannot circulate for ever, unless an item has to wait.
    *
    * @return the final results
    */
-  public List<ItemResult> delivered(Collection<BatchItem> share, Collection<ItemResult> lines) {
-    Map<Integer, ItemResult> byItem = new LinkedHashMap<>();
-    lines.forEach(line -> byItem.putIfAbsent(line.item(), line));
-    boolean idle =
-        byItem.values().stream()
-            .allMatch(
-                line -> line.kind() == ItemResult.Kind.DEFERRED && line.retryAfter().isZero());
+  public List<ItemResult> delivered(List<BatchItem> share, List<ItemResult> lines) {
     List<ItemResult> last = new ArrayList<>();
-    for (BatchItem item : share) {
-      ItemResult line = byItem.get(item.number());
-      if (line == null || (idle && line.kind() == ItemResult.Kind.DEFERRED)) {
-        settle(ItemResult.failed(item.number(), LEFT_OUT), last);
-      } else if (share.size() > 1 && isOverdue(line)) {
-        slow.set(item.number());
-      } else {
-        settle(line, last);
-      }
+    Collection<ItemResult> own = ShareResult.byItem(share, lines).values();
+    if (own.stream().allMatch(ItemTally::isGivenBack)) {
+      share.forEach(item -> settle(ItemResult.failed(item.number(), LEFT_OUT), last));
+    } else {
+      own.forEach(line -> count(line, share, last));
     }
     return last;
   }
 
-  private static boolean isOverdue(ItemResult line) {
-    return line.failure().filter(one -> one.code() == FailureCode.DEADLINE_EXCEEDED).isPresent();
+  private static boolean isGivenBack(ItemResult line) {
+    return line.kind() == ItemResult.Kind.DEFERRED && line.retryAfter().isZero();
+  }
+
+  private void count(ItemResult line, List<BatchItem> share, List<ItemResult> last) {
+    if (share.size() > 1
+        && line.failure().filter(one -> one.code() == FailureCode.DEADLINE_EXCEEDED).isPresent()) {
+      isolated.set(line.item());
+    } else {
+      settle(line, last);
+    }
   }
 
   /**
-   * A share failed as a whole. Its items are tried again, unless the failure is final for them.
+   * A share failed after these lines. Its other items wait again, unless the failure is final.
    *
    * @param end of the attempt in which a worker may have begun; absent if none has
    */
   public List<ItemResult> failed(
-      Collection<BatchItem> share, Failure failure, @Nullable AttemptEnd end) {
+      List<BatchItem> share, List<ItemResult> lines, Failure failure, @Nullable AttemptEnd end) {
     boolean isOwn =
         share.size() == 1 && (end == AttemptEnd.TIMED_OUT || end == AttemptEnd.WORK_FAILED);
     List<ItemResult> last = new ArrayList<>();
-    for (BatchItem item : share) {
-      int number = item.number();
+    Map<Integer, ItemResult> own = ShareResult.byItem(share, lines);
+    own.values().forEach(line -> count(line, share, last));
+    List<Integer> rest =
+        share.stream().map(BatchItem::number).filter(not(own::containsKey)).toList();
+    for (int number : rest) {
       if (!failure.retryable()) {
         conclude(ItemResult.failed(number, failure), last);
       } else if (isOwn) {
         settle(ItemResult.failed(number, end == AttemptEnd.TIMED_OUT ? TIMED_OUT : failure), last);
+      } else if (end != null && number != rest.getFirst()) {
+        isolated.set(number);
       } else if (end != null && ++losses[number] >= attemptsMax) {
         conclude(
             ItemResult.failed(
@@ -169,7 +177,7 @@ public final class ItemTally {
 
   /** Whether the item needs a share for itself. */
   boolean isAlone(int item) {
-    return attemptsMax == 1 || losses[item] > 0 || slow.get(item);
+    return attemptsMax == 1 || losses[item] > 0 || isolated.get(item);
   }
 
   /** Whether the item may be what ends its workers, so that no other item may run beside it. */
@@ -177,9 +185,9 @@ public final class ItemTally {
     return losses[item] >= Math.clamp(attemptsMax - 1L, 1, LOSSES_OF_SUSPECT);
   }
 
-  /** Whether the item took much longer than the others, so that it may hang. */
-  boolean isSlow(int item) {
-    return slow.get(item);
+  /** Whether the item may hang or end its worker, so that the others go first. */
+  boolean isIsolated(int item) {
+    return isolated.get(item);
   }
 
   public int succeeded() {

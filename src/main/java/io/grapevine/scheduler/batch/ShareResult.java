@@ -8,15 +8,19 @@ import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * How a share of a batch ended.
  *
  * @param items of the share
- * @param results of the worker; empty if it delivered nothing, or nothing that can be read
- * @param failure why the share failed as a whole; absent if a worker delivered
+ * @param results of the worker, also those that it sent before the share failed; empty if they
+ *     cannot be read
+ * @param failure why the share failed; absent if a worker delivered
  * @param worker who delivered, absent if none did
  * @param end of the attempt in which a worker may have begun the share; absent if there was none
  * @param runTime how long the handler ran; absent if it is not known
@@ -31,9 +35,19 @@ public record ShareResult(
     Instant endedAt,
     @Nullable Duration runTime) {
 
+  /** The lines that count: the first one of each of its own items. */
+  public static Map<Integer, ItemResult> byItem(List<BatchItem> share, List<ItemResult> lines) {
+    Map<Integer, ItemResult> own = new LinkedHashMap<>();
+    lines.forEach(line -> own.putIfAbsent(line.item(), line));
+    own.keySet().retainAll(share.stream().map(BatchItem::number).collect(Collectors.toSet()));
+    return own;
+  }
+
   /** Counts this share's results, and returns those that are final. */
   public List<ItemResult> settle(ItemTally tally) {
-    return failure == null ? tally.delivered(items, results) : tally.failed(items, failure, end);
+    return failure == null
+        ? tally.delivered(items, results)
+        : tally.failed(items, results, failure, end);
   }
 
   /** The same without the contents of the results, which may be large. */

@@ -113,17 +113,22 @@ final class HandlerRun {
 
   /** Sends live output. Waits while the client reads slowly. */
   void send(String mediaType, byte[] source, int start, int end) throws IOException {
-    sent.addAndGet(end - start);
     try {
       for (int from = start; from < end; from += RunListener.PIECE_MAX) {
         byte[] piece =
             Arrays.copyOfRange(source, from, Math.min(end, from + RunListener.PIECE_MAX));
-        listener.written(assignment, mediaType, Bytes.wrap(piece));
+        send(mediaType, sent.getAndAdd(piece.length), piece);
       }
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("the run was stopped");
     }
+  }
+
+  /** Sends the piece of the result that begins at this position. */
+  void send(String mediaType, long position, byte[] piece)
+      throws IOException, InterruptedException {
+    listener.written(assignment, mediaType, position, Bytes.wrap(piece));
   }
 
   /** Bytes of live output that have left. */

@@ -241,7 +241,7 @@ public final class HandlerRunner implements JobRunner, Consoles {
             config,
             item -> guarded(run, () -> result(item, handler)),
             lines -> stop(run, guarded(run, lines)));
-    return guarded(run, share::work);
+    return guarded(run, () -> share.work(!handler.files().isEmpty()));
   }
 
   private Content result(RunContext job, WorkHandler handler)

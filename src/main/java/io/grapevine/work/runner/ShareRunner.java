@@ -1,5 +1,6 @@
 package io.grapevine.work.runner;
 
+import io.grapevine.coordination.JobRunner.RunListener;
 import io.grapevine.coordination.Spool;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bytes;
@@ -11,6 +12,7 @@ import io.grapevine.job.ShareFormat;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.work.WorkException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,8 +22,10 @@ import java.util.function.Function;
 
 /**
  * Runs the handler for each item of a share (a part of a batch), one after the other in one slot. A
- * failed item does not end the share. Items that do not fit into the time or size of a share are
- * returned as deferred, and so are those after one that met a limit for all.
+ * failed item does not end the share. Items that do not fit into the time or size of a share get no
+ * line, and neither do those after one that met a limit for all.
+ *
+ * <p>The lines of finished items are sent ahead of the result, so that they survive this worker.
  */
 final class ShareRunner {
   /** No item starts after this time, so that results arrive soon and work is spread. */
@@ -32,6 +36,9 @@ final class ShareRunner {
 
   /** After this time a share of several items ends, so that one that hangs holds up no other. */
   static final Duration OVERDUE = Duration.ofSeconds(2);
+
+  /** Lines gather for this time, so that short items cost no message each. */
+  private static final Duration GATHER = Duration.ofMillis(10);
 
   /** The bytes of a result, its characters, its text, and its line. */
   private static final int COPIES = 6;
@@ -47,6 +54,9 @@ final class ShareRunner {
   private final Consumer<Callable<Content>> stop;
   private final List<ItemResult> lines = new ArrayList<>();
   private long size;
+
+  /** Whether the result is made. Later lines would be sent ahead, and not be in it. */
+  private boolean isClosed;
 
   /**
    * @param step runs the handler for one item, as if it were a job
@@ -67,54 +77,104 @@ final class ShareRunner {
   /**
    * Runs all items.
    *
+   * @param namesFiles whether results name files, which can be fetched only at the end
    * @throws WorkException if the payload is no share
    * @throws InterruptedException if the run is stopped meanwhile
    */
-  Content work() throws WorkException, InterruptedException, IOException {
+  Content work(boolean namesFiles) throws WorkException, InterruptedException, IOException {
     List<BatchItem> items = items();
+    Thread sender = Thread.ofVirtual().name("grapevine-share-lines").unstarted(this::sendAhead);
     if (items.size() > 1) {
-      run.schedule(() -> stop.accept(() -> result(items, true)), OVERDUE);
+      run.schedule(() -> stop.accept(() -> overdue(items)), OVERDUE);
+      if (!namesFiles) {
+        sender.start();
+      }
     }
+    try {
+      runEach(items);
+    } finally {
+      // No piece may follow the result, also if the run was stopped.
+      Thread.interrupted();
+      sender.interrupt();
+      sender.join();
+    }
+    return close();
+  }
+
+  private void runEach(List<BatchItem> items) throws InterruptedException, IOException {
     int done = 0;
     for (BatchItem item : items) {
-      boolean hasRoom = add(outcomeOf(item));
+      ItemResult line = outcomeOf(item);
       if (Thread.interrupted() || run.isCancelled()) {
         throw new InterruptedException("the share was stopped");
       }
+      boolean hasRoom = add(line);
       done++;
       run.progress(100 * done / items.size(), done + " of " + items.size() + " items");
       if (!hasRoom || run.elapsed().compareTo(SLICE) > 0) {
-        break;
+        return;
       }
     }
-    return result(items, false);
   }
 
   /** Returns whether another item may follow. */
   private synchronized boolean add(ItemResult line) {
+    if (!isClosed) {
+      lines.add(line);
+      size += line.text().size() + 1;
+    }
     boolean isThrottled =
         line.failure().filter(one -> one.code() == FailureCode.THROTTLED).isPresent();
-    // The requester looks for a limit in the first line.
-    lines.add(isThrottled ? 0 : lines.size(), line);
-    size += line.text().size() + 1;
-    return !isThrottled && size <= roomMax / PARTS;
+    return !isClosed && !isThrottled && size <= roomMax / PARTS;
   }
 
-  /** The lines so far, and one for each item that is given back. */
-  private synchronized Content result(List<BatchItem> items, boolean isOverdue) throws IOException {
-    List<ItemResult> all = new ArrayList<>(lines);
-    for (BatchItem item : items.subList(lines.size(), items.size())) {
-      all.add(
-          isOverdue && all.size() == lines.size()
-              ? ItemResult.failed(item.number(), STOPPED)
-              : ItemResult.deferred(item.number(), Duration.ZERO));
+  private synchronized Content overdue(List<BatchItem> items) throws IOException {
+    if (lines.size() < items.size()) {
+      add(ItemResult.failed(items.get(lines.size()).number(), STOPPED));
     }
+    return close();
+  }
+
+  private synchronized Content close() throws IOException {
+    isClosed = true;
+    return ShareFormat.result(joined(lines));
+  }
+
+  /** Has a thread of its own, since an item may hang and the requester may read slowly. */
+  private void sendAhead() {
+    try {
+      long position = 0;
+      for (int sent = 0; !run.isCancelled(); Thread.sleep(GATHER)) {
+        List<ItemResult> next = linesFrom(sent);
+        sent += next.size();
+        Bytes bytes = joined(next);
+        InputStream in = bytes.stream();
+        for (long end = position + bytes.size(); position < end; ) {
+          byte[] piece = in.readNBytes(RunListener.PIECE_MAX);
+          run.send(ShareFormat.RESULT_MEDIA_TYPE, position, piece);
+          position += piece.length;
+        }
+      }
+    } catch (IOException | InterruptedException _) {
+      // The result has all lines.
+    }
+  }
+
+  private synchronized List<ItemResult> linesFrom(int first) {
+    return List.copyOf(lines.subList(first, lines.size()));
+  }
+
+  private Bytes joined(List<ItemResult> some) throws IOException {
     Spool.Writer out = spool.writer();
-    for (ItemResult line : all) {
-      line.text().stream().transferTo(out);
-      out.write('\n');
+    try {
+      for (ItemResult line : some) {
+        line.text().stream().transferTo(out);
+        out.write('\n');
+      }
+      return out.finish();
+    } finally {
+      out.discard();
     }
-    return Content.of(ShareFormat.RESULT_MEDIA_TYPE, out.finish(), () -> {});
   }
 
   private List<BatchItem> items() throws WorkException {

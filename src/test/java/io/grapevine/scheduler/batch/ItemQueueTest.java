@@ -178,7 +178,7 @@ class ItemQueueTest {
     queue.giveBack(first);
     List<BatchItem> second = cut(queue, 100);
     assertThat(second.getFirst().number()).isEqualTo(2);
-    assertThat(second.getFirst().attempt()).isEqualTo(2);
+    assertThat(second.getFirst().attempt()).as("it was not begun").isEqualTo(1);
     assertThat(queue.size()).isEqualTo(10_000 - 1 - second.size());
   }
 

@@ -88,12 +88,32 @@ class ItemTallyTest {
   @Test
   void itemFailsWhenItHasLostAsManyWorkersAsItHasAttempts() {
     ItemTally tally = tally(1);
-    assertThat(tally.failed(share(1), PASSING, null)).as("no worker had it").isEmpty();
+    assertThat(tally.failed(share(1), List.of(), PASSING, null)).as("no worker had it").isEmpty();
     assertThat(tally.nextAttempt(1)).isEqualTo(1);
-    assertThat(tally.failed(share(1), PASSING, LOST)).isEmpty();
+    assertThat(tally.failed(share(1), List.of(), PASSING, LOST)).isEmpty();
     assertThat(tally.nextAttempt(1)).isEqualTo(2);
-    tally.failed(share(1), PASSING, LOST);
-    assertThat(items(tally.failed(share(1), PASSING, LOST))).containsExactly(1);
+    tally.failed(share(1), List.of(), PASSING, LOST);
+    assertThat(items(tally.failed(share(1), List.of(), PASSING, LOST))).containsExactly(1);
+  }
+
+  @Test
+  void lossCountsOnlyForTheItemThatWasRunning() {
+    ItemTally tally = tally(4);
+
+    List<ItemResult> last =
+        tally.failed(share(1, 2, 3, 4), List.of(done(1), done(2)), PASSING, LOST);
+
+    assertThat(items(last)).containsExactly(1, 2);
+    assertThat(tally.nextAttempt(3)).isEqualTo(2);
+    assertThat(tally.nextAttempt(4)).isEqualTo(1);
+    assertThat(tally.isAlone(4)).as("it may have begun unheard, and ended the worker").isTrue();
+  }
+
+  @Test
+  void lineOfAnotherShareIsNoResult() {
+    ItemTally tally = tally(2);
+    tally.delivered(share(1), List.of(done(2)));
+    assertThat(tally.nextAttempt(1)).isEqualTo(2);
   }
 
   @Test
@@ -142,7 +162,7 @@ class ItemTallyTest {
   @Test
   void itemsOfAFailedShareAndThoseInNoShareFail() {
     ItemTally tally = tally(4);
-    assertThat(items(tally.failed(share(2, 3), LAST, null))).containsExactly(2, 3);
+    assertThat(items(tally.failed(share(2, 3), List.of(), LAST, null))).containsExactly(2, 3);
     assertThat(items(tally.abandon(LAST))).containsExactly(1, 4);
     assertThat(tally.isComplete()).isTrue();
   }
@@ -179,7 +199,8 @@ class ItemTallyTest {
                 settled.addAll(
                     items(
                         lost
-                            ? tally.failed(share, PASSING, random.nextBoolean() ? LOST : null)
+                            ? tally.failed(
+                                share, lines, PASSING, random.nextBoolean() ? LOST : null)
                             : tally.delivered(share, lines)));
                 queue.learn(share.size(), Duration.ofMillis(random.nextInt(500)));
                 queue.giveBack(share);

@@ -170,13 +170,13 @@ class ShareRunnerTest {
   }
 
   @Test
-  void itemsThatDoNotFitAreDeferred() throws Exception {
+  void itemsThatDoNotFitHaveNoLine() throws Exception {
     String tenth = "\"" + "x".repeat(RESULT_SIZE_MAX / 10) + "\"";
     start(TestHandler.of(job -> new WorkResult(job.payload())), tenth, tenth, tenth);
     List<String> lines = lines();
     assertThat(lines.get(0)).contains("\"result\":");
     assertThat(lines.get(1)).contains("\"result\":");
-    assertThat(lines.get(2)).isEqualTo("{\"item\":7,\"deferred\":\"PT0S\"}");
+    assertThat(lines).hasSize(2);
   }
 
   @Test
@@ -215,13 +215,11 @@ class ShareRunnerTest {
         "3");
 
     assertThat(lines())
-        .satisfiesExactly(
-            line -> assertThat(line).contains("\"item\":5", "DEADLINE_EXCEEDED"),
-            line -> assertThat(line).isEqualTo("{\"item\":6,\"deferred\":\"PT0S\"}"));
+        .satisfiesExactly(line -> assertThat(line).contains("\"item\":5", "DEADLINE_EXCEEDED"));
   }
 
   @Test
-  void limitForAllEndsTheShareAndIsItsFirstLine() throws Exception {
+  void limitForAllEndsTheShareAndIsItsLastLine() throws Exception {
     start(
         TestHandler.of(
             job -> {
@@ -239,7 +237,7 @@ class ShareRunnerTest {
     assertThat(ItemResult.throttling(result))
         .contains(new Failure(FailureCode.THROTTLED, "slow down", true, Duration.ofSeconds(3)));
     assertThat(ItemResult.begun(result)).isEqualTo(1);
-    assertThat(result.bytes().text()).endsWith("{\"item\":7,\"deferred\":\"PT0S\"}\n");
+    assertThat(ShareFormat.lines(result)).hasSize(2);
   }
 
   @Test
