@@ -18,6 +18,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.testing.Settings;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect;
 import java.time.Duration;
@@ -292,7 +293,7 @@ final class Safety {
         awards.put(awarded.attempt(), awarded);
         require(
             watched.live.size() < leasesMax(watched.job.spec()),
-            "never two live leases, save by the client's wish",
+            "never two live leases, save for hedged and long-running jobs",
             awarded,
             watched.live);
         watched.live.add(awarded.attempt());
@@ -327,10 +328,10 @@ final class Safety {
     return job.attempts().stream().filter(one -> one.end() == AttemptEnd.DIAL_FAILED).count();
   }
 
+  /** The silent worker of a long-running job keeps it until another one has confirmed. */
   private static int leasesMax(JobSpec spec) {
-    boolean isHedged =
-        spec.options().hedged() && spec.options().delivery() == Delivery.AT_LEAST_ONCE;
-    return isHedged ? 2 : 1;
+    boolean mayHaveTwo = spec.options().hedged() || spec.type().equals(Settings.LONG_RUNNING);
+    return mayHaveTwo && spec.options().delivery() == Delivery.AT_LEAST_ONCE ? 2 : 1;
   }
 
   private void concluded(ObservedJob watched, Outcome outcome, boolean hasResult) {
