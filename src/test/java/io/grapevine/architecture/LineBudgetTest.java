@@ -22,21 +22,21 @@ class LineBudgetTest {
       """
       cli             1700  the command: one table for parsing, help and completion; its installation
       config          2700  settings, and a peer from its parts
-      coordination    5580  the service for clients, the ports, the event loop
+      coordination    5600  the service for clients, the ports, the event loop
       doctor           400  findings for operators
       files            900  blocks, blobs, and their store
       job             2800  the values that all share
       ledger           400  signed outcomes and totals
-      libp2p         17110  a network stack of its own, from Noise to gossip
+      libp2p         17150  a network stack of its own, from Noise to gossip
       libp2p           250  large transfers fill a gigabit link without the second compiler
       limits           200  memory, waits, rates
       membership       750  who belongs to the private network
-      network         5770  messages and streams between peers
+      network         5900  messages and streams between peers
       network          700  trees of files move between peers, and workers trade their blocks
       observability   1400  meters, log lines, traces
       rest            8300  the front doors
       scheduler       6700  all jobs and batches of a requester
-      storage         3940  jobs, results and ledger in two databases
+      storage         3950  jobs, results and ledger in two databases
       work           10700  the interface of work types, its runner, four built-in types
       worker          2550  bids, slots, kept results
       work            2550  commands of other machines run here, in a sandbox

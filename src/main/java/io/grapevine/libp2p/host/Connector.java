@@ -179,7 +179,7 @@ final class Connector implements ConnectionListener {
     return admit(connection, route.address(), route.path());
   }
 
-  /** Tries each network key: while one replaces another, the peer may have either. */
+  /** Tries older network keys too: the peer may have been offline when the key was replaced. */
   private MuxConnection upgradeOutbound(Optional<PeerId> peer, Route route, Deadline deadline)
       throws IOException {
     List<PreSharedKey> keys = network.keys();
@@ -278,7 +278,7 @@ final class Connector implements ConnectionListener {
     PeerLink link =
         new PeerLink(
             connection, address.withoutPeer(), path, host.self(), reserve(connection, address));
-    if (!network.isMember(peer)) {
+    if (!link.isAdmittedBy(network)) {
       // Not logged: a removed machine may try for days.
       host.refusals().failed(HostRefusal.GATED);
       link.release();

@@ -69,7 +69,7 @@ final class Maintenance implements AutoCloseable {
 
   private void once(long now) {
     for (PeerLink link : host.table().all()) {
-      if (!network.isMember(link.peer()) || link.connection().inDoubt().compareTo(DOUBT_MAX) > 0) {
+      if (!link.isAdmittedBy(network) || link.connection().inDoubt().compareTo(DOUBT_MAX) > 0) {
         link.connection().abort();
       }
       link.connection().tick(now);

@@ -2,6 +2,7 @@ package io.grapevine.libp2p.host;
 
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pnet.PrivateNetwork;
 import io.grapevine.libp2p.resources.AddressScope;
 import io.grapevine.libp2p.resources.Permit;
 import io.grapevine.libp2p.transport.MuxConnection;
@@ -77,6 +78,11 @@ record PeerLink(
 
   PeerId peer() {
     return connection.remotePeer();
+  }
+
+  /** Whether the peer belongs to the network by the key of this connection. */
+  boolean isAdmittedBy(PrivateNetwork network) {
+    return connection.networkKey().map(key -> network.admits(peer(), key)).orElse(true);
   }
 
   /**

@@ -19,15 +19,19 @@ public interface PrivateNetwork {
   List<PreSharedKey> keys();
 
   /**
-   * Whether a peer that has proven its identity may be connected, and its messages count when
-   * others pass them on. Asked again from time to time; a connection for which the answer is no is
-   * closed.
+   * Whether a peer that has proven its identity may be connected by means of a key. Asked again
+   * from time to time; a connection for which the answer is no is closed.
    */
+  default boolean admits(PeerId peer, PreSharedKey key) {
+    return keys().contains(key);
+  }
+
+  /** Whether messages of this author count when other peers pass them on. */
   default boolean isMember(PeerId peer) {
     return true;
   }
 
-  /** The exchange before {@link #isMember} is asked; a host reads this once. */
+  /** The exchange before {@link #admits} is asked; a host reads this once. */
   default Optional<Greeting> greeting() {
     return Optional.empty();
   }

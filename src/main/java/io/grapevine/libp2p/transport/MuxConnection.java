@@ -3,6 +3,7 @@ package io.grapevine.libp2p.transport;
 import io.grapevine.libp2p.noise.NoiseException;
 import io.grapevine.libp2p.noise.NoiseSession;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.libp2p.resources.ByteAccount;
 import io.grapevine.libp2p.yamux.BufferBudget;
 import io.grapevine.libp2p.yamux.OpenState;
@@ -98,6 +99,11 @@ public final class MuxConnection {
   /** The result of the handshake. */
   public NoiseSession noise() {
     return channel.noise();
+  }
+
+  /** The key of the private network that secures this connection; empty if there is none. */
+  public Optional<PreSharedKey> networkKey() {
+    return channel.networkKey();
   }
 
   /** Whether this side dialled. */

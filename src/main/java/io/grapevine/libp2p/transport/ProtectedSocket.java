@@ -12,14 +12,18 @@ import java.io.OutputStream;
 import java.net.SocketException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A socket and its streams, which are encrypted with a network key if there is one. Each side sends
  * a nonce before its first byte.
+ *
+ * @param key the key that secures the connection; null if the host has no private network
  */
-record ProtectedSocket(RawConnection socket, InputStream in, OutputStream out) {
+record ProtectedSocket(
+    RawConnection socket, InputStream in, OutputStream out, @Nullable PreSharedKey key) {
   /** The first bytes of every connection, in both directions; they identify the key. */
   private static final byte[] BEGINNING = "\u0013/multistream/1.0.0\n".getBytes(US_ASCII);
 
@@ -27,7 +31,7 @@ record ProtectedSocket(RawConnection socket, InputStream in, OutputStream out) {
 
   /** The streams of the socket as they are. */
   static ProtectedSocket plain(RawConnection socket) throws IOException {
-    return new ProtectedSocket(socket, socket.input(), socket.output());
+    return new ProtectedSocket(socket, socket.input(), socket.output(), null);
   }
 
   /** The streams for a connection that this side dialled. */
@@ -36,7 +40,8 @@ record ProtectedSocket(RawConnection socket, InputStream in, OutputStream out) {
     return new ProtectedSocket(
         socket,
         new Decrypting(socket.input(), key),
-        new Encrypting(socket.output(), key, nonce(random), true));
+        new Encrypting(socket.output(), key, nonce(random), true),
+        key);
   }
 
   /**
@@ -62,10 +67,15 @@ record ProtectedSocket(RawConnection socket, InputStream in, OutputStream out) {
         return new ProtectedSocket(
             socket,
             new Decrypting(socket.input(), key, cipher, plain),
-            new Encrypting(socket.output(), key, ours, false));
+            new Encrypting(socket.output(), key, ours, false),
+            key);
       }
     }
     throw new ForeignNetworkException("the remote does not have the key of this network", null);
+  }
+
+  Optional<PreSharedKey> networkKey() {
+    return Optional.ofNullable(key);
   }
 
   private static byte[] nonce(RandomGenerator random) {

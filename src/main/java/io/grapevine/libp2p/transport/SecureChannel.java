@@ -2,12 +2,14 @@ package io.grapevine.libp2p.transport;
 
 import io.grapevine.libp2p.noise.CipherState;
 import io.grapevine.libp2p.noise.NoiseSession;
+import io.grapevine.libp2p.pnet.PreSharedKey;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Optional;
 
 /**
  * A socket behind a finished Noise handshake: each message is a length of two bytes and a
@@ -51,6 +53,11 @@ final class SecureChannel {
 
   NoiseSession noise() {
     return noise;
+  }
+
+  /** The key of the private network that the connection belongs to. */
+  Optional<PreSharedKey> networkKey() {
+    return socket.networkKey();
   }
 
   /** Takes one message of plaintext out of {@code buffer}. */

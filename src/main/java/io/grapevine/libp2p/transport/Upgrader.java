@@ -173,7 +173,8 @@ public final class Upgrader {
     }
     ChannelStreams streams = new ChannelStreams(channel);
     PeerId peer = channel.noise().remotePeer();
-    greeting.get().exchange(peer, outbound, streams.input(), streams.output());
+    PreSharedKey key = channel.networkKey().orElseThrow();
+    greeting.get().exchange(peer, key, outbound, streams.input(), streams.output());
     streams.send();
     return streams.unread();
   }

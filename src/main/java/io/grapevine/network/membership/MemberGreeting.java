@@ -40,7 +40,8 @@ final class MemberGreeting implements Greeting {
   }
 
   @Override
-  public void exchange(PeerId peer, boolean outbound, InputStream in, OutputStream out)
+  public void exchange(
+      PeerId peer, PreSharedKey key, boolean outbound, InputStream in, OutputStream out)
       throws IOException {
     if (outbound) {
       WireFields.send(out, statementsFor(peer, true));
@@ -50,9 +51,9 @@ final class MemberGreeting implements Greeting {
       WireFields.send(out, redeem(peer, Digest.of(theirs.getSecret().toByteArray())));
       return;
     }
-    membership.learn(peer, MemberCodec.statements(theirs));
+    membership.learn(peer, key, MemberCodec.statements(theirs));
     if (!outbound) {
-      boolean admits = membership.isMember(peer);
+      boolean admits = membership.admits(peer, key);
       MemberVerdict verdict = admits ? MEMBER_VERDICT_ADMITTED : MEMBER_VERDICT_NO_MEMBER;
       WireFields.send(out, statementsFor(peer, admits).setVerdict(verdict));
     } else if (theirs.getVerdict() != MEMBER_VERDICT_ADMITTED) {

@@ -25,10 +25,11 @@ import java.time.InstantSource;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
@@ -49,6 +50,9 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
 
   /** A further invitation ends the oldest one. */
   static final int INVITATIONS_MAX = 100;
+
+  /** Most members that a network of an earlier version begins its list with. */
+  private static final int TAKEN_OVER_MAX = 256;
 
   private final KeyPair identity;
   private final @Nullable MembershipFile file;
@@ -123,7 +127,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
             }
           }
         });
-    if (state.list() != null) {
+    if (state.isListed()) {
       exchange.register();
     }
   }
@@ -139,9 +143,14 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
 
   @Override
   public Optional<Greeting> greeting() {
-    return state.list() != null
+    return state.isListed()
         ? Optional.of(new MemberGreeting(this, identity.peerId()))
         : Optional.empty();
+  }
+
+  @Override
+  public boolean admits(PeerId peer, PreSharedKey key) {
+    return state.admits(peer, key) || isOwn(peer);
   }
 
   @Override
@@ -179,14 +188,17 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   @Override
   public Set<PeerId> members() {
     MemberList list = state.list();
-    if (list != null) {
-      return list.members();
-    }
-    // Each peer that was heard or is connected has the key.
+    return list == null ? known() : list.members();
+  }
+
+  /** The peers that were heard or are connected, the latest ones last. */
+  private SequencedSet<PeerId> known() {
     PeerNames heard = names;
-    Set<PeerId> known = new HashSet<>(heard == null ? List.of() : heard.peers());
-    exchanges.forEach(exchange -> known.addAll(exchange.host().connectedPeers()));
-    known.add(identity.peerId());
+    KeyChanges changes = state.changes();
+    SequencedSet<PeerId> known = new LinkedHashSet<>(heard == null ? List.of() : heard.peers());
+    known.removeIf(peer -> changes != null && changes.removed(peer));
+    exchanges.forEach(exchange -> exchange.host().connectedPeers().forEach(known::addLast));
+    known.addLast(identity.peerId());
     return known;
   }
 
@@ -204,7 +216,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   @Override
   public synchronized Invitation invite() throws MembershipException {
     Invitation.Ticket ticket = null;
-    if (state.list() != null || !isPrivate()) {
+    if (state.isListed() || !isPrivate()) {
       MemberList list = list();
       requireAmong(list.administrators(), "Only an administrator can invite.");
       // Fails here, and not at the new machine, if the list has no room.
@@ -292,10 +304,13 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     }
   }
 
-  /** The list to change. */
+  /** The list to change. A network of an earlier version gets a first one from this peer. */
   private MemberList list() throws MembershipException {
     MemberList list = state.list();
-    if (list == null) {
+    if (list != null) {
+      return list;
+    }
+    if (!state.isListed()) {
       throw new MembershipException(
           isPrivate()
               ? "This network has no list of members: its key comes from"
@@ -305,20 +320,26 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
                   + " is open to all. To begin a network, stop it and start it"
                   + " without grapevine.network.listen and grapevine.network.open.");
     }
+    list = MemberList.found(identity, random());
+    for (PeerId peer : known().reversed().stream().skip(1).limit(TAKEN_OVER_MAX).toList()) {
+      list = list.admit(identity, peer, random());
+    }
     return list;
   }
 
   /**
-   * Adds statements that a peer has shown.
+   * Adds statements that a peer has shown. A network of an earlier version accepts its first list
+   * only from a peer that its keys admit, and then no other one.
    *
    * @throws MalformedException if a signature is forged
    */
-  synchronized void learn(PeerId sender, List<Statement> statements) throws MalformedException {
+  synchronized void learn(PeerId sender, PreSharedKey key, List<Statement> statements)
+      throws MalformedException {
     MemberList list = state.list();
-    if (statements.isEmpty() || list == null) {
+    if (statements.isEmpty() || (list == null && !state.admits(sender, key))) {
       return;
     }
-    if (list.isForeign(statements)) {
+    if (list != null && list.isForeign(statements)) {
       LOG.atLevel(loggedForeign ? Level.DEBUG : Level.WARN)
           .log(
               "{} has the key of this network and another list of members. Run invite on an"
@@ -327,7 +348,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
       loggedForeign = true;
       return;
     }
-    MemberList merged = list.with(statements);
+    MemberList merged = list == null ? MemberList.of(statements) : list.with(statements);
     if (merged != list) {
       keep(state.withList(merged));
     }
@@ -372,13 +393,21 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     MemberList before = state.list();
     MemberList after = next.list();
     state = next;
-    if (before != null && after != null && after != before) {
+    if (after != null && after != before) {
       log(before, after);
       exchanges.forEach(exchange -> exchange.host().connectedPeers().forEach(exchange::send));
     }
   }
 
-  private void log(MemberList before, MemberList after) {
+  private void log(@Nullable MemberList before, MemberList after) {
+    if (before == null) {
+      PeerId first = after.administrators().getFirst();
+      LOG.info(
+          "This network now has a list of members. Its first administrator is {}, peer {}",
+          label(first),
+          first);
+      return;
+    }
     after.members().stream()
         .filter(peer -> !before.members().contains(peer))
         .forEach(peer -> LOG.info("{} is a member of this network", label(peer)));

@@ -63,7 +63,9 @@ public record MembershipFile(Path path) {
   }
 
   private static NetworkState read(NetworkFile file) throws MalformedException {
-    List<PreSharedKey> keys = decode(file.getKeysList(), PreSharedKey::of);
+    KeyChanges changes = file.getChangesCount() == 0 ? null : new KeyChanges(file.getChangesList());
+    List<PreSharedKey> keys =
+        changes == null ? decode(file.getKeysList(), PreSharedKey::of) : changes.keys();
     WireFields.require(!keys.isEmpty(), "it holds no key");
     List<Statement> statements = decode(file.getStatementsList(), Statement::decode);
     Map<Digest, Instant> invitations = new HashMap<>();
@@ -72,6 +74,7 @@ public record MembershipFile(Path path) {
     return new NetworkState(
         keys,
         statements.isEmpty() ? null : MemberList.of(statements),
+        changes,
         invitations,
         decode(file.getAddressesList(), Multiaddr::decode),
         decode(file.getOwnAddressesList(), Multiaddr::decode));
@@ -81,9 +84,13 @@ public record MembershipFile(Path path) {
   void save(NetworkState state) throws IOException {
     NetworkFile.Builder file =
         NetworkFile.newBuilder()
-            .addAllKeys(encode(state.keys(), PreSharedKey::toBytes))
             .addAllAddresses(encode(state.addresses(), Multiaddr::toBytes))
             .addAllOwnAddresses(encode(state.own(), Multiaddr::toBytes));
+    if (state.changes() == null) {
+      file.addAllKeys(encode(state.keys(), PreSharedKey::toBytes));
+    } else {
+      file.addAllChanges(state.changes().encoded());
+    }
     if (state.list() != null) {
       file.addAllStatements(encode(state.list().statements(), Statement::toBytes));
     }

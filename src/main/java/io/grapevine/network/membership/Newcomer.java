@@ -138,7 +138,7 @@ public final class Newcomer {
     }
 
     @Override
-    public boolean isMember(PeerId peer) {
+    public boolean admits(PeerId peer, PreSharedKey used) {
       return false;
     }
 
@@ -148,7 +148,8 @@ public final class Newcomer {
     }
 
     @Override
-    public void exchange(PeerId peer, boolean outbound, InputStream in, OutputStream out)
+    public void exchange(
+        PeerId peer, PreSharedKey used, boolean outbound, InputStream in, OutputStream out)
         throws IOException {
       ByteString secret = ByteString.copyFrom(ticket.secret().toBytes());
       WireFields.send(out, MemberMessage.newBuilder().setSecret(secret));

@@ -239,6 +239,7 @@ class UpgraderTest {
     dialed.start();
     accepted.join().start();
 
+    assertThat(accepted.join().networkKey()).contains(older);
     byte[] large = new byte[300_000];
     random.nextBytes(large);
     MuxStream sending = dialed.open(SOON);
