@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param options those of the client, completed with the defaults of the requester
  * @param batch the batch whose share this job is, or its own id if it is the batch as a whole;
  *     absent for a single job
- * @param client name of the client that submitted the job, or the batch of a share; a job without
- *     one is for administrators only
+ * @param client name of the client that submitted the job, or the batch of a share; absent in jobs
+ *     that an earlier version stored without it
  */
 public record JobSpec(
     JobId id,

@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -40,10 +41,13 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * The JSON of an entry in a job's history: the schema {@code JobEvent} of the contract, and further
  * members that a requester needs to resume the job. The store has all members, and clients see the
- * public ones. Payloads are only described. A change of the form needs a migration of the store,
- * which also keeps older peers from reading it.
+ * public ones. Payloads are only described. After a change of the form, add a version and keep the
+ * earlier ones readable.
  */
 public final class EventCodec {
+  /** The version that is written. */
+  public static final int VERSION = 3;
+
   private static final List<String> PUBLIC_MEMBERS =
       List.of(
           "kind",
@@ -122,13 +126,20 @@ public final class EventCodec {
   }
 
   /**
-   * Decodes an entry.
+   * Decodes an entry of this version or an earlier one.
    *
    * @throws IllegalArgumentException if it is damaged
    */
   public static JobEvent decode(String stored) {
     try {
       ObjectNode entry = JSON.readValue(stored, ObjectNode.class);
+      if (entry.has("event")) {
+        // Versions 1 and 2 have the shape of the records, and the kind in camel case.
+        entry.put(
+            "kind",
+            entry.get("event").asString().replaceAll("[A-Z]", "_$0").toUpperCase(Locale.ROOT));
+        flatten(entry);
+      }
       restoreComponents(entry);
       JobEvent event = JSON.treeToValue(entry, JobEvent.class);
       checkComplete(event);
@@ -163,11 +174,8 @@ public final class EventCodec {
         Content.class,
         content -> content.digest().hex() + ' ' + content.mediaType(),
         EventCodec::withoutBytes);
-    text(
-        texts,
-        ReservationId.class,
-        ReservationId::toString,
-        text -> new ReservationId(Long.parseUnsignedLong(text, 16)));
+    texts.addSerializer(ReservationId.class, new TextWriter<>(ReservationId::toString));
+    texts.addDeserializer(ReservationId.class, new ReservationReader());
     return JsonMapper.builder()
         .addModule(texts)
         .addMixIn(JobEvent.class, Tagged.class)
@@ -239,7 +247,7 @@ public final class EventCodec {
     }
   }
 
-  private static final class TextReader<T> extends ValueDeserializer<T> {
+  private static class TextReader<T> extends ValueDeserializer<T> {
     private final Function<String, T> parse;
 
     TextReader(Function<String, T> parse) {
@@ -254,6 +262,18 @@ public final class EventCodec {
       } catch (RuntimeException damaged) {
         throw new IllegalArgumentException("unreadable: " + text, damaged);
       }
+    }
+  }
+
+  /** Events of early versions have no reservation. */
+  private static final class ReservationReader extends TextReader<ReservationId> {
+    ReservationReader() {
+      super(text -> new ReservationId(Long.parseUnsignedLong(text, 16)));
+    }
+
+    @Override
+    public Object getAbsentValue(DeserializationContext context) {
+      return ReservationId.NONE;
     }
   }
 

@@ -110,7 +110,7 @@ public final class RequesterCodec {
    * @param withKeys whether the heir may read the keys; it gets their claims in any case
    */
   public static ParcelJobs encode(List<WholeJob> jobs, boolean withKeys) {
-    ParcelJobs.Builder parcel = ParcelJobs.newBuilder();
+    ParcelJobs.Builder parcel = ParcelJobs.newBuilder().setVersion(EventCodec.VERSION);
     for (WholeJob whole : jobs) {
       ParcelJob.Builder job = parcel.addJobsBuilder().setPayload(bytes(whole.spec().payload()));
       whole.history().forEach(event -> job.addHistory(EventCodec.encode(event)));
@@ -140,7 +140,7 @@ public final class RequesterCodec {
    */
   public static List<WholeJob> decode(ParcelJobs parcel, @Nullable PeerId stranger)
       throws MalformedException {
-
+    require(parcel.getVersion() <= EventCodec.VERSION, "a newer version wrote the histories");
     List<WholeJob> jobs = new ArrayList<>();
     for (ParcelJob job : parcel.getJobsList()) {
       try {

@@ -19,6 +19,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.LargeContents;
+import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.WhereClause;
 import io.grapevine.storage.sql.WriteBatch;
 import java.sql.ResultSet;
@@ -138,12 +139,13 @@ final class JobTables {
   static void insertEvent(WriteBatch batch, JobId job, int seq, String encoded)
       throws SQLException {
     batch.addRequired(
-        "INSERT INTO job_events (job, seq, event) VALUES (?, ?, ?)"
+        "INSERT INTO job_events (job, seq, version, event) VALUES (?, ?, ?, ?)"
             + " ON CONFLICT (job, seq) DO UPDATE SET event = excluded.event"
             + " WHERE job_events.event = excluded.event",
         () -> new JournalException("another entry has the place " + seq + " in the history"),
         Columns.id(job),
         seq,
+        EventCodec.VERSION,
         encoded);
   }
 
@@ -222,16 +224,26 @@ final class JobTables {
   /** The history without the bytes of the payload; empty if there is no such job. */
   List<JobEvent> history(JobId id) {
     return reads
-        .sql("SELECT event FROM job_events WHERE job = ? ORDER BY seq")
+        .sql("SELECT version, event FROM job_events WHERE job = ? ORDER BY seq")
         .param(Columns.id(id))
-        .query((row, number) -> decode(row.getString(1)))
+        .query((row, number) -> decode(row.getInt(1), row.getString(2)))
         .list();
   }
 
   /**
+   * @throws StoreException if a newer version wrote the event
    * @throws DamagedJobException if it is damaged
    */
-  static JobEvent decode(String stored) {
+  static JobEvent decode(int version, String stored) {
+    if (version < 1) {
+      throw new DamagedJobException("The store holds an event of version " + version);
+    }
+    if (version > EventCodec.VERSION) {
+      throw new StoreException(
+          ("The store holds events of version %d, and this version of Grapevine reads version %d."
+                  + " Start the version that wrote them, or a newer one.")
+              .formatted(version, EventCodec.VERSION));
+    }
     try {
       return EventCodec.decode(stored);
     } catch (IllegalArgumentException damaged) {
@@ -265,7 +277,7 @@ final class JobTables {
     Set<JobId> damaged = new HashSet<>();
     reads
         .sql(
-            "SELECT job, event FROM job_events WHERE job IN (?"
+            "SELECT job, version, event FROM job_events WHERE job IN (?"
                 + ", ?".repeat(ids.size() - 1)
                 + ") ORDER BY job, seq")
         .params(ids.stream().<Object>map(Columns::id).toList())
@@ -273,7 +285,7 @@ final class JobTables {
             (ResultSet row) -> {
               JobId job = Columns.job(row.getBytes(1));
               try {
-                JobEvent event = decode(row.getString(2));
+                JobEvent event = decode(row.getInt(2), row.getString(3));
                 histories.computeIfAbsent(job, _ -> new ArrayList<>()).add(event);
               } catch (DamagedJobException unreadable) {
                 damaged.add(job);
@@ -343,9 +355,9 @@ final class JobTables {
     return ids(where, "ORDER BY id DESC LIMIT " + (query.limit() + 1));
   }
 
-  /** Keeps pages full; {@link JobQuery#matches} decides. */
+  /** Keeps pages full. {@link JobQuery#matches} decides, also for rows without a client. */
   private static void restrict(WhereClause where, Caller caller) {
-    StringBuilder any = new StringBuilder("(FALSE");
+    StringBuilder any = new StringBuilder("(client IS NULL");
     List<String> values = new ArrayList<>();
     for (Client name : caller.names()) {
       any.append(" OR client = ? OR EXISTS (SELECT 1 FROM job_readers readers")

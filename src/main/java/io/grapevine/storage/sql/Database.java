@@ -141,8 +141,8 @@ public final class Database implements AutoCloseable {
           .migrate();
     } catch (FlywayValidateException other) {
       throw new StoreException(
-          ("The store %s was made by another version of Grapevine, and is left as it is. Start"
-                  + " that version, or move the store away to begin with an empty one.")
+          ("The store %s was made by another version of Grapevine, probably a newer one. Start that"
+                  + " version, or give this one another store.")
               .formatted(name),
           other);
     } catch (FlywayException failed) {

@@ -32,6 +32,7 @@ import io.grapevine.job.ReservationId;
 import io.grapevine.job.ScoredBid;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.job.WorkType;
+import io.grapevine.storage.sql.StoreException;
 import io.grapevine.testing.NoArchive;
 import java.io.IOException;
 import java.io.InputStream;
@@ -41,6 +42,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class EventCodecTest {
   private static final AttemptId ATTEMPT = new AttemptId(job(7), 3);
@@ -50,20 +53,22 @@ class EventCodecTest {
     List<Class<?>> kinds = new ArrayList<>();
     for (JobEvent event : samples()) {
       kinds.add(event.getClass());
-      assertThat(JobTables.decode(EventCodec.encode(event))).isEqualTo(event);
+      assertThat(JobTables.decode(EventCodec.VERSION, EventCodec.encode(event))).isEqualTo(event);
     }
     assertThat(kinds).contains(JobEvent.class.getPermittedSubclasses());
   }
 
-  /** The file holds events as stores have them; a change that cannot read them is a bug. */
-  @Test
-  void storedEventsAreDecoded() throws IOException {
+  /** The file holds events as a version stores them; a change that cannot read them is a bug. */
+  @ParameterizedTest
+  @ValueSource(ints = {2, EventCodec.VERSION})
+  void storedEventsAreDecoded(int version) throws IOException {
     List<String> stored;
-    try (InputStream file = EventCodecTest.class.getResourceAsStream("events.jsonl")) {
+    try (InputStream file =
+        EventCodecTest.class.getResourceAsStream("events-v" + version + ".jsonl")) {
       assertThat(file).isNotNull();
       stored = new String(file.readAllBytes(), UTF_8).lines().toList();
     }
-    List<JobEvent> read = stored.stream().map(JobTables::decode).toList();
+    List<JobEvent> read = stored.stream().map(line -> JobTables.decode(version, line)).toList();
     assertThat(read).isEqualTo(samples());
   }
 
@@ -87,16 +92,20 @@ class EventCodecTest {
   }
 
   @Test
-  void damagedTextsAreRefused() {
+  void unknownVersionsAndDamagedTextsAreRefused() {
+    assertThatThrownBy(() -> JobTables.decode(99, "{}"))
+        .isInstanceOf(StoreException.class)
+        .hasMessageContaining("version 99")
+        .hasMessageContaining("newer");
     for (String damaged :
         List.of(
             "",
             "{}",
             "[]",
             "null",
-            "{\"kind\":\"OTHER\"}",
-            "{\"kind\":\"RESUMED\",\"job\":\"x\"}")) {
-      assertThatThrownBy(() -> JobTables.decode(damaged))
+            "{\"event\":\"other\"}",
+            "{\"event\":\"resumed\",\"job\":\"x\"}")) {
+      assertThatThrownBy(() -> JobTables.decode(1, damaged))
           .as(damaged)
           .isInstanceOf(DamagedJobException.class);
     }
@@ -161,7 +170,7 @@ class EventCodecTest {
         null);
   }
 
-  /** Prints what the file should hold after a change of the form. */
+  /** Prints what the file should hold when a version begins. */
   public static void main(String... arguments) {
     samples().forEach(event -> System.out.println(EventCodec.encode(event)));
   }

@@ -31,13 +31,13 @@ public final class EventFuzz implements FuzzTarget {
   private static void check(String stored) {
     JobEvent event;
     try {
-      event = JobTables.decode(stored);
+      event = JobTables.decode(EventCodec.VERSION, stored);
     } catch (DamagedJobException damaged) {
       Claims.that(damaged.getMessage() != null, "an error without a reason");
       return;
     }
     try {
-      Claims.equal(event, JobTables.decode(EventCodec.encode(event)), "event");
+      Claims.equal(event, JobTables.decode(EventCodec.VERSION, EventCodec.encode(event)), "event");
       UnfinishedJob.foldIfSound(List.of(event));
     } catch (DamagedJobException again) {
       throw new AssertionError("what was read cannot be read again", again);

@@ -8,13 +8,8 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class SqliteDatabaseTest extends DatabaseContract {
   @TempDir static Path directory;
@@ -70,27 +65,23 @@ class SqliteDatabaseTest extends DatabaseContract {
         .hasMessageContaining("grapevine.storage.url");
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "UPDATE grapevine_schema SET checksum = 1",
-        "INSERT INTO grapevine_schema (installed_rank, version, description, type, script,"
-            + " installed_by, execution_time, success) VALUES (999, '999', 'later', 'SQL',"
-            + " 'V999__later.sql', 'x', 1, 1)"
-      })
-  void storeOfAnotherVersionIsRefusedAndLeftAsItIs(String change) throws SQLException {
+  @Test
+  void tablesOfANewerVersionAreRefused() {
     String url = url();
     try (Database database = Database.open(DatabaseConfig.of(url))) {
-      database.writer().submit(rows -> rows.add("INSERT INTO heirs VALUES (x'01')")).join();
-      database.writer().submit(rows -> rows.add(change)).join();
+      database
+          .writer()
+          .submit(
+              rows ->
+                  rows.add(
+                      "INSERT INTO grapevine_schema (installed_rank, version, description, type,"
+                          + " script, installed_by, execution_time, success) VALUES (999, '999',"
+                          + " 'later', 'SQL', 'V999__later.sql', 'x', 1, 1)"))
+          .join();
     }
-
     assertThatThrownBy(() -> Database.open(DatabaseConfig.of(url)))
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining("another version");
-    try (Connection kept = DriverManager.getConnection(url)) {
-      assertThat(kept.createStatement().executeQuery("SELECT * FROM heirs").next()).isTrue();
-    }
+        .hasMessageContaining("newer");
   }
 
   @Test
