@@ -55,7 +55,8 @@ public final class HeapBudget {
     this.waitMax = waitMax;
   }
 
-  private static HeapBudget ofHeap(int parts) {
+  /** A new budget of one part in so many of the heap. */
+  public static HeapBudget ofHeap(int parts) {
     return new HeapBudget(Runtime.getRuntime().maxMemory() / parts, Duration.ofSeconds(20));
   }
 
@@ -120,9 +121,10 @@ public final class HeapBudget {
     return new Reserved(wanted);
   }
 
-  /** Memory that is reserved. For one thread at a time. */
+  /** Memory that is reserved. Safe for use by many threads. */
   public final class Reserved implements AutoCloseable {
     private int held;
+    private boolean isClosed;
 
     private Reserved(int held) {
       this.held = held;
@@ -135,18 +137,27 @@ public final class HeapBudget {
      * @throws NoMemoryException if others have the memory
      */
     public Reserved growTo(long bytes) {
-      int spare = spare(bytes);
-      int wanted = Math.max(held, Math.clamp((bytes - FREE) / UNIT, 0, units - spare));
-      if (!free.tryAcquire(wanted - held + spare)) {
+      if (!tryGrowTo(bytes)) {
         throw new NoMemoryException(BUSY, true);
       }
-      free.release(spare);
-      held = wanted;
       return this;
     }
 
+    /** As {@link #growTo}; false if others have the memory, or if this is closed. */
+    public synchronized boolean tryGrowTo(long bytes) {
+      int spare = spare(bytes);
+      int wanted = Math.max(held, Math.clamp((bytes - FREE) / UNIT, 0, units - spare));
+      if (isClosed || !free.tryAcquire(wanted - held + spare)) {
+        return false;
+      }
+      free.release(spare);
+      held = wanted;
+      return true;
+    }
+
     @Override
-    public void close() {
+    public synchronized void close() {
+      isClosed = true;
       free.release(held);
       held = 0;
     }

@@ -13,6 +13,14 @@ class HeapBudgetTest {
   private final HeapBudget budget = new HeapBudget(10 * MB, Duration.ZERO);
 
   @Test
+  void closedReservationDoesNotGrow() {
+    HeapBudget.Reserved memory = budget.reserve(0);
+    memory.close();
+
+    assertThat(memory.tryGrowTo(MB)).isFalse();
+  }
+
+  @Test
   void memoryThatOthersHaveIsRefusedUntilTheyClose() {
     try (var _ = budget.reserve(6 * MB)) {
       budget.reserve(4 * MB).close();

@@ -9,7 +9,11 @@ import io.grapevine.work.http.Responses;
 import io.grapevine.work.web.page.Body;
 import io.grapevine.work.web.page.ContentCodings;
 import io.grapevine.work.web.page.MediaType;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
@@ -18,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.Header;
@@ -50,10 +55,12 @@ record FetchedPage(
    * Reads a response.
    *
    * @param sizeMax of the body, as sent and after decompression; the rest is cut off
+   * @param larger may give another limit for a page that was cut off
    * @throws IOException if the connection breaks before the body begins, or the body is encoded in
    *     another way than its header says
    */
-  static FetchedPage read(HttpUrl address, ClassicHttpResponse response, int sizeMax)
+  static FetchedPage read(
+      HttpUrl address, ClassicHttpResponse response, int sizeMax, ToIntFunction<FetchedPage> larger)
       throws IOException {
     Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     for (Header header : response.getHeaders()) {
@@ -66,11 +73,21 @@ record FetchedPage(
     if (head.redirect().isPresent() || head.type().isMedia()) {
       return head;
     }
-    String codings = head.header(HttpHeaders.CONTENT_ENCODING);
-    Body sent = Body.read(Responses.content(response), sizeMax);
-    Body body = ContentCodings.decode(sent, codings, sizeMax);
+    PushbackInputStream in = new PushbackInputStream(Responses.content(response));
+    Body sent = Body.readStart(in, sizeMax);
+    FetchedPage page = head.with(sent, sizeMax);
+    int limit = larger.applyAsInt(page);
+    if (limit <= sizeMax) {
+      return page;
+    }
+    InputStream all = new SequenceInputStream(new ByteArrayInputStream(sent.bytes()), in);
+    return head.with(Body.read(all, limit), limit);
+  }
+
+  private FetchedPage with(Body sent, int sizeMax) throws IOException {
+    Body read = ContentCodings.decode(sent, header(HttpHeaders.CONTENT_ENCODING), sizeMax);
     return new FetchedPage(
-        address, head.statusCode(), headers, Bytes.wrap(body.bytes()), body.truncated());
+        address, statusCode, headers, Bytes.wrap(read.bytes()), read.truncated());
   }
 
   /** Whether a browser would run its scripts, and it is no refusal or error. */

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import org.apache.hc.client5.http.ConnectTimeoutException;
@@ -71,9 +72,10 @@ final class PageFetcher implements AutoCloseable {
    * Fetches a page, following redirects as browsers do. Waits until it is this worker's turn at the
    * site.
    *
+   * @param larger may give another limit for a page that was cut off; called on another thread
    * @throws WorkException if that fails
    */
-  FetchedPage fetch(PageRequest request, JobContext job)
+  FetchedPage fetch(PageRequest request, ToIntFunction<FetchedPage> larger, JobContext job)
       throws WorkException, InterruptedException {
     boolean renders = Boolean.TRUE.equals(request.render());
     if (renders) {
@@ -81,7 +83,7 @@ final class PageFetcher implements AutoCloseable {
     }
     Set<String> visited = new HashSet<>();
     FetchedPage page =
-        follow(request, REDIRECTS_MAX, target -> manners.awaitTurn(target, visited, job));
+        follow(request, larger, REDIRECTS_MAX, target -> manners.awaitTurn(target, visited, job));
     if (!renders || !page.hasScripts()) {
       return page;
     }
@@ -103,11 +105,13 @@ final class PageFetcher implements AutoCloseable {
   private FetchedPage robots(HttpUrl address) throws WorkException, InterruptedException {
     return follow(
         new PageRequest(address.toString(), null, SiteManners.RULES_SIZE_MAX, null),
+        _ -> 0,
         ROBOTS_REDIRECTS_MAX,
         target -> {});
   }
 
-  private FetchedPage follow(PageRequest request, int redirectsMax, Gate gate)
+  private FetchedPage follow(
+      PageRequest request, ToIntFunction<FetchedPage> larger, int redirectsMax, Gate gate)
       throws WorkException, InterruptedException {
     long timeLeft = config.fetchTimeout().toNanos();
     Cookies cookies = new Cookies();
@@ -115,7 +119,7 @@ final class PageFetcher implements AutoCloseable {
     for (int redirects = 0; redirects <= redirectsMax; redirects++) {
       gate.pass(target);
       long start = System.nanoTime();
-      FetchedPage page = get(target, request, cookies, start + timeLeft);
+      FetchedPage page = get(target, request, larger, cookies, start + timeLeft);
       Optional<HttpUrl> next = next(page, Boolean.TRUE.equals(request.render()));
       if (next.isEmpty()) {
         return page;
@@ -168,7 +172,12 @@ final class PageFetcher implements AutoCloseable {
   }
 
   /** Makes one request to one URL; every request of a fetch goes through here. */
-  private FetchedPage get(HttpUrl target, PageRequest page, Cookies cookies, long deadline)
+  private FetchedPage get(
+      HttpUrl target,
+      PageRequest page,
+      ToIntFunction<FetchedPage> larger,
+      Cookies cookies,
+      long deadline)
       throws WorkException, InterruptedException {
     List<InetAddress> allowed = addresses.of(target.host(), target.port(), target, deadline);
     HttpUriRequestBase request = target.request("GET");
@@ -195,7 +204,7 @@ final class PageFetcher implements AutoCloseable {
           time,
           response -> {
             cookies.store(target, response);
-            return FetchedPage.read(target, response, sizeMax);
+            return FetchedPage.read(target, response, sizeMax, larger);
           });
     } catch (IOException broken) {
       throw System.nanoTime() - cutAt >= 0 ? late(target) : failed(target, broken);

@@ -17,8 +17,8 @@ import io.grapevine.work.web.page.PlainText;
 import java.net.InetAddress;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import javax.net.ssl.SSLContext;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -85,8 +85,10 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
   private final ScrapeConfig config;
   private final Readiness readiness;
 
-  /** Bodies are on the heap. So a page that may be n times as large as usual counts as n pages. */
-  private final Semaphore pages = new Semaphore(CONCURRENCY, true);
+  /**
+   * Bodies are on the heap. The slots limit those of the usual size, and this limits the others.
+   */
+  private final HeapBudget largeBodies = HeapBudget.ofHeap(8);
 
   /**
    * @param tls trust for https targets, usually the platform's default
@@ -146,28 +148,25 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
   public WorkResult run(JobContext job) throws WorkException, InterruptedException {
     PageRequest request = job.payloadAs(PageRequest.class);
     job.progress(0, "fetching " + request.url());
-    int weight = acquire(request);
-    try {
-      FetchedPage page = fetcher.fetch(request, job);
+    PageRequest list = request.forLargestList(config);
+    try (HeapBudget.Reserved memory = reserve(request)) {
+      int listMax = list.sizeMax(config);
+      ToIntFunction<FetchedPage> larger =
+          start -> request.wantsMoreOf(start, config) && memory.tryGrowTo(listMax) ? listMax : 0;
+      FetchedPage page = fetcher.fetch(request, larger, job);
       if (!request.wantsMoreOf(page, config)) {
         return result(request, page, job);
       }
-    } finally {
-      pages.release(weight);
     }
-    PageRequest larger = request.forLargestList(config);
-    weight = acquire(larger);
-    try {
-      return result(request, fetcher.fetch(larger, job), job);
-    } finally {
-      pages.release(weight);
+    // Others had the memory. A wait for it during the fetch would have used up its time.
+    try (var _ = reserve(list)) {
+      return result(request, fetcher.fetch(list, _ -> 0, job), job);
     }
   }
 
-  private int acquire(PageRequest request) throws InterruptedException {
-    int weight = Math.min(CONCURRENCY, Math.ceilDiv(request.sizeMax(config), config.bodySizeMax()));
-    pages.acquire(weight);
-    return weight;
+  private HeapBudget.Reserved reserve(PageRequest request) throws InterruptedException {
+    int size = request.sizeMax(config);
+    return largeBodies.await(size > config.bodySizeMax() ? size : 0);
   }
 
   private WorkResult result(PageRequest request, FetchedPage page, JobContext job)

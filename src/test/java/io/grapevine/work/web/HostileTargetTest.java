@@ -303,6 +303,7 @@ class HostileTargetTest extends ScrapeFixture {
     JsonNode result = scrape(handler(), server.url("/"));
     assertThat(result.path("links")).hasSize(reason.isEmpty() ? 2 : 1);
     assertThat(result.at("/leftOut/0/reason").asString("")).isEqualTo(reason);
+    assertThat(server.requests()).hasSize(1);
   }
 
   @Test
@@ -317,24 +318,33 @@ class HostileTargetTest extends ScrapeFixture {
             });
     WebScrapeHandler handler = handler();
     String half =
-        "{\"url\": \"%s\", \"maxBytes\": %d}".formatted(server.url("/"), 8 * BODY_SIZE_MAX);
+        "{\"url\": \"%s\", \"maxBytes\": %d}"
+            .formatted(server.url("/"), Runtime.getRuntime().maxMemory() / 16 - 1_024);
     List<FutureTask<WorkResult>> runs =
         Stream.generate(() -> new FutureTask<>(() -> handler.run(TestContext.of(half))))
             .limit(3)
             .toList();
     List<Thread> threads = runs.stream().map(Thread.ofPlatform()::start).toList();
 
-    await()
-        .until(
-            () ->
-                requests.get() == 2
-                    && threads.stream()
-                        .flatMap(thread -> Stream.of(thread.getStackTrace()))
-                        .anyMatch(call -> call.getClassName().equals(Semaphore.class.getName())));
+    await().until(() -> requests.get() == 2 && threads.stream().anyMatch(this::waitsForMemory));
+    String xml =
+        "<urlset>%s<url><loc>http://s.example/</loc></url>".formatted(" ".repeat(BODY_SIZE_MAX));
+    RawServer sitemap = serverOf("200 OK\r\nContent-Type: text/xml", xml.getBytes(UTF_8));
+    FutureTask<JsonNode> list = new FutureTask<>(() -> scrape(handler, sitemap.url("/")));
+    Thread listing = Thread.ofPlatform().start(list);
+    await().until(() -> waitsForMemory(listing));
     end.countDown();
+
+    assertThat(list.get().path("links")).hasSize(1);
 
     for (FutureTask<WorkResult> run : runs) {
       assertThat(run.get()).isNotNull();
     }
+  }
+
+  private boolean waitsForMemory(Thread thread) {
+    return thread.getState() == Thread.State.WAITING
+        && Stream.of(thread.getStackTrace())
+            .anyMatch(call -> call.getClassName().equals(Semaphore.class.getName()));
   }
 }

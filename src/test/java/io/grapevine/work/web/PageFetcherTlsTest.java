@@ -72,7 +72,7 @@ class PageFetcherTlsTest {
   }
 
   private static FetchedPage fetch(PageFetcher fetcher, String url) throws Exception {
-    return fetcher.fetch(new PageRequest(url, null, null, null), TestContext.of("{}"));
+    return fetcher.fetch(new PageRequest(url, null, null, null), _ -> 0, TestContext.of("{}"));
   }
 
   @Test

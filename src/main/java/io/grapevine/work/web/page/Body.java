@@ -3,6 +3,7 @@ package io.grapevine.work.web.page;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PushbackInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,14 +20,20 @@ public record Body(byte[] bytes, boolean truncated) {
    * @throws IOException if the stream breaks before its first byte
    */
   public static Body read(InputStream in, int sizeMax) throws IOException {
+    return readStart(new PushbackInputStream(in), sizeMax);
+  }
+
+  /** As {@link #read}, and leaves all further bytes in the stream. */
+  public static Body readStart(PushbackInputStream in, int sizeMax) throws IOException {
     UntilBroken patient = new UntilBroken(in);
     // A growing array would take more than three times the size of the body.
     byte[] bytes = patient.readNBytes(sizeMax);
-    boolean hasMore = patient.readNBytes(1).length > 0;
+    byte[] next = patient.readNBytes(1);
+    in.unread(next);
     if (patient.broken != null && bytes.length == 0) {
       throw patient.broken;
     }
-    return new Body(bytes, hasMore || patient.broken != null);
+    return new Body(bytes, next.length > 0 || patient.broken != null);
   }
 
   /** Ends where its stream ends or breaks. */
