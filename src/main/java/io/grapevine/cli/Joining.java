@@ -1,5 +1,6 @@
 package io.grapevine.cli;
 
+import io.grapevine.coordination.LocalHostName;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.coordination.UnsafeFileException;
 import io.grapevine.doctor.FailedJoin;
@@ -15,6 +16,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -48,11 +50,13 @@ final class Joining {
       Path keyFile = Path.of(settings.find("grapevine.identity.key-file").orElse("data/peer.key"));
       PrivateFiles.createDirectoryOf(keyFile);
       redeem(invitation, keyFile);
-      String name = settings.find("grapevine.name").map(" --grapevine.name="::concat).orElse("");
+      Optional<String> name = settings.find("grapevine.name");
+      if (name.isPresent()) {
+        Files.writeString(LocalHostName.givenBeside(keyFile), name.get());
+      }
       terminal
           .out()
-          .println(
-              "This machine has joined. Next time, start its peer with: grapevine start" + name);
+          .println("This machine has joined. Next time, start its peer with: grapevine start");
     } catch (MalformedException
         | MembershipException
         | KeyFileException

@@ -5,10 +5,13 @@ import io.grapevine.coordination.LocalHostName;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.Attributes;
 import io.grapevine.libp2p.multiformats.Multiaddr;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -23,8 +26,12 @@ final class LocalMachine {
 
   private LocalMachine() {}
 
-  /** The host name, changed where a peer cannot have it as its name. */
-  static String name() {
+  /** The name from {@code join}, or else the host name; changed where a peer cannot have it. */
+  static String name(Path keyFile) throws IOException {
+    Path given = LocalHostName.givenBeside(keyFile);
+    if (Files.exists(given)) {
+      return peerName(Files.readString(given));
+    }
     String variable = System.getenv("HOSTNAME");
     if (variable != null && !variable.isBlank()) {
       return peerName(variable);

@@ -79,9 +79,11 @@ class PeerConfiguration {
   }
 
   @Bean
-  PeerNames peerNames(PeerProperties properties, KeyPair identity, Store store) {
-
-    return store.names(identity.peerId(), properties.nameOrHost());
+  PeerNames peerNames(
+      PeerProperties properties, IdentityProperties files, KeyPair identity, Store store)
+      throws IOException {
+    String name = properties.name();
+    return store.names(identity.peerId(), name == null ? LocalMachine.name(files.keyFile()) : name);
   }
 
   @Bean

@@ -13,7 +13,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * Name and roles of this peer.
  *
  * @param name name of this machine in answers, the page and the log, 1 to 63 printable ASCII
- *     characters; by default the host name
+ *     characters; by default the one that was given to join, or else the host name
  * @param roles what this peer does: requester (accepts jobs over HTTP), worker, or both
  * @param workTypeJars jar files, or folders of jar files, with work types in Java
  */
@@ -27,9 +27,4 @@ public record PeerProperties(
         @Nullable String name,
     @NotEmpty(message = "must be requester, worker, or both") @DefaultValue({"requester", "worker"})
         Set<Role> roles,
-    @DefaultValue List<Path> workTypeJars) {
-
-  String nameOrHost() {
-    return name == null ? LocalMachine.name() : name;
-  }
-}
+    @DefaultValue List<Path> workTypeJars) {}

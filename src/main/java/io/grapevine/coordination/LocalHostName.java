@@ -11,6 +11,11 @@ import java.util.Optional;
 public final class LocalHostName {
   private LocalHostName() {}
 
+  /** The file with the name that the peer of this identity got when it joined. */
+  public static Path givenBeside(Path keyFile) {
+    return keyFile.resolveSibling("name");
+  }
+
   /** Asks the system, which may ask a name server. Empty if the name is unknown. */
   public static Optional<String> find() {
     try {

@@ -3,6 +3,7 @@ package io.grapevine.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.LocalHostName;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.pnet.PreSharedKey;
@@ -72,13 +73,18 @@ class CommandLineTest {
 
     int status =
         commands(invitation.toLine() + "\n")
-            .run("join", "--grapevine.identity.key-file=" + keyFile, "--server.port=0");
+            .run(
+                "join",
+                "--grapevine.identity.key-file=" + keyFile,
+                "--server.port=0",
+                "--grapevine.name=attic");
 
     assertThat(status).as("%s", errors).isEqualTo(CommandLine.START);
     Membership joined =
         Membership.load(
             KeyFile.loadOrCreate(keyFile), MembershipFile.beside(keyFile), InstantSource.system());
     assertThat(joined.keys()).containsExactly(invitation.key());
+    assertThat(LocalHostName.givenBeside(keyFile)).hasContent("attic");
   }
 
   @Test
