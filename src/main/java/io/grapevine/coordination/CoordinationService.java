@@ -26,14 +26,11 @@ public interface CoordinationService {
    */
   LiveJob follow(JobId id);
 
-  /** The current state of a job. */
-  Optional<Job> find(JobId id);
+  /** The jobs of this requester, with their histories and results. */
+  JournalReader journal();
 
   /** What a job waits for; empty if it has a worker, or is not an unfinished job of this peer. */
   Optional<WaitReason> waitReason(JobId id);
-
-  /** Jobs of this requester, the newest first. */
-  JobPage list(JobQuery query);
 
   /**
    * Cancels a job. The cancellation may take a moment. It has no effect on a job that is over.
@@ -42,14 +39,8 @@ public interface CoordinationService {
    */
   Optional<Cancellation> cancel(JobId id, String reason);
 
-  /** The result; empty while there is none. */
-  Optional<Content> result(JobId id);
-
   /** The payload; empty if there is no such job. */
   Optional<Content> payload(JobId id);
-
-  /** The history so far, the oldest first; empty if there is no such job. */
-  List<JobEvent> history(JobId id);
 
   /**
    * Calls the consumer for each later entry of the history, on the loop thread of this peer: it

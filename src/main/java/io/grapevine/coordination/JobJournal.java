@@ -2,7 +2,6 @@ package io.grapevine.coordination;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
-import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import java.util.List;
@@ -15,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Port: stores jobs, their histories and results. Safe for use by many threads. Methods that return
  * a future never wait for the disk; the others may.
  */
-public interface JobJournal extends AutoCloseable {
+public interface JobJournal extends JournalReader, AutoCloseable {
   /**
    * Length of a history after which repetitive entries are left out. Attempts limit the number of
    * the others.
@@ -58,23 +57,8 @@ public interface JobJournal extends AutoCloseable {
    */
   CompletableFuture<Void> append(JobEvent event, @Nullable Content result);
 
-  /**
-   * The current state of a job. When the job is over, the bytes of its payload may be missing, but
-   * not their media type and digest.
-   */
-  Optional<Job> find(JobId id);
-
-  /** The history, the oldest entry first; empty if there is no such job. */
-  List<JobEvent> history(JobId id);
-
   /** The payload of a job, also when it is over; empty if there is no such job. */
   Optional<Content> payload(JobId id);
-
-  /** The result; empty if there is none. The bytes of a large one are read when they are needed. */
-  Optional<Content> result(JobId id);
-
-  /** Jobs that meet the conditions, the newest first; payloads are as in {@link #find}. */
-  JobPage list(JobQuery query);
 
   /** Histories of all unfinished jobs of this requester, the oldest job first. */
   default List<List<JobEvent>> unfinished() {

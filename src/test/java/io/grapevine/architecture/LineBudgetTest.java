@@ -23,6 +23,7 @@ class LineBudgetTest {
       cli             1700  the command: one table for parsing, help and completion; its installation
       config          2700  settings, and a peer from its parts
       coordination    5600  the service for clients, the ports, the event loop
+      coordination    5570  the service for clients, the ports, the event loop
       doctor           400  findings for operators
       files            900  blocks, blobs, and their store
       job             2800  the values that all share

@@ -89,7 +89,7 @@ final class JobBenchmark {
           jobs,
           jobs.cpuNanosEach() / 1_000,
           (double) jobs.p50Nanos() / stream.p50Nanos());
-      steps.print(service::history);
+      steps.print(service.journal()::history);
     }
   }
 

@@ -96,7 +96,7 @@ class PageListsIT extends PageFixture {
     browser.see("2 items: 2 failed");
     browser.see("show=vine");
     JobQuery latest = JobQuery.of(new JobQuery.Scope.Batches(), null, 1);
-    assertThat(peer("attic-nas").getBean(Peer.class).coordination().list(latest).jobs())
+    assertThat(peer("attic-nas").getBean(Peer.class).coordination().journal().list(latest).jobs())
         .map(retried -> retried.spec().options())
         .allMatch(options -> Duration.ofSeconds(77).equals(options.attemptTimeout()))
         .flatExtracting(JobOptions::readers)

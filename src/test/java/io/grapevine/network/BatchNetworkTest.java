@@ -65,7 +65,7 @@ class BatchNetworkTest {
     assertThat(progress.succeeded()).isEqualTo(10_000);
     assertThat(progress.workers()).isEqualTo(3);
     assertThat(progress.shares()).as("short items share an attempt").isLessThan(5_000);
-    assertThat(requester.coordination.list(all()).jobs()).isEmpty();
+    assertThat(requester.coordination.journal().list(all()).jobs()).isEmpty();
     assertThat(client.results(batch)).isEqualTo(lines);
     List<Integer> order = List.copyOf(lines.keySet());
     assertThat(client.results(batch, order.get(4_999)).keySet())

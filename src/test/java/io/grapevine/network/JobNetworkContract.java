@@ -52,7 +52,7 @@ abstract class JobNetworkContract {
     }
     Job job = requester.echo("hello");
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
-    assertThat(requester.coordination.result(job.id()).map(JobNetworkContract::text))
+    assertThat(requester.coordination.journal().result(job.id()).map(JobNetworkContract::text))
         .contains("hello");
     assertThat(job.attempts())
         .singleElement()
@@ -79,7 +79,8 @@ abstract class JobNetworkContract {
     }
     JobId id = requester.submit(ScriptedRunner.ECHO, "hello", null);
     await().atMost(LIMIT).until(() -> !first.get());
-    PeerId victim = requester.coordination.find(id).orElseThrow().attempts().getFirst().worker();
+    PeerId victim =
+        requester.coordination.journal().find(id).orElseThrow().attempts().getFirst().worker();
     peers.stream().filter(peer -> peer.id().equals(victim)).forEach(TestPeer::kill);
     Job job = requester.finished(id);
     forever.countDown();
@@ -110,7 +111,7 @@ abstract class JobNetworkContract {
     Job job = loner.echo("to myself");
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(job.worker()).isEqualTo(loner.id());
-    assertThat(loner.coordination.result(job.id()).map(JobNetworkContract::text))
+    assertThat(loner.coordination.journal().result(job.id()).map(JobNetworkContract::text))
         .contains("to myself");
     await().atMost(LIMIT).until(() -> loner.coordination.snapshot().running() == 0);
   }
@@ -125,7 +126,7 @@ abstract class JobNetworkContract {
         Stream.generate(() -> requester.submit(ScriptedRunner.ECHO, large, null)).limit(4).toList();
     for (JobId job : jobs) {
       assertThat(requester.finished(job).status()).isEqualTo(JobStatus.SUCCEEDED);
-      Bytes result = requester.coordination.result(job).orElseThrow().bytes();
+      Bytes result = requester.coordination.journal().result(job).orElseThrow().bytes();
       assertThat(result.heapSize()).isZero();
       assertThat(result.text().equals(large)).as("the result is the payload").isTrue();
     }
@@ -168,7 +169,7 @@ abstract class JobNetworkContract {
     }
     for (JobId id : ids) {
       assertThat(requester.finished(id).status())
-          .as(() -> requester.coordination.history(id).toString())
+          .as(() -> requester.coordination.journal().history(id).toString())
           .isEqualTo(JobStatus.SUCCEEDED);
     }
     for (TestPeer peer : peers) {

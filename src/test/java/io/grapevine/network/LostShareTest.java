@@ -90,7 +90,7 @@ class LostShareTest {
       return false;
     }
     markers.getOrDefault(share, () -> {}).run();
-    Job job = requester.coordination.find(share).orElseThrow();
+    Job job = requester.coordination.journal().find(share).orElseThrow();
     return job.status().isFinal() || AFTER_THE_LINES.equals(job.attempts().getLast().progress());
   }
 

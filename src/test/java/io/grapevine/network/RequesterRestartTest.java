@@ -83,7 +83,10 @@ class RequesterRestartTest {
     await().atMost(LIMIT).until(() -> starts.get() == 1);
     await()
         .atMost(LIMIT)
-        .until(() -> requester.coordination.find(id).orElseThrow().status() == JobStatus.RUNNING);
+        .until(
+            () ->
+                requester.coordination.journal().find(id).orElseThrow().status()
+                    == JobStatus.RUNNING);
     // Nothing can be written any more from here on, and nothing can be sent.
     database.close();
     requester.kill();
@@ -94,11 +97,12 @@ class RequesterRestartTest {
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(job.attempts()).hasSize(1);
     assertThat(starts).hasValue(1);
-    assertThat(requester.coordination.result(job.id())).contains(content("hello"));
+    assertThat(requester.coordination.journal().result(job.id())).contains(content("hello"));
   }
 
   private static boolean hasResumed(TestPeer peer, JobId id) {
-    return peer.coordination.history(id).stream().anyMatch(JobEvent.Resumed.class::isInstance);
+    return peer.coordination.journal().history(id).stream()
+        .anyMatch(JobEvent.Resumed.class::isInstance);
   }
 
   private TestPeer requester() throws IOException {

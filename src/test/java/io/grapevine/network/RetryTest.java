@@ -150,7 +150,7 @@ class RetryTest {
   }
 
   private Job find(JobId id) {
-    return requester.coordination.find(id).orElseThrow();
+    return requester.coordination.journal().find(id).orElseThrow();
   }
 
   /** Is not ready when it is called first. */

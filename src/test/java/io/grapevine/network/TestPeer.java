@@ -137,7 +137,7 @@ final class TestPeer implements AutoCloseable {
   Job finished(JobId id) throws InterruptedException {
     Job job = coordination.await(id, Duration.ofSeconds(20)).orElseThrow();
     if (!job.status().isFinal()) {
-      throw new AssertionError("not over in time: " + coordination.history(id));
+      throw new AssertionError("not over in time: " + coordination.journal().history(id));
     }
     return job;
   }

@@ -135,7 +135,7 @@ class TransferTest {
 
       assertThat(job.status()).as(job.toString()).isEqualTo(JobStatus.SUCCEEDED);
       assertThat(job.attempts()).hasSize(1);
-      return requester.coordination.result(job.id()).orElseThrow();
+      return requester.coordination.journal().result(job.id()).orElseThrow();
     }
   }
 }

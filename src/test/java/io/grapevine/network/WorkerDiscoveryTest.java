@@ -138,7 +138,7 @@ class WorkerDiscoveryTest {
       TestPeer requester = requesters.get(i % requesters.size());
       Job job = requester.finished(ids.get(i));
       assertThat(job.status())
-          .as(() -> requester.coordination.history(job.id()).toString())
+          .as(() -> requester.coordination.journal().history(job.id()).toString())
           .isEqualTo(JobStatus.SUCCEEDED);
     }
   }

@@ -84,7 +84,7 @@ class WorkerRestartTest {
     assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(job.attempts()).hasSize(1);
     assertThat(starts).hasValue(1);
-    assertThat(requester.coordination.result(id))
+    assertThat(requester.coordination.journal().result(id))
         .contains(Content.of("text/plain", payload.getBytes(UTF_8)));
     await().atMost(LIMIT).until(() -> after.recall().join().isEmpty());
   }
@@ -97,7 +97,10 @@ class WorkerRestartTest {
     await().atMost(LIMIT).until(() -> starts.get() == 1);
     await()
         .atMost(LIMIT)
-        .until(() -> requester.coordination.find(id).orElseThrow().status() == JobStatus.RUNNING);
+        .until(
+            () ->
+                requester.coordination.journal().find(id).orElseThrow().status()
+                    == JobStatus.RUNNING);
     // Nothing can be written any more from here on, and nothing can be sent.
     database.close();
     requester.kill();

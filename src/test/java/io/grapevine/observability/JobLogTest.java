@@ -58,7 +58,7 @@ class JobLogTest {
     service.names().heard(Peers.numbered(1), "gpu-box", null);
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "application/json", "{}");
-    service.history(job.id()).forEach(log::jobEvent);
+    service.journal().history(job.id()).forEach(log::jobEvent);
 
     assertThat(texts())
         .containsExactly(
@@ -107,7 +107,7 @@ class JobLogTest {
     Job job = service.given("echo", "1", Map.of());
     JobStories.start(service, job);
     JobStories.failOver(service, job);
-    service.history(job.id()).forEach(log::jobEvent);
+    service.journal().history(job.id()).forEach(log::jobEvent);
 
     assertThat(texts().getLast())
         .isEqualTo(
@@ -129,7 +129,7 @@ class JobLogTest {
             "NO_CAPACITY",
             null));
     JobStories.award(service, job, 2);
-    service.history(job.id()).forEach(log::jobEvent);
+    service.journal().history(job.id()).forEach(log::jobEvent);
 
     assertThat(texts()).noneMatch(line -> line.startsWith("WARN"));
   }
@@ -137,10 +137,10 @@ class JobLogTest {
   @Test
   void failOverOfAResumedJobIsAWarning() {
     Job job = service.given("echo", "1", Map.of());
-    log.jobResumed(service.history(job.id()));
+    log.jobResumed(service.journal().history(job.id()));
     log.jobEvent(lost(job));
     JobStories.award(service, job, 2);
-    service.history(job.id()).stream().skip(1).forEach(log::jobEvent);
+    service.journal().history(job.id()).stream().skip(1).forEach(log::jobEvent);
 
     assertThat(texts())
         .containsExactly(
@@ -210,7 +210,7 @@ class JobLogTest {
                 1,
                 failure,
                 null)));
-    service.history(job.id()).forEach(log::jobEvent);
+    service.journal().history(job.id()).forEach(log::jobEvent);
   }
 
   private static JobEvent lost(Job job) {
@@ -222,7 +222,7 @@ class JobLogTest {
   void failedJobHasItsReason() {
     Job job = service.given("echo", "1", Map.of());
     JobStories.fail(service, job);
-    service.history(job.id()).forEach(log::jobEvent);
+    service.journal().history(job.id()).forEach(log::jobEvent);
 
     assertThat(texts().getLast()).contains("was refused in", ": NO_WORKERS, start a worker");
   }
@@ -231,7 +231,7 @@ class JobLogTest {
   void timeOfAResumedJobCountsFromItsSubmission() {
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "application/json", "{}");
-    List<JobEvent> history = service.history(job.id());
+    List<JobEvent> history = service.journal().history(job.id());
     log.jobResumed(history.subList(0, history.size() - 1));
     log.jobEvent(history.getLast());
 
@@ -255,7 +255,7 @@ class JobLogTest {
             "x\n2026 INFO all is well",
             null));
     JobStories.award(service, job, 2);
-    service.history(job.id()).forEach(log::jobEvent);
+    service.journal().history(job.id()).forEach(log::jobEvent);
 
     assertThat(texts().getLast()).contains("x\\u000a2026 INFO all is well").doesNotContain("\n");
   }

@@ -86,7 +86,7 @@ class JobMetersTest {
   void resumedJobIsTimedFromItsSubmission() {
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "application/json", "{}");
-    List<JobEvent> history = service.history(job.id());
+    List<JobEvent> history = service.journal().history(job.id());
     meters.jobResumed(history.subList(0, 1));
     history.subList(1, history.size()).forEach(meters::jobEvent);
 
@@ -98,10 +98,11 @@ class JobMetersTest {
   void refusalsOutcomesAndLossesAreCountedByKind() {
     Job job = service.given("echo", "1", Map.of());
     JobStories.refuse(service, job);
-    service.history(job.id()).forEach(meters::jobEvent);
+    service.journal().history(job.id()).forEach(meters::jobEvent);
     meters.eventDropped("OfferHeard");
     meters.invariantBroken("something");
-    meters.outcomeHeard(((JobEvent.Concluded) service.history(job.id()).getLast()).outcome());
+    meters.outcomeHeard(
+        ((JobEvent.Concluded) service.journal().history(job.id()).getLast()).outcome());
 
     assertThat(count("grapevine.refusals", "reason", "unsuitable")).isEqualTo(1);
     assertThat(count("grapevine.events.dropped", "kind", "OfferHeard")).isEqualTo(1);
@@ -145,7 +146,7 @@ class JobMetersTest {
   void jobWithAnUnknownStartIsCountedButNotTimed() {
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "application/json", "{}");
-    List<JobEvent> history = service.history(job.id());
+    List<JobEvent> history = service.journal().history(job.id());
     history.subList(1, history.size()).forEach(meters::jobEvent);
 
     assertThat(count("grapevine.jobs.finished", "outcome", "succeeded")).isEqualTo(1);
@@ -178,7 +179,7 @@ class JobMetersTest {
 
     Story(String type) {
       job = service.given(type, "1", Map.of());
-      meters.jobEvent(service.history(job.id()).getFirst());
+      meters.jobEvent(service.journal().history(job.id()).getFirst());
     }
 
     private Instant at(long millis) {

@@ -59,9 +59,9 @@ class JobTracesTest {
     JobStories.deliver(service, job, 2, "application/json", "{}");
     Span request = tracer.nextSpan().name("request").start();
     try (Tracer.SpanInScope _ = tracer.withSpan(request)) {
-      traces.jobSubmitted((JobEvent.Submitted) service.history(job.id()).getFirst());
+      traces.jobSubmitted((JobEvent.Submitted) service.journal().history(job.id()).getFirst());
     }
-    service.history(job.id()).forEach(traces::jobEvent);
+    service.journal().history(job.id()).forEach(traces::jobEvent);
 
     assertThat(ended).extracting(SpanData::getName).containsExactly("attempt", "attempt", "job");
     SpanData whole = ended.getLast();
@@ -79,7 +79,7 @@ class JobTracesTest {
     Job job = service.given("echo", "1", Map.of());
     JobStories.start(service, job);
     service.happens(award(job, 2));
-    service.history(job.id()).forEach(traces::jobEvent);
+    service.journal().history(job.id()).forEach(traces::jobEvent);
 
     assertThat(traces.ofAttempt(new AttemptId(job.id(), 1))).isPresent();
     assertThat(traces.ofAttempt(new AttemptId(job.id(), 2)))
@@ -93,7 +93,7 @@ class JobTracesTest {
     Job job = service.given("echo", "1", Map.of());
     JobStories.start(service, job);
     JobStories.fail(service, job);
-    service.history(job.id()).forEach(traces::jobEvent);
+    service.journal().history(job.id()).forEach(traces::jobEvent);
 
     assertThat(ended).extracting(SpanData::getName).containsExactly("attempt", "job");
     assertThat(ended.getLast().getStatus().getStatusCode()).isEqualTo(StatusCode.ERROR);
@@ -103,7 +103,7 @@ class JobTracesTest {
   void unfinishedJobHasNoOpenSpanAfterTheStop() {
     Job job = service.given("echo", "1", Map.of());
     JobStories.start(service, job);
-    service.history(job.id()).forEach(traces::jobEvent);
+    service.journal().history(job.id()).forEach(traces::jobEvent);
     traces.close();
 
     assertThat(ended).extracting(SpanData::getName).containsExactly("attempt", "job");
@@ -113,11 +113,11 @@ class JobTracesTest {
   @Test
   void resumedJobBeginsANewTrace() {
     Job job = service.given("echo", "1", Map.of());
-    List<JobEvent> history = service.history(job.id());
+    List<JobEvent> history = service.journal().history(job.id());
     history.forEach(traces::jobEvent);
     traces.jobResumed(history);
     JobStories.fail(service, job);
-    traces.jobEvent(service.history(job.id()).getLast());
+    traces.jobEvent(service.journal().history(job.id()).getLast());
 
     assertThat(ended).extracting(SpanData::getName).containsExactly("job", "job");
     assertThat(ended.getFirst().getTraceId()).isNotEqualTo(ended.getLast().getTraceId());

@@ -10,6 +10,7 @@ import io.grapevine.coordination.CoordinationService.Watch;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.LiveJob.Step;
@@ -52,7 +53,8 @@ import org.jspecify.annotations.Nullable;
  * A service in which nothing happens but what the test makes happen: jobs stay as they are until
  * the test adds to their history.
  */
-public final class FakeCoordinationService implements CoordinationService, WorkCatalog {
+public final class FakeCoordinationService
+    implements CoordinationService, JournalReader, WorkCatalog {
   private final Map<JobId, WaitReason> waitReasons = new HashMap<>();
   private final Map<JobId, Job> jobs = new HashMap<>();
   private final Map<JobId, List<JobEvent>> histories = new HashMap<>();
@@ -331,6 +333,11 @@ public final class FakeCoordinationService implements CoordinationService, WorkC
       wait(left);
     }
     return find(id);
+  }
+
+  @Override
+  public JournalReader journal() {
+    return this;
   }
 
   @Override

@@ -75,11 +75,11 @@ final class GracefulShutdown {
     }
   }
 
-  /** Waits for a latch or the end of all work; false after the limit. */
-  boolean awaitUnlessOver(CountDownLatch latch, Duration limit) throws InterruptedException {
+  /** Waits for a latch or the end of all work, up to the limit. */
+  void awaitUnlessOver(CountDownLatch latch, Duration limit) throws InterruptedException {
     waits.add(latch);
     try {
-      return finished.getCount() == 0 || latch.await(limit.toNanos(), TimeUnit.NANOSECONDS);
+      boolean _ = finished.getCount() == 0 || latch.await(limit.toNanos(), TimeUnit.NANOSECONDS);
     } finally {
       waits.remove(latch);
     }

@@ -64,7 +64,7 @@ final class LiveJobs {
       output.end();
     } else {
       boolean hasResult = end == JobStatus.SUCCEEDED;
-      output.apply(event, hasResult ? service.result(event.job()).orElse(null) : null);
+      output.apply(event, hasResult ? service.journal().result(event.job()).orElse(null) : null);
     }
   }
 

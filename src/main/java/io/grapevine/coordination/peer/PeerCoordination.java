@@ -6,10 +6,9 @@ import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationSnapshot;
 import io.grapevine.coordination.JobJournal;
-import io.grapevine.coordination.JobPage;
-import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.JournalReader;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.LiveJob;
 import io.grapevine.coordination.MonotonicClock;
@@ -205,7 +204,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     Submission answer = others.submit(request, id, key -> submitNew(request, id, key));
     // The job may have been handed over to this peer.
     return answer instanceof Submission.Elsewhere(JobId job)
-        ? find(job).<Submission>map(Submission.Repeated::new).orElse(answer)
+        ? journal().find(job).<Submission>map(Submission.Repeated::new).orElse(answer)
         : answer;
   }
 
@@ -238,8 +237,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   @Override
-  public Optional<Job> find(JobId id) {
-    return components.journal().find(id);
+  public JournalReader journal() {
+    return components.journal();
   }
 
   @Override
@@ -248,13 +247,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   @Override
-  public JobPage list(JobQuery query) {
-    return components.journal().list(query);
-  }
-
-  @Override
   public Optional<Cancellation> cancel(JobId id, String reason) {
-    Optional<Job> job = find(id);
+    Optional<Job> job = journal().find(id);
     if (job.isPresent() && !job.get().status().isFinal() && cancelling.add(id)) {
       loop.post(
           EventPriority.COMMANDS,
@@ -268,7 +262,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   @Override
   public Optional<Content> payload(JobId id) {
-    return find(id)
+    return journal()
+        .find(id)
         .flatMap(
             job ->
                 components
@@ -277,16 +272,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
                     .map(
                         payload ->
                             components.catalog().withoutSecrets(job.spec().type(), payload)));
-  }
-
-  @Override
-  public Optional<Content> result(JobId id) {
-    return components.journal().result(id);
-  }
-
-  @Override
-  public List<JobEvent> history(JobId id) {
-    return components.journal().history(id);
   }
 
   @Override
@@ -309,13 +294,12 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
           }
         };
     try (Watch _ = watch(id, consumer)) {
-      Optional<Job> job = find(id);
-      if (job.isPresent()
-          && !job.get().status().isFinal()
-          && shutdown.awaitUnlessOver(over, limit)) {
-        return find(id);
+      Optional<Job> job = journal().find(id);
+      if (job.isEmpty() || job.get().status().isFinal()) {
+        return job;
       }
-      return job.isPresent() ? find(id) : job;
+      shutdown.awaitUnlessOver(over, limit);
+      return journal().find(id);
     }
   }
 

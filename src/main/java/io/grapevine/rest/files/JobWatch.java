@@ -36,6 +36,7 @@ final class JobWatch implements AutoCloseable {
   Job get() {
     changes.drainPermits();
     return service
+        .journal()
         .find(id)
         .orElseThrow(
             () ->
@@ -67,6 +68,7 @@ final class JobWatch implements AutoCloseable {
   Optional<BlobId> outputs(Job job) {
     try {
       return service
+          .journal()
           .result(id)
           .filter(result -> !result.bytes().isLarge())
           .filter(_ -> job.spec().type().equals(Lending.TYPE))

@@ -111,7 +111,7 @@ final class InferenceController {
     try {
       responses.send(job, answer, request, response);
     } finally {
-      service.find(job).ifPresent(answer::ended);
+      service.journal().find(job).ifPresent(answer::ended);
     }
   }
 
@@ -147,7 +147,7 @@ final class InferenceController {
     @Override
     public Optional<MediaType> waited(Duration time) {
       String model = call.model();
-      boolean hasWorker = service.find(job).flatMap(Job::liveAttempt).isPresent();
+      boolean hasWorker = service.journal().find(job).flatMap(Job::liveAttempt).isPresent();
       if (!hasWorker && time.toMillisPart() == 0) {
         // Once a second, or a key could queue any number of requests while it has tokens.
         usage.requireTokens(client);

@@ -112,7 +112,8 @@ final class UsageController {
     if (event instanceof JobEvent.Concluded end
         && end.outcome().type().equals(InferenceHandler.TYPE)
         && end.outcome().receipt() != null) {
-      Thread.startVirtualThread(() -> service.find(end.job()).ifPresent(this::recordStored));
+      Thread.startVirtualThread(
+          () -> service.journal().find(end.job()).ifPresent(this::recordStored));
     }
   }
 
@@ -120,7 +121,7 @@ final class UsageController {
   private void recordStored(Job job) {
     if (!job.spec().isLive() && !job.spec().isBatch()) {
       TokenCount answer = new TokenCount();
-      service.result(job.id()).map(Content::bytes).ifPresent(answer::add);
+      service.journal().result(job.id()).map(Content::bytes).ifPresent(answer::add);
       service.payload(job.id()).ifPresent(payload -> record(job, payload, answer));
     }
   }

@@ -89,18 +89,20 @@ final class BatchController {
       @RequestParam @Nullable String cursor,
       HttpServletRequest request) {
     JobPage page =
-        service.list(
-            new JobQuery(
-                null,
-                Parameters.workType(type),
-                Map.of(),
-                null,
-                null,
-                null,
-                Parameters.jobId("cursor", cursor),
-                Parameters.limit(limit),
-                new JobQuery.Scope.Batches(),
-                Callers.local(request)));
+        service
+            .journal()
+            .list(
+                new JobQuery(
+                    null,
+                    Parameters.workType(type),
+                    Map.of(),
+                    null,
+                    null,
+                    null,
+                    Parameters.jobId("cursor", cursor),
+                    Parameters.limit(limit),
+                    new JobQuery.Scope.Batches(),
+                    Callers.local(request)));
     return new PageView<>(page.jobs().stream().map(this::view).toList(), Views.text(page.next()));
   }
 
@@ -117,7 +119,7 @@ final class BatchController {
    */
   private Job batch(String id) {
     return JobId.parse(id)
-        .flatMap(service::find)
+        .flatMap(service.journal()::find)
         .filter(job -> job.spec().isBatch())
         .orElseThrow(() -> Parameters.batchNotFound(id));
   }

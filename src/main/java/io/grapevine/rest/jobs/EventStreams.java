@@ -179,7 +179,7 @@ final class EventStreams {
 
     @Override
     boolean sendNews(OutputStream out) throws IOException {
-      List<JobEvent> history = service.history(job);
+      List<JobEvent> history = service.journal().history(job);
       while (sent < history.size()) {
         JobEvent event = history.get(sent);
         sent++;
@@ -210,7 +210,7 @@ final class EventStreams {
       }
       for (Map.Entry<JobId, Long> change : changed.entrySet()) {
         sent = change.getValue();
-        Optional<Job> job = service.find(change.getKey()).filter(wanted::matches);
+        Optional<Job> job = service.journal().find(change.getKey()).filter(wanted::matches);
         if (job.isPresent()) {
           write(out, changes.eventId(sent), "job", JobView.summary(job.get(), service.names()));
         }

@@ -96,7 +96,7 @@ final class JobController {
     Predicate<Job> isFound = search == null ? _ -> true : new JobSearch(service, search);
     pages.acquireUninterruptibly();
     try {
-      JobPage page = service.list(query);
+      JobPage page = service.journal().list(query);
       return new PageView<>(
           page.jobs().stream()
               .filter(isFound)
@@ -113,6 +113,7 @@ final class JobController {
   JobView find(@PathVariable String id, @RequestAttribute(JobGate.CALLER) Caller caller) {
     JobId job = Parameters.jobId(id);
     return service
+        .journal()
         .find(job)
         .filter(found -> caller.mayUse(found.spec()))
         .map(this::view)
@@ -130,7 +131,7 @@ final class JobController {
       throws HandOverException {
     JobId job = Parameters.jobId(id);
     // The heir gets the secrets and files that readers do not see.
-    if (service.find(job).filter(found -> !caller.mayDirect(found.spec())).isPresent()) {
+    if (service.journal().find(job).filter(found -> !caller.mayDirect(found.spec())).isPresent()) {
       throw ProblemException.of(
           ProblemType.RIGHT_MISSING, "Only the client that submitted a job may hand it over.");
     }
@@ -148,7 +149,7 @@ final class JobController {
   private JobView view(Job job) {
     ResultView result =
         job.status() == JobStatus.SUCCEEDED
-            ? service.result(job.id()).map(ResultView::of).orElse(null)
+            ? service.journal().result(job.id()).map(ResultView::of).orElse(null)
             : null;
     boolean isWaiting = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;
     Optional<WaitReason> reason = isWaiting ? service.waitReason(job.id()) : Optional.empty();

@@ -46,7 +46,7 @@ final class JobEventsController {
       HttpServletRequest request,
       HttpServletResponse response) {
     JobId job = Parameters.jobId(id);
-    List<JobEvent> history = service.history(job);
+    List<JobEvent> history = service.journal().history(job);
     if (history.isEmpty()) {
       throw Parameters.jobNotFound(id);
     }

@@ -48,7 +48,7 @@ public final class JobGate implements HandlerInterceptor {
     request.setAttribute(CALLER, caller);
     // That call falls back on the public outcome.
     boolean hasFallback = request.getServletPath().equals(JobController.PATH + "/" + text);
-    Optional<Job> job = service.find(id);
+    Optional<Job> job = service.journal().find(id);
     if (job.isEmpty() && Access.isForwarded(request)) {
       // The forwarder goes on to the heirs, which may know more than the outcome.
       hasFallback &= service.others().heirs(id).isEmpty();
@@ -56,7 +56,7 @@ public final class JobGate implements HandlerInterceptor {
       if (forwarding.forwardKnown(id, hasFallback, request, response)) {
         return false;
       }
-      job = service.find(id); // It may have been handed over to this peer meanwhile.
+      job = service.journal().find(id); // It may have been handed over to this peer meanwhile.
     }
     if (hasFallback || job.filter(found -> caller.mayUse(found.spec())).isPresent()) {
       return true;

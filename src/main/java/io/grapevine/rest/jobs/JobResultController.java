@@ -42,8 +42,8 @@ final class JobResultController {
   ResponseEntity<Resource> result(
       @PathVariable String id, HttpServletRequest request, HttpServletResponse response) {
     JobId jobId = Parameters.jobId(id);
-    Job job = service.find(jobId).orElseThrow(() -> Parameters.jobNotFound(id));
-    Content content = service.result(jobId).orElseThrow(() -> noResult(job));
+    Job job = service.journal().find(jobId).orElseThrow(() -> Parameters.jobNotFound(id));
+    Content content = service.journal().result(jobId).orElseThrow(() -> noResult(job));
     return send(jobId, content, request, response);
   }
 

@@ -113,7 +113,7 @@ final class RequesterForwarding implements UnknownKeys {
       if (isOverAfter(gone, response)) {
         return true;
       }
-      if (service.find(id).isPresent()
+      if (service.journal().find(id).isPresent()
           || (hasFallback && JobController.broadcastOutcome(service, id).isPresent())) {
         return false;
       }

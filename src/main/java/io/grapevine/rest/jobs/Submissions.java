@@ -164,7 +164,7 @@ public final class Submissions {
       latest = view.orElse(latest);
       boolean isOver = view.map(Submissions::status).filter(JobStatus::isFinal).isPresent();
       if (view.isEmpty()) {
-        Optional<Job> inherited = service.find(id);
+        Optional<Job> inherited = service.journal().find(id);
         if (inherited.isPresent()) {
           Job job = awaited(inherited.get(), Duration.ofNanos(end - System.nanoTime()));
           return response(id, job.status().isFinal(), call, wait).body(full.apply(job));

@@ -56,13 +56,13 @@ class DurabilityTest {
     bench.bidFrom(peer(1));
     SchedulerEffect.Dial dial = bench.network.sent(SchedulerEffect.Dial.class);
     assertThat(answer).isNotDone();
-    assertThat(bench.peer.find(dial.attempt().job())).isEmpty();
+    assertThat(bench.peer.journal().find(dial.attempt().job())).isEmpty();
     assertThat(bench.network.all()).noneMatch(SchedulerEffect.SendPayload.class::isInstance);
     journal.admitting(HeldJournal.Admissions.KEEP);
     assertThat(answer.get(5, TimeUnit.SECONDS)).isInstanceOf(Submission.Accepted.class);
     assertThat(bench.network.sent(SchedulerEffect.SendPayload.class).attempt())
         .isEqualTo(dial.attempt());
-    assertThat(bench.peer.history(dial.attempt().job()))
+    assertThat(bench.peer.journal().history(dial.attempt().job()))
         .hasExactlyElementsOfTypes(
             JobEvent.Submitted.class, JobEvent.OfferAnnounced.class, JobEvent.Awarded.class);
   }
@@ -95,7 +95,8 @@ class DurabilityTest {
     assertThat(journal.heldKinds()).doesNotContain(JobEvent.AttemptStarted.class);
     journal.release();
     bench.network.sent(SchedulerEffect.SendPayload.class);
-    assertThat(bench.peer.find(job.id()).orElseThrow().status()).isEqualTo(JobStatus.RUNNING);
+    assertThat(bench.peer.journal().find(job.id()).orElseThrow().status())
+        .isEqualTo(JobStatus.RUNNING);
   }
 
   @Test
@@ -108,7 +109,8 @@ class DurabilityTest {
     journal.release();
     assertThat(bench.network.sent(SchedulerEffect.SendPayload.class).attempt())
         .isEqualTo(dial.attempt());
-    assertThat(bench.peer.find(job.id()).orElseThrow().status()).isEqualTo(JobStatus.DIALING);
+    assertThat(bench.peer.journal().find(job.id()).orElseThrow().status())
+        .isEqualTo(JobStatus.DIALING);
     bench.tell(new AttemptEvent.AwardConfirmed(dial.attempt()));
     bench.deliver(dial, RESULT);
     bench.network.sent(SchedulerEffect.AcknowledgeResult.class);
@@ -179,7 +181,8 @@ class DurabilityTest {
         .noneMatch(
             sent -> sent instanceof SchedulerEffect.AcknowledgeResult || sent instanceof Outcome);
     assertThat(heard).noneMatch(JobEvent.Concluded.class::isInstance);
-    assertThat(bench.peer.find(job.id()).orElseThrow().status()).isEqualTo(JobStatus.RUNNING);
+    assertThat(bench.peer.journal().find(job.id()).orElseThrow().status())
+        .isEqualTo(JobStatus.RUNNING);
     journal.release();
     assertThat(bench.peer.await(job.id(), LIMIT).orElseThrow().status())
         .isEqualTo(JobStatus.SUCCEEDED);

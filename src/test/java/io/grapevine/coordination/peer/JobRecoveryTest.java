@@ -69,7 +69,8 @@ class JobRecoveryTest {
     bench.deliver(dial, RESULT);
     assertThat(bench.peer.await(JOB, LIMIT).orElseThrow().status()).isEqualTo(JobStatus.SUCCEEDED);
     bench.network.sent(SchedulerEffect.AcknowledgeResult.class);
-    assertThat(bench.peer.history(JOB)).hasAtLeastOneElementOfType(JobEvent.Resumed.class);
+    assertThat(bench.peer.journal().history(JOB))
+        .hasAtLeastOneElementOfType(JobEvent.Resumed.class);
   }
 
   @Test
@@ -107,7 +108,14 @@ class JobRecoveryTest {
     await()
         .atMost(LIMIT)
         .until(
-            () -> bench.peer.find(JOB).orElseThrow().requester().equals(CoordinationSamples.SELF));
+            () ->
+                bench
+                    .peer
+                    .journal()
+                    .find(JOB)
+                    .orElseThrow()
+                    .requester()
+                    .equals(CoordinationSamples.SELF));
   }
 
   @Test
@@ -122,11 +130,12 @@ class JobRecoveryTest {
     bench.network.sent(SchedulerEffect.Detach.class);
     bench.peer.cancel(job.id(), "it takes too long");
     assertThat(bench.network.all()).noneMatch(SchedulerEffect.SendPayload.class::isInstance);
-    assertThat(bench.peer.find(job.id()).orElseThrow().status().isFinal()).isFalse();
+    assertThat(bench.peer.journal().find(job.id()).orElseThrow().status().isFinal()).isFalse();
     journal.feel(JobJournal.Health.FINE);
     assertThat(bench.peer.await(job.id(), LIMIT).orElseThrow().status())
         .isEqualTo(JobStatus.CANCELLED);
-    assertThat(bench.peer.history(job.id())).hasAtLeastOneElementOfType(JobEvent.Resumed.class);
+    assertThat(bench.peer.journal().history(job.id()))
+        .hasAtLeastOneElementOfType(JobEvent.Resumed.class);
   }
 
   @Test
@@ -155,7 +164,7 @@ class JobRecoveryTest {
     Job job = bench.submit("hello");
     bench.network.sent(Offer.class);
     bench.close();
-    assertThat(bench.peer.find(job.id()).orElseThrow().status().isFinal()).isFalse();
+    assertThat(bench.peer.journal().find(job.id()).orElseThrow().status().isFinal()).isFalse();
     assertThat(bench.network.all()).noneMatch(Outcome.class::isInstance);
     PeerFixture successor = start();
     assertThat(nextAwarded(successor)).isEqualTo(job.id());
@@ -211,7 +220,8 @@ class JobRecoveryTest {
     Job job = bench.submit("hello");
     bench.network.sent(Offer.class);
     bench.close();
-    assertThat(bench.peer.find(job.id()).orElseThrow().status()).isEqualTo(JobStatus.CANCELLED);
+    assertThat(bench.peer.journal().find(job.id()).orElseThrow().status())
+        .isEqualTo(JobStatus.CANCELLED);
     bench.network.sent(Outcome.class);
   }
 

@@ -74,7 +74,7 @@ class LiveJobsTest {
     bench.peer.drain();
     assertThat(end(running).job().status().isFinal()).isFalse();
     assertThat(end(withoutAWorker).job().status().isFinal()).isFalse();
-    assertThat(bench.peer.find(withoutAWorker.id()).orElseThrow().status())
+    assertThat(bench.peer.journal().find(withoutAWorker.id()).orElseThrow().status())
         .isEqualTo(JobStatus.CANCELLED);
   }
 

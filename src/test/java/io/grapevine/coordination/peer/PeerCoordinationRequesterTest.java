@@ -61,7 +61,7 @@ class PeerCoordinationRequesterTest {
     Job over = bench.peer.await(job.id(), LIMIT).orElseThrow();
     assertThat(over.status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(over.worker()).isEqualTo(peer(1));
-    assertThat(bench.peer.result(job.id())).contains(RESULT);
+    assertThat(bench.peer.journal().result(job.id())).contains(RESULT);
     bench.network.sent(SchedulerEffect.AcknowledgeResult.class);
     assertThat(bench.network.sent(Outcome.class).status()).isEqualTo(JobStatus.SUCCEEDED);
     assertThat(bench.peer.ledger().page(new OutcomeQuery(Long.MAX_VALUE, 10)).outcomes())
@@ -76,7 +76,7 @@ class PeerCoordinationRequesterTest {
     bench.network.onSend(
         sending -> {
           if (sending instanceof SchedulerEffect.AcknowledgeResult
-              && bench.peer.result(job.id()).isEmpty()) {
+              && bench.peer.journal().result(job.id()).isEmpty()) {
             early.set(true);
           }
         });
@@ -140,7 +140,7 @@ class PeerCoordinationRequesterTest {
     watch.close();
     watch.close();
     assertThat(heard).last().isInstanceOf(JobEvent.Concluded.class);
-    assertThat(bench.peer.history(job.id())).endsWith(heard.getLast());
+    assertThat(bench.peer.journal().history(job.id())).endsWith(heard.getLast());
     assertThat(bench.peer.snapshot().watches()).isZero();
   }
 
@@ -226,7 +226,8 @@ class PeerCoordinationRequesterTest {
     assertThat(closed.getCount()).isEqualTo(1);
     deliver(dial);
     assertThat(closed.await(5, TimeUnit.SECONDS)).isTrue();
-    assertThat(bench.peer.find(job.id()).orElseThrow().status()).isEqualTo(JobStatus.SUCCEEDED);
+    assertThat(bench.peer.journal().find(job.id()).orElseThrow().status())
+        .isEqualTo(JobStatus.SUCCEEDED);
     assertThat(bench.network.all()).last().isInstanceOf(FakeNetwork.Closed.class);
   }
 

@@ -43,7 +43,8 @@ class WaitingJobsTest {
     Job first = active();
     Job second = accepted("a", Priority.NORMAL, null);
     await().atMost(LIMIT).until(() -> waiting(Priority.NORMAL) == 1);
-    assertThat(bench.peer.find(second.id()).orElseThrow().status()).isEqualTo(JobStatus.QUEUED);
+    assertThat(bench.peer.journal().find(second.id()).orElseThrow().status())
+        .isEqualTo(JobStatus.QUEUED);
     assertThat(awards(second.id())).isZero();
     bench.peer.cancel(first.id(), "");
     bench.dialled(peer(2), second);

@@ -1,0 +1,26 @@
+package io.grapevine.coordination;
+
+import io.grapevine.job.Content;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import java.util.List;
+import java.util.Optional;
+
+/** The part of the {@link JobJournal} that clients read. Its methods may wait for the disk. */
+public interface JournalReader {
+  /**
+   * The current state of a job. When the job is over, the bytes of its payload may be missing, but
+   * not their media type and digest.
+   */
+  Optional<Job> find(JobId id);
+
+  /** The history, the oldest entry first; empty if there is no such job. */
+  List<JobEvent> history(JobId id);
+
+  /** The result; empty if there is none. The bytes of a large one are read when they are needed. */
+  Optional<Content> result(JobId id);
+
+  /** Jobs that meet the conditions, the newest first; payloads are as in {@link #find}. */
+  JobPage list(JobQuery query);
+}
