@@ -2670,7 +2670,7 @@ components:
         maxAttempts:
           type: [integer, "null"]
           format: int32
-          description: "How often the job may be started, 20 times at most. Default: 3."
+          description: "How often the job may be started. Default: that of the peer."
           examples: [3]
           maximum: 2147483647
           minimum: 1

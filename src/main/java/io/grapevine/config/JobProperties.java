@@ -1,12 +1,11 @@
 package io.grapevine.config;
 
 import io.grapevine.coordination.CoordinationConfig;
-import io.grapevine.job.JobOptions;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.ClientLimits;
 import io.grapevine.scheduler.JobQueueLimits;
+import jakarta.validation.constraints.AssertTrue;
 import jakarta.validation.constraints.Max;
 import jakarta.validation.constraints.Min;
 import jakarta.validation.constraints.PositiveOrZero;
@@ -20,7 +19,9 @@ import org.springframework.util.unit.DataSize;
 /**
  * Limits for the jobs of clients, and how many outcomes are kept.
  *
+ * @param defaultTimeout timeout of a job without one
  * @param maxTimeout longest timeout of a job
+ * @param maxAttempts largest maxAttempts of a job
  * @param allowedWorkers the only peer ids that may work for this peer; empty means all
  * @param policy how to choose a worker for a job without a policy
  * @param lease silence of a worker after which another one gets the job
@@ -39,7 +40,9 @@ import org.springframework.util.unit.DataSize;
  */
 @ConfigurationProperties("grapevine.jobs")
 public record JobProperties(
-    @DurationMin(millis = 1) @DefaultValue("365d") Duration maxTimeout,
+    @DurationMin(millis = 1) @DefaultValue("1m") Duration defaultTimeout,
+    @DefaultValue("365d") Duration maxTimeout,
+    @Min(1) @DefaultValue("10") int maxAttempts,
     @DefaultValue Set<PeerId> allowedWorkers,
     @DefaultValue("soonest") SelectionPolicy policy,
     @DurationMin(millis = 100) @DefaultValue("5s") Duration lease,
@@ -51,9 +54,6 @@ public record JobProperties(
     @Min(1) @DefaultValue("200000") int outcomesKept,
     @DurationMin @DefaultValue("20s") Duration drainLimit,
     @DefaultValue("false") boolean handOver) {
-  /** For a job without a timeout. */
-  private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(1);
-
   /** Longest time to reach a worker and get its answer to an award. */
   private static final Duration DIAL_LIMIT = Duration.ofSeconds(3);
 
@@ -63,14 +63,19 @@ public record JobProperties(
   private static final long ACTIVE_BYTES_MAX = 48L << 20;
   private static final int CLIENTS_MAX = 10_000;
 
+  @AssertTrue(message = "{default-timeout} is longer than {max-timeout}")
+  boolean isTimeoutInOrder() {
+    return defaultTimeout.compareTo(maxTimeout) <= 0;
+  }
+
   /**
    * @param requests whether the peer accepts jobs
    */
   CoordinationConfig toConfig(boolean requests) {
     return new CoordinationConfig(
-        Comparables.min(DEFAULT_TIMEOUT, maxTimeout),
+        defaultTimeout,
         maxTimeout,
-        JobOptions.ATTEMPTS_MAX,
+        maxAttempts,
         policy,
         DIAL_LIMIT,
         lease,

@@ -9,10 +9,11 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * Which peers may be connected with this one, in both directions. Denied networks are refused even
- * if they are also allowed.
+ * Which peers may be connected with this one, in both directions. Denied peers and networks are
+ * refused even if they are also allowed.
  *
  * @param allowedPeers the only peer ids that may connect; empty means all
+ * @param deniedPeers peer ids that may not connect, even if they are allowed
  * @param allowedNetworks the only networks that may connect, such as 10.0.0.0/8 or fd00::/8; empty
  *     means all
  * @param deniedNetworks networks that may not connect, even if they are allowed
@@ -20,10 +21,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 @ConfigurationProperties("grapevine.network.access")
 public record NetworkAccessProperties(
     @DefaultValue Set<PeerId> allowedPeers,
+    @DefaultValue Set<PeerId> deniedPeers,
     @DefaultValue List<NetworkRange> allowedNetworks,
     @DefaultValue List<NetworkRange> deniedNetworks) {
 
   AccessList toAccessList() {
-    return new AccessList(allowedPeers, allowedNetworks, deniedNetworks);
+    return new AccessList(allowedPeers, deniedPeers, allowedNetworks, deniedNetworks);
   }
 }

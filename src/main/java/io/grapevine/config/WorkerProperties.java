@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.DoubleSupplier;
+import org.hibernate.validator.constraints.time.DurationMin;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -28,8 +29,9 @@ import org.springframework.util.unit.DataSize;
  * @param processors processors for jobs and commands; 0 means all of this machine
  * @param workTypes the only work types that this worker does; empty means all that it knows
  * @param payloadSizeMax largest payload that this worker accepts
- * @param resultsDiskMax disk space for results that were not fetched, which are kept for 7 days;
- *     the oldest are removed first; 0 means that they do not survive a restart
+ * @param resultRetention how long a result is kept that its requester has not fetched
+ * @param resultsDiskMax disk space for results that were not fetched; the oldest are removed first;
+ *     0 means that they do not survive a restart
  * @param allowedRequesters the only peers that may send work here, each as its id, or as {@code
  *     client@id} for one of its clients; empty means all
  * @param hours time of the day in which this machine accepts jobs, such as 22:00-07:00; without it,
@@ -44,6 +46,7 @@ public record WorkerProperties(
     @Min(0) @DefaultValue("0") int processors,
     @DefaultValue Set<WorkType> workTypes,
     @Positive @DefaultValue("1TB") DataSize payloadSizeMax,
+    @DurationMin(millis = 1) @DefaultValue("7d") Duration resultRetention,
     @PositiveOrZero @DefaultValue("1GB") DataSize resultsDiskMax,
     @DefaultValue Set<AllowedRequester> allowedRequesters,
     @Pattern(
@@ -54,9 +57,6 @@ public record WorkerProperties(
     @DefaultValue Map<String, String> attributes) {
   /** How long a slot is held for a requester that does not use it. */
   private static final Duration RESERVATION = Duration.ofSeconds(3);
-
-  /** How long a result is kept that its requester has not fetched. */
-  private static final Duration RESULT_RETENTION = Duration.ofDays(7);
 
   private static final int RESULTS_MAX = 1_000;
 
@@ -87,7 +87,7 @@ public record WorkerProperties(
         longRunning,
         RESERVATION,
         payloadSizeMax.toBytes(),
-        RESULT_RETENTION,
+        resultRetention,
         RESULTS_MAX,
         allowedRequesters,
         attributes(name, used),

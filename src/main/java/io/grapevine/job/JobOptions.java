@@ -41,9 +41,6 @@ public record JobOptions(
     boolean hedged,
     Set<PeerId> workers,
     @Nullable List<Client> readers) {
-  /** Most attempts that a client may ask for. */
-  public static final int ATTEMPTS_MAX = 20;
-
   /** Most workers that can be named. */
   public static final int WORKERS_MAX = 64;
 

@@ -107,6 +107,7 @@ final class Cluster implements AutoCloseable {
     all.add("--grapevine.identity.key-file=" + directory.resolve("peer.key"));
     all.add("--grapevine.storage.url=jdbc:sqlite:" + directory.resolve("grapevine.db"));
     all.add("--grapevine.jobs.drain-limit=3s");
+    all.add("--grapevine.jobs.max-attempts=20");
     all.add("--logging.level.io.grapevine.coordination=DEBUG");
     all.add("--logging.level.io.grapevine.network=DEBUG");
     all.removeIf(usual -> further.stream().anyMatch(other -> sameName(usual, other)));

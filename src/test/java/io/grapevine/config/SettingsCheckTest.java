@@ -137,6 +137,7 @@ class SettingsCheckTest {
         "jobs.drain-limit | 3 | needs a unit",
         "jobs.drain-limit | ${HOLD:3} | needs a unit",
         "jobs.drain-limit | soon | not a valid duration",
+        "jobs.default-timeout | 999d | is longer than grapevine.jobs.max-timeout",
         "worker.payload-size-max | 8 | needs a unit",
         "name | ${MACHINE} | refers to a variable that is not set",
         "worker.attributes | region=eu | grapevine.worker.attributes.NAME=VALUE",
@@ -209,6 +210,7 @@ class SettingsCheckTest {
                 "grapevine.jobs.lease=PT3S",
                 "grapevine.jobs.drain-limit=0",
                 "grapevine.worker.results-disk-max=0",
+                "grapevine.worker.result-retention=1h",
                 "grapevine.http.endpoints.resize.url=http://127.0.0.1/"))
         .isEmpty();
   }

@@ -10,26 +10,28 @@ import java.util.Set;
  * an empty list of allowances allows everything. Peer and address have to be allowed both.
  *
  * @param allowedPeers the only peers, unless empty
+ * @param deniedPeers never these
  * @param allowedNetworks the only addresses, unless empty
  * @param deniedNetworks never these
  */
 public record AccessList(
     Set<PeerId> allowedPeers,
+    Set<PeerId> deniedPeers,
     List<NetworkRange> allowedNetworks,
     List<NetworkRange> deniedNetworks) {
   /** Allows everything. */
-  public static final AccessList ALL = new AccessList(Set.of(), List.of(), List.of());
+  public static final AccessList ALL = new AccessList(Set.of(), Set.of(), List.of(), List.of());
 
   public AccessList {
     allowedPeers = Set.copyOf(allowedPeers);
-
+    deniedPeers = Set.copyOf(deniedPeers);
     allowedNetworks = List.copyOf(allowedNetworks);
     deniedNetworks = List.copyOf(deniedNetworks);
   }
 
   /** Whether the peer is allowed. */
   public boolean allows(PeerId peer) {
-    return allowedPeers.isEmpty() || allowedPeers.contains(peer);
+    return !deniedPeers.contains(peer) && (allowedPeers.isEmpty() || allowedPeers.contains(peer));
   }
 
   /** Whether the address is allowed. */

@@ -64,7 +64,7 @@ final class InferenceController {
   private final ModelDirectory models;
   private final UsageController usage;
   private final Duration timeout;
-
+  private final int attemptsMax;
   private final Bytes conversationKey;
 
   InferenceController(
@@ -74,7 +74,9 @@ final class InferenceController {
       LiveResponses responses,
       ModelDirectory models,
       UsageController usage,
-      @Value("${grapevine.jobs.max-timeout:1h}") Duration timeoutMax) {
+      @Value("${grapevine.jobs.max-timeout:1h}") Duration timeoutMax,
+      @Value("${grapevine.jobs.max-attempts:10}") int attemptsMax) {
+    this.attemptsMax = attemptsMax;
     this.service = service;
     this.submissions = submissions;
     this.spool = spool;
@@ -208,7 +210,7 @@ final class InferenceController {
         call.payload(),
         JobOptions.builder()
             .timeout(timeout)
-            .maxAttempts(Math.clamp(machines, ATTEMPTS_MIN, JobOptions.ATTEMPTS_MAX))
+            .maxAttempts(Math.min(attemptsMax, Math.max(ATTEMPTS_MIN, machines)))
             .labels(Map.of("model", call.model()))
             .delivery(Delivery.LIVE)
             .requirements(call.requirements())

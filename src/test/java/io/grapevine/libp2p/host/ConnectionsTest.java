@@ -283,7 +283,7 @@ class ConnectionsTest {
   void deniedPeerIsRefusedInBothDirections() throws Exception {
     CountingObserver observer = new CountingObserver();
     Host denied = hosts.start();
-    AccessList access = new AccessList(Set.of(hosts.start().peerId()), List.of(), List.of());
+    AccessList access = new AccessList(Set.of(), Set.of(denied.peerId()), List.of(), List.of());
     Host server = hosts.start(builder -> builder.observer(observer).access(access));
 
     assertFails(Reason.LIMIT, () -> Hosts.connect(server, denied));

@@ -28,7 +28,7 @@ class HostAccessTest {
 
   @Test
   void hostKeepsADeniedNetworkOutInBothDirections() throws Exception {
-    Host guarded = guarded(new AccessList(Set.of(), List.of(), loopback()));
+    Host guarded = guarded(new AccessList(Set.of(), Set.of(), List.of(), loopback()));
     Host other = hosts.start();
     assertThatExceptionOfType(DialException.class)
         .isThrownBy(() -> Hosts.connect(guarded, other))
@@ -41,7 +41,7 @@ class HostAccessTest {
 
   @Test
   void hostJudgesANameByItsAddresses() throws Exception {
-    Host guarded = guarded(new AccessList(Set.of(), List.of(), loopback()));
+    Host guarded = guarded(new AccessList(Set.of(), Set.of(), List.of(), loopback()));
     Host other = hosts.start();
     int port = other.addresses().getFirst().tcpPort().orElseThrow();
     Multiaddr name = Multiaddr.parse("/dns4/localhost/tcp/" + port);
@@ -55,7 +55,7 @@ class HostAccessTest {
     Host friend = hosts.start();
     Host stranger = hosts.start();
     Set<PeerId> allowed = Set.of(friend.peerId());
-    Host guarded = guarded(new AccessList(allowed, loopback(), List.of()));
+    Host guarded = guarded(new AccessList(allowed, Set.of(), loopback(), List.of()));
     Hosts.connect(friend, guarded);
     assertThatExceptionOfType(DialException.class)
         .isThrownBy(() -> Hosts.connect(guarded, stranger));

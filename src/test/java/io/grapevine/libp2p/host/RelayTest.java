@@ -149,8 +149,7 @@ class RelayTest {
     Host relay = relay();
     Host mallory = hidden(relay);
     Host alice = hidden(relay);
-    AccessList access =
-        new AccessList(Set.of(relay.peerId(), alice.peerId()), List.of(), List.of());
+    AccessList access = new AccessList(Set.of(), Set.of(mallory.peerId()), List.of(), List.of());
     Host bob = start(Relaying.CLIENT, builder -> builder.access(access));
     connect(bob, relay);
     meet(alice, bob);
@@ -160,7 +159,8 @@ class RelayTest {
 
   @Test
   void hostWithRulesAboutAddressesTakesNoCircuits() throws Exception {
-    AccessList access = new AccessList(Set.of(), List.of(), List.of(NetworkRange.of("10.0.0.0/8")));
+    AccessList access =
+        new AccessList(Set.of(), Set.of(), List.of(), List.of(NetworkRange.of("10.0.0.0/8")));
     Host strict = start(Relaying.CLIENT_AND_RELAY, builder -> builder.access(access));
     Host other = hidden(strict);
 

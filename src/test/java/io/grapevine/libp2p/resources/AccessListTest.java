@@ -21,7 +21,8 @@ class AccessListTest {
 
   @Test
   void listAllowsOnlyWhatItNames() throws Exception {
-    AccessList list = new AccessList(Set.of(ANN), List.of(range("10.0.0.0/8")), List.of());
+    AccessList list =
+        new AccessList(Set.of(ANN), Set.of(), List.of(range("10.0.0.0/8")), List.of());
     assertThat(list.allows(ANN)).isTrue();
     assertThat(list.allows(BEN)).isFalse();
     assertThat(list.allows(InetAddress.ofLiteral("10.0.0.1"))).isTrue();
@@ -32,8 +33,13 @@ class AccessListTest {
   @Test
   void listDeniesWhatIsBothAllowedAndDenied() throws Exception {
     AccessList list =
-        new AccessList(Set.of(), List.of(range("10.0.0.0/8")), List.of(range("10.0.0.0/24")));
-
+        new AccessList(
+            Set.of(ANN, BEN),
+            Set.of(ANN),
+            List.of(range("10.0.0.0/8")),
+            List.of(range("10.0.0.0/24")));
+    assertThat(list.allows(ANN)).isFalse();
+    assertThat(list.allows(BEN)).isTrue();
     assertThat(list.allows(InetAddress.ofLiteral("10.0.0.200"))).isFalse();
     assertThat(list.allows(InetAddress.ofLiteral("::ffff:10.0.0.200"))).isFalse();
     assertThat(list.allows(InetAddress.ofLiteral("10.0.1.0"))).isTrue();
