@@ -35,7 +35,7 @@ class LineBudgetTest {
       network         5900  messages and streams between peers
       network          700  trees of files move between peers, and workers trade their blocks
       observability   1400  meters, log lines, traces
-      rest            8300  the front doors
+      rest            8290  the front doors
       scheduler       6700  all jobs and batches of a requester
       storage         3950  jobs, results and ledger in two databases
       work           10700  the interface of work types, its runner, four built-in types

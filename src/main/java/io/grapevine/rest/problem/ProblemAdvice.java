@@ -43,50 +43,37 @@ import org.springframework.web.util.DisconnectedClientHelper;
 final class ProblemAdvice extends ResponseEntityExceptionHandler {
   private static final Logger log = LoggerFactory.getLogger(ProblemAdvice.class);
 
-  @ExceptionHandler
-  void answer(ProblemException cause, HttpServletRequest request, HttpServletResponse response)
-      throws IOException {
-    ProblemWriter.write(request, response, cause);
-  }
-
-  @ExceptionHandler
-  void answer(
-      HeapBudget.NoMemoryException cause, HttpServletRequest request, HttpServletResponse response)
-      throws IOException {
-    ProblemWriter.write(request, response, ProblemException.of(cause));
-  }
-
-  @ExceptionHandler
-  void answer(Spool.FullException cause, HttpServletRequest request, HttpServletResponse response)
-      throws IOException {
-    String detail = cause.getMessage() + " Retry later or use another peer.";
-    answer(ProblemException.temporary(ProblemType.STORAGE_UNAVAILABLE, detail), request, response);
-  }
-
-  /** Refusals of the peer, whose messages are for clients. */
-  @ExceptionHandler({DiskFullException.class, HandOverException.class, MembershipException.class})
+  @ExceptionHandler({
+    ProblemException.class,
+    HeapBudget.NoMemoryException.class,
+    Spool.FullException.class,
+    JournalException.class,
+    DiskFullException.class,
+    HandOverException.class,
+    MembershipException.class
+  })
   void refused(Exception cause, HttpServletRequest request, HttpServletResponse response)
       throws IOException {
-    ProblemType type =
-        switch (cause) {
-          case HandOverException _ -> ProblemType.NOT_HANDED_OVER;
-          case MembershipException _ -> ProblemType.MEMBERS_FIXED;
-          default -> ProblemType.DISK_FULL;
-        };
-    ProblemWriter.write(
-        request, response, ProblemException.of(type, String.valueOf(cause.getMessage())));
+    ProblemWriter.write(request, response, refusal(cause));
   }
 
-  /** Reads fail with it. Submissions have a response of their own. */
-  @ExceptionHandler
-  void answer(JournalException ignored, HttpServletRequest request, HttpServletResponse response)
-      throws IOException {
-    ProblemWriter.write(
-        request,
-        response,
-        ProblemException.temporary(
-            ProblemType.STORAGE_UNAVAILABLE,
-            "The store of this peer cannot be read. Retry later."));
+  private static ProblemException refusal(Exception cause) {
+    String detail = String.valueOf(cause.getMessage());
+    return switch (cause) {
+      case ProblemException problem -> problem;
+      case HeapBudget.NoMemoryException none -> ProblemException.of(none);
+      case Spool.FullException _ ->
+          ProblemException.temporary(
+              ProblemType.STORAGE_UNAVAILABLE, detail + " Retry later or use another peer.");
+      // Reads fail with it, and its message is not for clients.
+      case JournalException _ ->
+          ProblemException.temporary(
+              ProblemType.STORAGE_UNAVAILABLE,
+              "The store of this peer cannot be read. Retry later.");
+      case HandOverException _ -> ProblemException.of(ProblemType.NOT_HANDED_OVER, detail);
+      case MembershipException _ -> ProblemException.of(ProblemType.MEMBERS_FIXED, detail);
+      default -> ProblemException.of(ProblemType.DISK_FULL, detail);
+    };
   }
 
   @ExceptionHandler
