@@ -38,7 +38,7 @@ public final class MachineLoad implements LoadProbe {
     double cpu = system.getCpuLoad();
     Ticks before = ticks;
     ticks = Ticks.read();
-    // Commands are other processes, and are known by their low priority. Handlers count in both.
+    // The processes of jobs are known by their low priority. Handlers count in both.
     double own = Math.max(system.getProcessCpuLoad(), ticks.lowShareSince(before));
     return new Sample(cpu, cpu - own, 1 - system.getFreeMemorySize() / total);
   }
