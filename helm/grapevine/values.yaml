@@ -62,6 +62,7 @@ extraVolumes: []
 extraVolumeMounts: []
 
 # A volume for the key and the jobs of each peer. grapevine.storage.kept-size-max limits the size of the jobs.
+# A tenth of it caches large payloads, and each needs free space of twice its size.
 # Without it, a restarted peer has a new identity and has lost its jobs.
 persistence:
   enabled: true

@@ -173,10 +173,8 @@ final class FileClient {
     public byte[] read(Digest digest) throws IOException {
       BlobId large = indexed.get(digest);
       if (large != null) {
-        byte[] index = readAlone(new BlobId(digest, Blobs.indexSize(large)));
-        List<Digest> digests = Blobs.digests(_ -> index, large);
-        for (int i = 0; i < digests.size(); i++) {
-          BlobId block = new BlobId(digests.get(i), Blobs.blockSize(large, i));
+        byte[] index = readAlone(Blobs.index(large));
+        for (BlobId block : Blobs.blocks(_ -> index, large)) {
           groups.putIfAbsent(block.digest(), List.of(block));
         }
         return index;

@@ -65,8 +65,11 @@ class PeerConfiguration {
   }
 
   @Bean
-  BlockStore blockStore(IdentityProperties identity) {
-    return new BlockStore(identity.keyFile().resolveSibling("blocks"));
+  BlockStore blockStore(IdentityProperties identity) throws IOException {
+    Path folder = identity.keyFile().toAbsolutePath().resolveSibling("");
+    boolean isReadOnly = Files.exists(folder) && !Files.isWritable(folder);
+    return new BlockStore(
+        isReadOnly ? Files.createTempDirectory("blocks") : folder.resolve("blocks"));
   }
 
   /** Beside the key, since the directory for temporary files is often in memory. */

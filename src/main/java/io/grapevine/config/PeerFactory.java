@@ -77,7 +77,7 @@ final class PeerFactory {
   private final WorkerProperties worker;
   private final HandlerCatalog catalog;
   private final Spool spool;
-  private final NetworkConfig limits;
+
   private final String version;
   private final LoadProbe probe = new MachineLoad();
 
@@ -113,7 +113,7 @@ final class PeerFactory {
     this.worker = worker;
     this.catalog = catalog;
     this.spool = spool;
-    this.limits = new NetworkConfig(spool, jobs.allowedWorkers());
+
     this.version =
         build.stream().map(BuildProperties::getVersion).findFirst().orElse("development");
   }
@@ -180,6 +180,7 @@ final class PeerFactory {
     }
     PeerNetwork peers = new PeerNetwork(host, pubSub, Optional.of(discovery));
     FileExchange files = new BlockExchange(host, blocks, observers.network());
+    var limits = new NetworkConfig(spool, files, catalog::hasSecrets, jobs.allowedWorkers());
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
     HandlerRunner runner = runner(work, observers);
     PeerCoordination coordination =

@@ -18,6 +18,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -135,16 +136,24 @@ public final class Spool {
   private static Bytes map(FileChannel file, long size) throws IOException {
     MemorySegment all = file.map(FileChannel.MapMode.READ_ONLY, 0, size, Arena.ofAuto());
     Bytes.Source source =
+        at -> all.asSlice(at, Math.min(Bytes.PIECE_MAX, size - at)).toArray(ValueLayout.JAVA_BYTE);
+    return holding(Bytes.of(source, size), () -> {});
+  }
+
+  /** Bytes of a source that holds space on the disk. The action frees it when they are garbage. */
+  public static Bytes holding(Bytes bytes, Runnable free) {
+    Bytes.Source held = Objects.requireNonNull(bytes.source());
+    Bytes.Source source =
         position -> {
           takeTurn();
-          return all.asSlice(position, Math.min(Bytes.PIECE_MAX, size - position))
-              .toArray(ValueLayout.JAVA_BYTE);
+          return held.read(position);
         };
-    long weight = Math.max(size, WEIGHT_MIN);
+    long weight = Math.max(bytes.size(), WEIGHT_MIN);
     MAPPED.addAndGet(weight);
     CLEANER.register(source, () -> MAPPED.addAndGet(-weight));
+    CLEANER.register(source, free);
     collectLater();
-    return Bytes.of(source, size);
+    return Bytes.of(source, bytes.size());
   }
 
   private static void collectLater() {

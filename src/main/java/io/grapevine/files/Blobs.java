@@ -27,7 +27,7 @@ public final class Blobs {
 
   /** Reads a blob. A read throws if its block is missing, or has another size than the id says. */
   public static InputStream read(Blocks blocks, BlobId id) throws IOException {
-    List<Digest> digests = digests(blocks, id);
+    List<BlobId> all = blocks(blocks, id);
     Bytes.Source source =
         new Bytes.Source() {
           private int loaded = -1;
@@ -37,8 +37,7 @@ public final class Blobs {
           public byte[] read(long at) throws IOException {
             int number = (int) (at / BLOCK_SIZE);
             if (number != loaded) {
-              block =
-                  Bytes.wrap(checked(blocks.read(digests.get(number)), blockSize(id, number), id));
+              block = Bytes.wrap(readBlock(blocks, all.get(number)));
               loaded = number;
             }
             return block.slice(at % BLOCK_SIZE, at % BLOCK_SIZE + Bytes.PIECE_MAX).array();
@@ -48,34 +47,31 @@ public final class Blobs {
   }
 
   /**
-   * The digests of the blocks with the content, in order; at least one. It reads only the index.
+   * The blocks with the content, in order; at least one. It reads only the index.
    *
    * @throws IOException if the index is missing, or does not fit the size
    */
-  public static List<Digest> digests(Blocks blocks, BlobId id) throws IOException {
+  public static List<BlobId> blocks(Blocks blocks, BlobId id) throws IOException {
     if (!id.hasIndex()) {
-      return List.of(id.digest());
+      return List.of(id);
     }
-    byte[] index = checked(blocks.read(id.digest()), indexSize(id), id);
-    List<Digest> digests = new ArrayList<>();
+    byte[] index = readBlock(blocks, index(id));
+    List<BlobId> all = new ArrayList<>();
     for (int at = 0; at < index.length; at += Digest.SIZE_BYTES) {
-      digests.add(Digest.ofDigest(Arrays.copyOfRange(index, at, at + Digest.SIZE_BYTES)));
+      Digest digest = Digest.ofDigest(Arrays.copyOfRange(index, at, at + Digest.SIZE_BYTES));
+      all.add(new BlobId(digest, Math.min(BLOCK_SIZE, id.size() - (long) all.size() * BLOCK_SIZE)));
     }
-    return digests;
+    return all;
   }
 
-  /** The size of a block with content, in bytes. The first block has the number 0. */
-  public static int blockSize(BlobId id, int number) {
-    return (int) Math.min(BLOCK_SIZE, id.size() - (long) number * BLOCK_SIZE);
+  /** The block with the index of a blob that has one. */
+  public static BlobId index(BlobId id) {
+    return new BlobId(id.digest(), Math.ceilDiv(id.size(), BLOCK_SIZE) * Digest.SIZE_BYTES);
   }
 
-  /** The size of the index of a blob that has one, in bytes. */
-  public static int indexSize(BlobId id) {
-    return (int) Math.ceilDiv(id.size(), BLOCK_SIZE) * Digest.SIZE_BYTES;
-  }
-
-  static byte[] checked(byte[] block, int size, BlobId id) throws IOException {
-    if (block.length != size) {
+  static byte[] readBlock(Blocks blocks, BlobId id) throws IOException {
+    byte[] block = blocks.read(id.digest());
+    if (block.length != id.size()) {
       throw new IOException("the blocks of " + id + " do not fit its size");
     }
     return block;

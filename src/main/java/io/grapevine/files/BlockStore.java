@@ -3,6 +3,7 @@ package io.grapevine.files;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 
 import io.grapevine.job.BlobId;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.ByteArrayInputStream;
@@ -53,6 +54,13 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   static final long RESERVE = 256 << 20;
 
   static final Duration GRACE = Duration.ofHours(1);
+
+  /** Longer than the steps in which file systems count time. */
+  private static final Duration CACHE_GRACE = Duration.ofSeconds(3);
+
+  /** A fetch that broke continues within this time, on the next stream of its attempt. */
+  public static final Duration BREAK_MAX = Duration.ofMinutes(1);
+
   private static final Duration TRIM_INTERVAL = Duration.ofMinutes(10);
 
   /** The least room that a file takes on a disk, in bytes. */
@@ -66,11 +74,13 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   private final LongSupplier freeBytes;
   private final InstantSource clock;
   private final Map<Object, Set<BlobId>> pins = new ConcurrentHashMap<>();
+  private final Set<Runnable> blockPins = ConcurrentHashMap.newKeySet();
   private final AtomicLong parts = new AtomicLong();
 
   /** Bytes in the store; too high until the first trim has counted them. */
   private final AtomicLong size = new AtomicLong(Long.MAX_VALUE / 2);
 
+  private volatile boolean isCache;
   private volatile boolean prepared;
   private volatile Instant trimmed = Instant.EPOCH;
 
@@ -88,6 +98,14 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     this.sizeMax = sizeMax;
     this.freeBytes = freeBytes;
     this.clock = clock;
+  }
+
+  /** A store in a folder of this one, of a tenth of the disk at most, without the hour's grace. */
+  public BlockStore cache(String name, long bytesMax) {
+    BlockStore cache = new BlockStore(folder.resolve(name), bytesMax, freeBytes, clock);
+    cache.isCache = true;
+    cache.unpinBlocks(() -> {}, BREAK_MAX); // for what the process before has left
+    return cache;
   }
 
   /** Whether a block is here. Asking counts as a use. */
@@ -110,9 +128,9 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     return use(block.digest()) && file(block.digest()).length() == block.size();
   }
 
-  /** Whether a peer has shown that it has a block, by sending it. Asking counts as a use. */
-  public boolean cameFrom(Digest digest, PeerId peer) {
-    return origin(digest, peer).setLastModified(clock.millis());
+  /** As above, if a peer has shown that it has the block, by sending it. */
+  public boolean has(BlobId block, PeerId from) {
+    return origin(block.digest(), from).setLastModified(clock.millis()) && has(block);
   }
 
   /** Notes that a peer has sent a stored block. The note goes as an unused block does. */
@@ -138,13 +156,30 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     return block;
   }
 
-  /** Checks a block that a reader found damaged. */
-  public void removeIfDamaged(Digest digest) throws IOException {
+  /** Checks a block, and returns whether it is gone. */
+  public boolean removeIfDamaged(Digest digest) throws IOException {
     try {
       var _ = read(digest);
+      return false;
     } catch (NoSuchFileException removed) {
-      // Reading removes it.
+      return true;
     }
+  }
+
+  /** The bytes of a blob, which are read without a check and with no block on the heap. */
+  public Bytes bytes(List<BlobId> blocks) {
+    return Bytes.of(
+        at -> {
+          try (InputStream in = open(blocks.get((int) (at / BlobId.BLOCK_SIZE)).digest())) {
+            in.skipNBytes(at % BlobId.BLOCK_SIZE);
+            byte[] piece = in.readNBytes(Bytes.PIECE_MAX);
+            if (piece.length == 0) {
+              throw new IOException("the blocks of a blob do not fit its size");
+            }
+            return piece;
+          }
+        },
+        blocks.stream().mapToLong(BlobId::size).sum());
   }
 
   /**
@@ -223,6 +258,31 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     pins.computeIfAbsent(owner, _ -> ConcurrentHashMap.newKeySet()).add(tree);
   }
 
+  /** Keeps the blocks that an action uses. It runs before each removal. */
+  public void pinBlocks(Runnable use) {
+    blockPins.add(use);
+  }
+
+  /** Unpins blocks after a delay, and brings a cache down to its size. It does not block. */
+  public void unpinBlocks(Runnable use, Duration delay) {
+    Thread.startVirtualThread(
+        () -> {
+          try {
+            Thread.sleep(delay);
+            blockPins.remove(use);
+            Instant due = clock.instant().plus(CACHE_GRACE);
+            Thread.sleep(CACHE_GRACE.plusSeconds(1));
+            synchronized (this) {
+              if (!trimmed.isAfter(due) && excess(0) > 0) {
+                trim(0);
+              }
+            }
+          } catch (IOException | InterruptedException _) {
+            // The next write tries again.
+          }
+        });
+  }
+
   /** Ends all pins of an owner. */
   public void unpin(Object owner) {
     pins.remove(owner);
@@ -295,18 +355,20 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   /** Bytes that should go before these come. A tenth of the disk stays free, at most 20 GB. */
   private long excess(long bytes) {
     long wanted = Math.clamp(folder.toFile().getTotalSpace() / 10, RESERVE, SIZE_MAX);
-    return bytes + Math.max(size.get() - sizeMax, wanted - freeBytes.getAsLong());
+    long most = isCache ? Math.min(sizeMax, wanted) : sizeMax;
+    return bytes + Math.max(size.get() - most, wanted - freeBytes.getAsLong());
   }
 
   private synchronized void trim(long bytes) throws IOException {
     trimmed = clock.instant();
-    Instant usedBefore = trimmed.minus(GRACE);
+    Instant usedBefore = trimmed.minus(isCache ? CACHE_GRACE : GRACE);
     List<Stored> unused = scan(usedBefore);
     long excess = excess(bytes);
     if (excess <= 0 || unused.isEmpty()) {
       return;
     }
     // Blocks that are held count as used, so no list of them is needed.
+    blockPins.forEach(Runnable::run);
     for (BlobId tree : held()) {
       Manifest.known(this, tree).blocks().forEach(block -> use(block.digest()));
     }

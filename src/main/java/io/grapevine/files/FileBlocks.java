@@ -107,14 +107,13 @@ final class FileBlocks implements Blocks {
   /** Writes the blocks that differ from the present ones, and cuts off the rest. */
   static List<Digest> write(FileChannel channel, List<Digest> present, BlobId id, Blocks blocks)
       throws IOException {
-    List<Digest> digests = Blobs.digests(blocks, id);
+    List<BlobId> all = Blobs.blocks(blocks, id);
+    List<Digest> digests = all.stream().map(BlobId::digest).toList();
     forEachBlock(
         id.size(),
         number -> {
           if (number >= present.size() || !present.get(number).equals(digests.get(number))) {
-            byte[] bytes = blocks.read(digests.get(number));
-            ByteBuffer block =
-                ByteBuffer.wrap(Blobs.checked(bytes, Blobs.blockSize(id, number), id));
+            ByteBuffer block = ByteBuffer.wrap(Blobs.readBlock(blocks, all.get(number)));
             while (block.hasRemaining()) {
               channel.write(block, (long) number * BLOCK_SIZE + block.position());
             }

@@ -1,12 +1,14 @@
 package io.grapevine.files;
 
 import io.grapevine.job.BlobId;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.util.List;
 
 /**
- * Port: moves trees between the block stores of peers. Safe for use by many threads.
+ * Port: moves trees, and large payloads and results, between peers. Safe for use by many threads.
  *
  * <p>An owner is any value with {@code equals}, such as the id of a job. It may have several trees,
  * and a tree may have several owners. Each call pins its tree for the owner until {@link #release},
@@ -36,6 +38,23 @@ public interface FileExchange {
    * @throws IOException if the tree is malformed, or if no block has come for two minutes
    */
   long fetch(Object owner, BlobId tree, List<PeerId> sources, Listener listener)
+      throws IOException, InterruptedException;
+
+  /**
+   * Serves a payload or result to one peer, without a copy.
+   *
+   * @return its index: the digests of its blocks
+   */
+  Bytes shareContent(Object owner, Content content, PeerId reader, Listener listener)
+      throws IOException;
+
+  /**
+   * Fetches a payload or result, until the first break. Its blocks are pinned until the returned
+   * bytes are garbage, or for a minute after a failure. Those of a payload are cached after that.
+   *
+   * @throws DiskFullException if it does not fit together with a copy of it
+   */
+  Bytes fetchContent(Bytes index, long size, PeerId source, boolean isPayload, Listener listener)
       throws IOException, InterruptedException;
 
   /** Ends the shares and pins of an owner. It does not block. */

@@ -31,7 +31,8 @@ public final class Manifest {
 
   private final boolean isWhole;
 
-  private Manifest(Set<BlobId> blocks, boolean isWhole) {
+  /** The blocks in the order of the set. */
+  public Manifest(Set<BlobId> blocks, boolean isWhole) {
     this.entries = ByteBuffer.allocate(blocks.size() * ENTRY_SIZE);
     blocks.forEach(block -> entries.put(block.digest().toBytes()).putInt((int) block.size()));
     this.isWhole = isWhole;
@@ -73,14 +74,11 @@ public final class Manifest {
                 .formatted(BLOCKS_MAX));
       }
       if (blob.hasIndex()) {
-        found.add(new BlobId(blob.digest(), Blobs.indexSize(blob)));
+        found.add(Blobs.index(blob));
       }
     }
     for (BlobId blob : different) {
-      List<Digest> digests = Blobs.digests(blocks, blob);
-      for (int number = 0; number < digests.size(); number++) {
-        found.add(new BlobId(digests.get(number), Blobs.blockSize(blob, number)));
-      }
+      found.addAll(Blobs.blocks(blocks, blob));
     }
   }
 

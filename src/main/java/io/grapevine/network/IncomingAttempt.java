@@ -1,5 +1,8 @@
 package io.grapevine.network;
 
+import io.grapevine.coordination.Spool;
+import io.grapevine.files.DiskFullException;
+import io.grapevine.files.FileExchange;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
@@ -11,6 +14,7 @@ import io.grapevine.job.Receipt;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
 import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.ReceiptCodec;
 import io.grapevine.network.wire.SignedSubmitter;
 import io.grapevine.network.wire.WireFields;
@@ -55,11 +59,14 @@ final class IncomingAttempt {
 
   private final CountDownLatch ended = new CountDownLatch(1);
   private final NetworkContext context;
+  private final FileExchange files;
+  private final PeerId requester;
   private final Assignment assignment;
   private final WorkMessage.Award award;
   private final WorkChannel channel;
   private final KeyedDigest digest;
-  private final Transfer arrival;
+  private final boolean takesBlocks;
+  private volatile boolean needsPayload;
   private volatile boolean confirmed;
 
   /** Whether the worker has reported a failure, so that nothing is acknowledged. */
@@ -79,17 +86,13 @@ final class IncomingAttempt {
   IncomingAttempt(
       NetworkContext context, Assignment assignment, WorkMessage.Award award, WorkChannel channel) {
     this.context = context;
+    this.files = context.config().files();
+    this.requester = assignment.requester();
     this.assignment = assignment;
     this.award = award;
     this.channel = channel;
     this.digest = new KeyedDigest(award.digestKey());
-    this.arrival =
-        new Transfer(
-            assignment.requester(),
-            context.host().peerId(),
-            award.attempt().job(),
-            award.payloadDigest(),
-            award.payloadSize());
+    this.takesBlocks = context.allowsBlocks(requester, award.type(), award.live());
   }
 
   /**
@@ -108,7 +111,7 @@ final class IncomingAttempt {
   private WorkMessage.@Nullable Award serveAward() throws IOException {
     SignedSubmitter submitter = award.submitter();
     if (submitter != null) {
-      submitter.check(assignment.requester(), award);
+      submitter.check(requester, award);
     }
     report(
         new WorkerEvent.AwardReceived(
@@ -135,9 +138,6 @@ final class IncomingAttempt {
       if (channel.isFinishing()) {
         channel.awaitEnd(WorkChannel.END_LIMIT);
         return null;
-      }
-      if (!award.live()) {
-        arrival.keep();
       }
       reportRequesterLost();
       throw lost;
@@ -177,18 +177,20 @@ final class IncomingAttempt {
             payload.size() <= ShareFormat.SIZE_MAX
                 || !payload.mediaType().equals(ShareFormat.MEDIA_TYPE),
             "the share is too large");
-        Bytes bytes =
-            arrival.read(
-                channel,
-                payload.offset(),
-                payload.size(),
-                context.config().spool(),
-                this::payloadArriving);
-        Content content = Content.of(payload.mediaType(), bytes, this::payloadArriving);
-        if (payload.trace() != null) {
-          context.tracing().awarded(assignment, payload.trace());
+        if (payload.inBlocks()) {
+          Bytes index = context.readIndex(channel, payload.size(), takesBlocks);
+          if (needsPayload) {
+            // This thread reads on, so that a cancel or a break ends the fetch.
+            Thread.ofVirtual().name("grapevine-payload").start(() -> fetch(payload, index));
+          }
+        } else {
+          Spool spool = context.config().spool();
+          received(payload, channel.readContent(payload.size(), spool, this::payloadArriving));
         }
-        report(new WorkerEvent.PayloadReceived(assignment, content));
+        yield true;
+      }
+      case WorkMessage.Heartbeat _ when confirmed && takesBlocks && !payloadReceived -> {
+        payloadArriving();
         yield true;
       }
       case WorkMessage.Acknowledgement _ -> {
@@ -204,6 +206,38 @@ final class IncomingAttempt {
           throw new MalformedException(
               message.getClass().getSimpleName() + " is not what comes next on this stream");
     };
+  }
+
+  private void fetch(WorkMessage.Payload payload, Bytes index) {
+    var listener = untilEnded(this::payloadArriving);
+    try {
+      received(payload, files.fetchContent(index, payload.size(), requester, true, listener));
+    } catch (DiskFullException full) {
+      String detail = "the worker has no room for the payload. " + full.getMessage();
+      reportRequesterLost(); // which frees the slot
+      sendFailure(Failure.transientFailure(FailureCode.WORK_FAILED, detail), false, Duration.ZERO);
+    } catch (IOException | InterruptedException broken) {
+      if (ended.getCount() > 0 && !channel.isFinishing()) {
+        channel.reset(); // The requester presents the award again.
+      }
+    }
+  }
+
+  private FileExchange.Listener untilEnded(Runnable onProgress) {
+    return (_, _) -> {
+      if (ended.getCount() == 0 || channel.isFinishing()) {
+        throw new IOException("the attempt is over");
+      }
+      onProgress.run();
+    };
+  }
+
+  private void received(WorkMessage.Payload payload, Bytes bytes) throws IOException {
+    Content content = Content.of(payload.mediaType(), bytes, this::payloadArriving);
+    if (payload.trace() != null) {
+      context.tracing().awarded(assignment, payload.trace());
+    }
+    report(new WorkerEvent.PayloadReceived(assignment, content));
   }
 
   /** Renews the leases on both sides a few times while a large payload comes. */
@@ -244,9 +278,10 @@ final class IncomingAttempt {
     }
   }
 
-  void confirm() {
+  void confirm(boolean needsPayload) {
+    this.needsPayload = needsPayload;
     confirmed = true;
-    channel.send(new WorkMessage.Confirmation(arrival.resume()));
+    channel.send(new WorkMessage.Confirmation(takesBlocks));
   }
 
   void decline(DeclineReason reason, String detail) {
@@ -305,11 +340,11 @@ final class IncomingAttempt {
     slotFor = slot;
     Content result =
         whole.from(whole.bytes().slice(Math.min(digest.size(), whole.size()), whole.size()));
-    if (result.bytes().source() == null) {
+    if (result.bytes().source() == null && !NetworkContext.fitsBlocks(result.size())) {
       channel.sendLater(
           () -> {
             digest.add(result.bytes());
-            return withReceipt(result, usage, slot);
+            return withReceipt(result, usage, slot, null);
           });
     } else {
       Thread.ofVirtual().name("grapevine-receipt").start(() -> sendInTurn(result, usage, slot));
@@ -317,8 +352,7 @@ final class IncomingAttempt {
   }
 
   private void sendInTurn(Content result, Usage usage, Duration slot) {
-    Semaphore turns =
-        TRANSFERS.get(Math.floorMod(assignment.requester().hashCode(), TRANSFERS.size()));
+    Semaphore turns = TRANSFERS.get(Math.floorMod(requester.hashCode(), TRANSFERS.size()));
     long pause = Math.clamp(award.lease().toMillis() / LEASE_PARTS, 25, 10_000);
     try {
       do {
@@ -333,34 +367,39 @@ final class IncomingAttempt {
       } finally {
         turns.release();
       }
+      ended.await();
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
+    } finally {
+      files.release(this);
     }
   }
 
   /** The digest may take longer than a lease, so heartbeats go on meanwhile. */
   private void sendLarge(Content result, Usage usage, Duration slot) {
     try {
-      digest.add(result.bytes(), () -> renewLease(() -> sendHeartbeat(null)));
-      channel.send(withReceipt(result, usage, slot));
+      Runnable heartbeat = () -> renewLease(() -> sendHeartbeat(null));
+      digest.add(result.bytes(), heartbeat);
+      Bytes index =
+          takesBlocks && award.takesBlocks() && NetworkContext.fitsBlocks(result.size())
+              ? files.shareContent(this, result, requester, untilEnded(heartbeat))
+              : null;
+      channel.send(withReceipt(result, usage, slot, index));
     } catch (IOException unreadable) {
       String detail = "the worker cannot read the result: " + unreadable.getMessage();
       sendFailure(Failure.transientFailure(FailureCode.WORK_FAILED, detail), true, slot);
     }
   }
 
-  private WorkChannel.Parcel withReceipt(Content result, Usage usage, Duration slot) {
+  private WorkChannel.Parcel withReceipt(
+      Content result, Usage usage, Duration slot, @Nullable Bytes index) {
     Receipt receipt =
         ReceiptCodec.seal(
-            context.host().keyPair(),
-            assignment.attempt(),
-            assignment.requester(),
-            digest.finish(),
-            usage);
-    long offset = Math.min(award.resultReceived(), result.size());
+            context.host().keyPair(), assignment.attempt(), requester, digest.finish(), usage);
     return new WorkChannel.Parcel(
-        new WorkMessage.Result(result.mediaType(), result.size(), receipt.envelope(), slot, offset),
-        result.bytes().slice(offset, result.size()),
+        new WorkMessage.Result(
+            result.mediaType(), result.size(), receipt.envelope(), slot, index != null),
+        index == null ? result.bytes() : index,
         false);
   }
 
@@ -370,15 +409,6 @@ final class IncomingAttempt {
       replaced = true;
     }
     channel.reset();
-  }
-
-  /** Waits until a replaced channel has passed on what it has of the payload. */
-  void awaitEnd() {
-    try {
-      var _ = ended.await(1, TimeUnit.SECONDS);
-    } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   /** Ends the channel without a report; a last message may still be written within the limit. */

@@ -102,7 +102,6 @@ final class IncomingAttempts {
     IncomingAttempt earlier = attempts.put(assignment, attempt);
     if (earlier != null) {
       earlier.replace();
-      earlier.awaitEnd();
     }
     try {
       return attempt.serve();

@@ -16,7 +16,6 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -131,7 +130,7 @@ final class LocalChannel implements WorkChannel {
   }
 
   @Override
-  public Bytes readContent(long size, Spool spool, Runnable onArrival, Consumer<Bytes> onBreak) {
+  public Bytes readContent(long size, Spool spool, Runnable onArrival) {
     return Objects.requireNonNull(content);
   }
 

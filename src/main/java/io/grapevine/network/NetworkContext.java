@@ -2,7 +2,14 @@ package io.grapevine.network;
 
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.NetworkEvents;
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Digest;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.host.Swarm;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.network.wire.WireFields;
+import java.io.IOException;
 
 /** The collaborators that the parts of a started {@link Libp2pJobNetwork} share. */
 record NetworkContext(
@@ -13,5 +20,21 @@ record NetworkContext(
     JobTracing tracing) {
   Swarm host() {
     return network.host();
+  }
+
+  static boolean fitsBlocks(long size) {
+    return size > 2L * BlobId.BLOCK_SIZE && size <= BlobId.SIZE_MAX;
+  }
+
+  /** Secrets and live calls get into no cache, and the own worker needs no copy. */
+  boolean allowsBlocks(PeerId other, WorkType type, boolean isLive) {
+    return !isLive && !other.equals(host().peerId()) && !config.hasSecrets().test(type);
+  }
+
+  /** Reads the index that follows a message, if the content may come in blocks. */
+  Bytes readIndex(WorkChannel channel, long size, boolean isAllowed) throws IOException {
+    WireFields.require(isAllowed && fitsBlocks(size), "blocks are not allowed here");
+    long count = Math.ceilDiv(size, BlobId.BLOCK_SIZE);
+    return channel.readContent(count * Digest.SIZE_BYTES, config.spool(), () -> {});
   }
 }

@@ -3,7 +3,6 @@ package io.grapevine.network;
 import static io.grapevine.network.wire.WireFields.require;
 
 import io.grapevine.coordination.LiveJob;
-import io.grapevine.coordination.Spool;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Bytes;
@@ -28,6 +27,7 @@ import java.nio.file.NoSuchFileException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,12 +50,11 @@ final class OutgoingAttempt {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private final NetworkContext context;
+  private final FileExchange files;
   private final SchedulerEffect.Dial award;
   private final JobSpec job;
-  private final Transfer arrival;
-
-  /** Bytes of the payload that the worker has already. */
-  private volatile long payloadReceived;
+  private final boolean takesBlocks;
+  private volatile boolean workerTakesBlocks;
 
   /** Key of the digest in the receipt, which is gossiped. Each award has its own; never stored. */
   private final Bytes digestKey = randomKey();
@@ -71,13 +70,14 @@ final class OutgoingAttempt {
   private @Nullable WorkChannel channel;
   private WorkChannel.@Nullable Parcel payload;
   private boolean delivered;
-  private boolean over;
+  private final CountDownLatch over = new CountDownLatch(1);
 
   OutgoingAttempt(NetworkContext context, SchedulerEffect.Dial award) {
     this.context = context;
+    this.files = context.config().files();
     this.award = award;
     this.job = award.job();
-    this.arrival = new Transfer(context.host().peerId(), award.worker(), award.attempt());
+    this.takesBlocks = context.allowsBlocks(award.worker(), job.type(), job.isLive());
   }
 
   private static Bytes randomKey() {
@@ -98,12 +98,12 @@ final class OutgoingAttempt {
    * @return false if the attempt has ended meanwhile
    */
   synchronized boolean present(WorkChannel open) {
-    if (over) {
+    if (isOver()) {
       return false;
     }
     channel = open;
     open.sendLater(() -> new WorkChannel.Parcel(signedAward(), null, false));
-    sendPayload();
+    send(payload);
     return true;
   }
 
@@ -125,23 +125,54 @@ final class OutgoingAttempt {
             ? null
             : SignedSubmitter.sign(
                 context.host().keyPair(), job.id(), job.type(), payloadDigest, client),
-        arrival.resume());
+        takesBlocks);
   }
 
   /** Sends the payload after the award. */
   synchronized void sendPayload(Content content, @Nullable TraceParent trace) {
-    long offset = Math.min(payloadReceived, content.size());
-    payload =
-        new WorkChannel.Parcel(
-            new WorkMessage.Payload(content.mediaType(), content.size(), trace, offset),
-            content.bytes().slice(offset, content.size()),
-            false);
-    sendPayload();
+    if (takesBlocks && workerTakesBlocks && NetworkContext.fitsBlocks(content.size())) {
+      Thread.ofVirtual().name("grapevine-payload").start(() -> share(content, trace));
+    } else {
+      var message = new WorkMessage.Payload(content.mediaType(), content.size(), trace, false);
+      payload = new WorkChannel.Parcel(message, content.bytes(), false);
+      send(payload);
+    }
   }
 
-  private void sendPayload() {
-    if (!over && channel != null && payload != null) {
-      channel.send(payload);
+  /** Serves the blocks until the attempt is over. The index may take longer than a lease. */
+  private void share(Content content, @Nullable TraceParent trace) {
+    try {
+      Bytes index =
+          files.shareContent(this, content, award.worker(), untilOver(this::sendHeartbeat));
+      var message = new WorkMessage.Payload(content.mediaType(), content.size(), trace, true);
+      send(new WorkChannel.Parcel(message, index, false));
+      over.await();
+    } catch (IOException | InterruptedException failed) {
+      fail(new IOException("the payload cannot be read: " + failed.getMessage(), failed));
+    } finally {
+      files.release(this);
+    }
+  }
+
+  /** One for each block is few enough, unless the worker does not read them. */
+  private synchronized void sendHeartbeat() {
+    if (channel != null && !channel.isBusy()) {
+      send(new WorkChannel.Parcel(new WorkMessage.Heartbeat(null), null, false));
+    }
+  }
+
+  private FileExchange.Listener untilOver(Runnable onProgress) {
+    return (_, _) -> {
+      if (isOver()) {
+        throw new IOException("the attempt is over");
+      }
+      onProgress.run();
+    };
+  }
+
+  private synchronized void send(WorkChannel.@Nullable Parcel parcel) {
+    if (!isOver() && channel != null && parcel != null) {
+      channel.send(parcel);
     }
   }
 
@@ -151,27 +182,23 @@ final class OutgoingAttempt {
    * @param isLast whether the stream ends
    */
   synchronized void acknowledge(boolean isLast) {
-    if (!over && channel != null) {
-      channel.send(new WorkChannel.Parcel(new WorkMessage.Acknowledgement(), null, isLast));
-    }
-    over = true;
+    send(new WorkChannel.Parcel(new WorkMessage.Acknowledgement(), null, isLast));
+    over.countDown();
   }
 
   /** Tells the worker to stop. The stream ends. */
   synchronized void abandon(AttemptEnd reason) {
-    if (!over && channel != null) {
-      channel.sendLast(new WorkMessage.Cancel(reason.name()));
-    }
-    over = true;
+    send(new WorkChannel.Parcel(new WorkMessage.Cancel(reason.name()), null, true));
+    over.countDown();
   }
 
   /** Ends the attempt without a report. */
   synchronized void end() {
-    over = true;
+    over.countDown();
   }
 
   synchronized boolean isOver() {
-    return over;
+    return over.getCount() == 0;
   }
 
   /** Whether the result has come, which the scheduler acknowledges. */
@@ -193,8 +220,8 @@ final class OutgoingAttempt {
       throw outOfTurn(message);
     }
     switch (message) {
-      case WorkMessage.Confirmation(long received) when !confirmed -> {
-        payloadReceived = received;
+      case WorkMessage.Confirmation(boolean blocks) when !confirmed -> {
+        workerTakesBlocks = blocks;
         confirmed = true;
         report(new AttemptEvent.AwardConfirmed(award.attempt()));
       }
@@ -277,12 +304,7 @@ final class OutgoingAttempt {
           !job.isLive() || digest.size() == 0 || result.size() == 0,
           "the output is followed by more bytes");
       Runnable onProgress = () -> renewLease(leasePart(), null);
-      Spool spool = context.config().spool();
-      // What follows pieces cannot be continued on another stream, which lacks them.
-      Bytes bytes =
-          lines == null
-              ? arrival.read(open, result.offset(), result.size(), spool, onProgress)
-              : open.readContent(result.size(), spool, onProgress, _ -> {});
+      Bytes bytes = read(open, result, onProgress);
       Bytes whole = lines == null ? bytes : lines.finish().followedBy(bytes);
       Content content = Content.of(result.mediaType(), whole, onProgress);
       Receipt receipt = ReceiptCodec.open(result.receipt().array());
@@ -305,26 +327,27 @@ final class OutgoingAttempt {
       context.observer().streamMalformed(Topics.WORK_PROTOCOL);
       reportLast(new AttemptEvent.InvalidResultReceived(award.attempt(), describe(malformed)));
       open.reset();
+    } catch (InterruptedException stopping) {
+      throw Sockets.interrupted(stopping);
     }
   }
 
-  /**
-   * Fetches the files of a result, until the attempt ends. The worker sends no heartbeats any more.
-   */
-  private void fetchFiles(Content result, Runnable renewLease) throws IOException {
-    FileExchange.Listener listener =
-        (_, _) -> {
-          if (isOver()) {
-            throw new IOException("the attempt is over");
-          }
-          renewLease.run();
-        };
+  private Bytes read(WorkChannel open, WorkMessage.Result result, Runnable onProgress)
+      throws IOException, InterruptedException {
+    if (!result.inBlocks()) {
+      return open.readContent(result.size(), context.config().spool(), onProgress);
+    }
+    Bytes index = context.readIndex(open, result.size(), takesBlocks);
+    return files.fetchContent(index, result.size(), award.worker(), false, untilOver(onProgress));
+  }
+
+  /** The worker sends no heartbeats any more. */
+  private void fetchFiles(Content result, Runnable renewLease)
+      throws IOException, InterruptedException {
     try {
-      context.events().fetchFiles(job, result, award.worker(), listener);
+      context.events().fetchFiles(job, result, award.worker(), untilOver(renewLease));
     } catch (NoSuchFileException missing) {
       throw new MalformedException("the worker does not have the files of its result", missing);
-    } catch (InterruptedException stopping) {
-      throw Sockets.interrupted(stopping);
     }
   }
 
@@ -335,7 +358,7 @@ final class OutgoingAttempt {
    */
   synchronized boolean leaveStream() {
     channel = null;
-    return !over && !confirmed;
+    return !isOver() && !confirmed;
   }
 
   /** Frees the file of a share's output. */
@@ -349,9 +372,9 @@ final class OutgoingAttempt {
   void fail(IOException failure) {
     boolean expected;
     synchronized (this) {
-      expected = over || delivered;
+      expected = isOver() || delivered;
       // From now on no payload is sent.
-      over = true;
+      over.countDown();
     }
     if (!expected) {
       LOG.debug("Attempt {} at {} broke", award.attempt(), award.worker(), failure);
@@ -382,7 +405,7 @@ final class OutgoingAttempt {
       LOG.warn("Attempt {} ends because this peer is overloaded", award.attempt());
       WorkChannel open;
       synchronized (this) {
-        over = true;
+        over.countDown();
         open = channel;
       }
       if (open != null) {

@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -175,29 +174,17 @@ final class StreamChannel implements WorkChannel {
 
   /** Memory grows with the bytes that arrive, not with the size that was announced. */
   @Override
-  public Bytes readContent(long size, Spool spool, Runnable onArrival, Consumer<Bytes> onBreak)
-      throws IOException {
+  public Bytes readContent(long size, Spool spool, Runnable onArrival) throws IOException {
     var parts =
         new FilterInputStream(stream.input()) {
-          @Nullable IOException failure;
-
           @Override
-          public int read(byte[] into, int offset, int most) {
-            try {
-              int count = failure == null ? in.read(into, offset, most) : -1;
-              onArrival.run();
-              return count;
-            } catch (IOException broken) {
-              failure = broken;
-              return -1;
-            }
+          public int read(byte[] into, int offset, int most) throws IOException {
+            onArrival.run();
+            return in.read(into, offset, most);
           }
         };
     Bytes content = spool.read(parts, size);
-    if (parts.failure != null) {
-      onBreak.accept(content);
-      throw parts.failure;
-    } else if (content.size() < size) {
+    if (content.size() < size) {
       throw new MalformedException(
           "stream ends after %d of %d bytes".formatted(content.size(), size));
     }

@@ -6,7 +6,6 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.WorkMessage;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -69,10 +68,8 @@ interface WorkChannel {
    *
    * @param onArrival runs after each part, since a large content takes longer than a lease on a
    *     slow connection
-   * @param onBreak gets the bytes that have come, before the exception
    */
-  Bytes readContent(long size, Spool spool, Runnable onArrival, Consumer<Bytes> onBreak)
-      throws IOException;
+  Bytes readContent(long size, Spool spool, Runnable onArrival) throws IOException;
 
   /** Ends the channel in order when there is nothing more to send. */
   void close();

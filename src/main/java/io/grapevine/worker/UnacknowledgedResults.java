@@ -105,7 +105,7 @@ final class UnacknowledgedResults {
     Kept kept = results.get(assignment);
     if (kept != null) {
       results.put(assignment, kept.awaited(true));
-      context.emit(new WorkerEffect.ConfirmAward(assignment));
+      context.emit(new WorkerEffect.ConfirmAward(assignment, false));
       if (kept.content() == null) {
         context.emit(new WorkerEffect.LoadResult(assignment));
       } else {

@@ -207,7 +207,7 @@ public final class Worker {
   /** Accepts an award that has a slot. */
   private void accept(Assignment assignment, Award award) {
     awaitPayload(assignment, award);
-    context.emit(new WorkerEffect.ConfirmAward(assignment));
+    context.emit(new WorkerEffect.ConfirmAward(assignment, true));
   }
 
   private void awaitPayload(Assignment assignment, Award award) {
@@ -235,7 +235,7 @@ public final class Worker {
       case AwaitingPayload waiting -> accept(assignment, waiting.award());
       case Running running -> {
         live.put(assignment, running.withLease(lease).heardAt(context.now()));
-        context.emit(new WorkerEffect.ConfirmAward(assignment));
+        context.emit(new WorkerEffect.ConfirmAward(assignment, false));
       }
     }
     return true;

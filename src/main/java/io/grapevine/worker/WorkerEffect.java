@@ -25,8 +25,8 @@ public sealed interface WorkerEffect {
   /** Answer an offer with a refusal. */
   record SendRefusal(PeerId requester, Refusal refusal) implements ToRequester {}
 
-  /** Accept an award; the payload may come. */
-  record ConfirmAward(Assignment assignment) implements ToRequester {}
+  /** Accept an award; the payload may come, and is not needed if it has come before. */
+  record ConfirmAward(Assignment assignment, boolean needsPayload) implements ToRequester {}
 
   /** Decline an award, and end the work stream. */
   record DeclineAward(Assignment assignment, DeclineReason reason, String detail)

@@ -103,6 +103,8 @@ class LineBudgetTest {
       work              50  a machine pulls models for others
       config            50  free memory is measured
       limits            50  slow downloads leave memory to other clients
+      network           50  large payloads and results move in blocks, and a payload only once
+      files             50  caches for the blocks of payloads and results
       """;
 
   @ParameterizedTest

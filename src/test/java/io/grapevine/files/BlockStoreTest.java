@@ -145,6 +145,20 @@ class BlockStoreTest {
     assertThat(store.has(store.write(bytes(100, 1)))).isTrue();
   }
 
+  @Test
+  void cacheFreesItsSpaceWithinSecondsButForPinnedBlocks() throws IOException {
+    BlockStore cache = store(1000).cache("results", 0);
+    Digest pinned = cache.write(bytes(100, 1));
+    Digest other = cache.write(bytes(100, 2));
+    cache.pinBlocks(() -> assertThat(cache.has(pinned)).isTrue());
+    now = now.plusSeconds(5);
+    free = BlockStore.RESERVE;
+
+    assertThatThrownBy(() -> cache.makeRoom(1)).isInstanceOf(DiskFullException.class);
+
+    assertThat(List.of(pinned, other)).filteredOn(cache::has).containsExactly(pinned);
+  }
+
   private BlockStore store(long sizeMax) {
     return new BlockStore(folder, sizeMax, () -> free, () -> now);
   }

@@ -30,7 +30,8 @@ class BidReceiverTest {
       new BidReceiver(
           new NetworkContext(
               network,
-              new NetworkConfig(Settings.spool(), Set.of(FRIEND)),
+              new NetworkConfig(
+                  Settings.spool(), Networks.CONFIG.files(), _ -> true, Set.of(FRIEND)),
               events,
               new NetworkObserver() {
                 @Override

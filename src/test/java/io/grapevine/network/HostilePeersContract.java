@@ -138,7 +138,7 @@ abstract class HostilePeersContract {
       AttemptId attempt = new AttemptId(JobId.at(1, 2, 3), number);
       try (Stream stream = hostile.open(worker.id(), Topics.WORK_PROTOCOL)) {
         RawPeer.send(stream, RawPeer.award(attempt, RawPeer.NEVER_BID, largest.size(), largest));
-        RawPeer.send(stream, new WorkMessage.Payload("text/plain", largest.size(), null, 0));
+        RawPeer.send(stream, new WorkMessage.Payload("text/plain", largest.size(), null, false));
         stream.output().write(largest.bytes().array());
         stream.output().flush();
         assertThat(RawPeer.read(stream))
@@ -154,7 +154,7 @@ abstract class HostilePeersContract {
   void payloadThatComesBeforeTheAwardEndsItsStream() throws Exception {
     meet();
     try (Stream stream = hostile.open(worker.id(), Topics.WORK_PROTOCOL)) {
-      RawPeer.send(stream, new WorkMessage.Payload("text/plain", 7, null, 0));
+      RawPeer.send(stream, new WorkMessage.Payload("text/plain", 7, null, false));
       assertThatThrownBy(() -> RawPeer.read(stream)).isInstanceOf(IOException.class);
     }
     assertThat(worker.complaints).contains(Topics.WORK_PROTOCOL);
@@ -242,8 +242,8 @@ abstract class HostilePeersContract {
         RawPeer.award(attempt, placed.bid().reservation(), PAYLOAD.size(), PAYLOAD);
     Stream first = hostile.open(worker.id(), Topics.WORK_PROTOCOL);
     RawPeer.send(first, award);
-    assertThat(RawPeer.read(first)).isEqualTo(new WorkMessage.Confirmation(0));
-    RawPeer.send(first, new WorkMessage.Payload("text/plain", PAYLOAD.size(), null, 0));
+    assertThat(RawPeer.read(first)).isEqualTo(new WorkMessage.Confirmation(true));
+    RawPeer.send(first, new WorkMessage.Payload("text/plain", PAYLOAD.size(), null, false));
     first.output().write(PAYLOAD.bytes().array());
     first.output().flush();
     hasStarted.await();
@@ -253,7 +253,7 @@ abstract class HostilePeersContract {
 
     Stream second = hostile.open(worker.id(), Topics.WORK_PROTOCOL);
     RawPeer.send(second, award);
-    assertThat(RawPeer.read(second)).isEqualTo(new WorkMessage.Confirmation(0));
+    assertThat(RawPeer.read(second)).isEqualTo(new WorkMessage.Confirmation(true));
     WorkMessage.Result result = (WorkMessage.Result) RawPeer.read(second);
     assertThat(second.input().readNBytes((int) result.size())).isEqualTo(PAYLOAD.bytes().array());
     Receipt receipt = ReceiptCodec.open(result.receipt().array());
@@ -316,14 +316,14 @@ abstract class HostilePeersContract {
   private static void rush(Stream stream) throws IOException {
     RawPeer.read(stream);
     RawPeer.send(
-        stream, new WorkMessage.Result("text/plain", 0, PAYLOAD.bytes(), Duration.ZERO, 0));
+        stream, new WorkMessage.Result("text/plain", 0, PAYLOAD.bytes(), Duration.ZERO, false));
     stream.closeWrite();
   }
 
   /** Takes the job and delivers something else than what its receipt says. */
   private void cheat(Stream stream) throws IOException {
     WorkMessage.Award award = (WorkMessage.Award) RawPeer.read(stream);
-    RawPeer.send(stream, new WorkMessage.Confirmation(0));
+    RawPeer.send(stream, new WorkMessage.Confirmation(false));
     WorkMessage.Payload payload = (WorkMessage.Payload) RawPeer.read(stream);
     stream.input().readNBytes((int) payload.size());
     Receipt receipt =
@@ -334,7 +334,7 @@ abstract class HostilePeersContract {
             JobSamples.keyedDigest(award.digestKey(), Bytes.wrap(new byte[] {1})),
             new Usage(Duration.ZERO, payload.size(), 1));
     RawPeer.send(
-        stream, new WorkMessage.Result("text/plain", 1, receipt.envelope(), Duration.ZERO, 0));
+        stream, new WorkMessage.Result("text/plain", 1, receipt.envelope(), Duration.ZERO, false));
     stream.output().write(2);
     stream.output().flush();
     stream.closeWrite();

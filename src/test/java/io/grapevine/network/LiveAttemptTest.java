@@ -67,7 +67,7 @@ class LiveAttemptTest {
                 LIMIT,
                 LIMIT));
     digestKey = ((WorkMessage.Award) worker.read(LIMIT)).digestKey();
-    worker.send(new WorkMessage.Confirmation(0));
+    worker.send(new WorkMessage.Confirmation(false));
     assertThat(events.nextOfAttempt()).isInstanceOf(AttemptEvent.AwardConfirmed.class);
   }
 
@@ -98,7 +98,7 @@ class LiveAttemptTest {
     worker.send(OUTPUT);
     worker.send(
         new WorkChannel.Parcel(
-            new WorkMessage.Result("text/plain", PIECE.size(), receipt, Duration.ZERO, 0),
+            new WorkMessage.Result("text/plain", PIECE.size(), receipt, Duration.ZERO, false),
             PIECE,
             false));
     assertThat(events.nextOfAttempt()).isInstanceOf(AttemptEvent.InvalidResultReceived.class);

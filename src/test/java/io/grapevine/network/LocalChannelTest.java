@@ -25,13 +25,12 @@ class LocalChannelTest {
   @Test
   void messagesArriveInOrderWithTheirContent() throws IOException {
     Bytes content = Bytes.wrap(new byte[1_000_000]);
-    WorkMessage payload = new WorkMessage.Payload("text/plain", content.size(), null, 0);
+    WorkMessage payload = new WorkMessage.Payload("text/plain", content.size(), null, false);
     requester.send(new WorkChannel.Parcel(payload, content, false));
     requester.sendLater(
         () -> new WorkChannel.Parcel(new WorkMessage.Acknowledgement(), null, false));
     assertThat(worker.read(LIMIT)).isEqualTo(payload);
-    assertThat(worker.readContent(content.size(), Settings.spool(), () -> {}, _ -> {}))
-        .isSameAs(content);
+    assertThat(worker.readContent(content.size(), Settings.spool(), () -> {})).isSameAs(content);
     assertThat(worker.read(LIMIT)).isEqualTo(new WorkMessage.Acknowledgement());
   }
 
@@ -44,9 +43,9 @@ class LocalChannelTest {
   @Test
   void lastMessageArrivesAndEndsBothDirections() throws IOException {
     requester.send(new WorkMessage.Heartbeat(null));
-    worker.sendLast(new WorkMessage.Confirmation(0));
+    worker.sendLast(new WorkMessage.Confirmation(false));
     assertThat(worker.isFinishing()).isTrue();
-    assertThat(requester.read(LIMIT)).isEqualTo(new WorkMessage.Confirmation(0));
+    assertThat(requester.read(LIMIT)).isEqualTo(new WorkMessage.Confirmation(false));
     assertThatThrownBy(() -> requester.read(LIMIT)).isInstanceOf(EOFException.class);
     assertThatThrownBy(() -> worker.read(LIMIT)).isInstanceOf(EOFException.class);
   }

@@ -8,6 +8,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.pubsub.PubSub;
 import io.grapevine.libp2p.pubsub.PubSubObserver;
+import io.grapevine.testing.NoFiles;
 import io.grapevine.testing.Settings;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -18,8 +19,8 @@ import java.util.Set;
 /** Starts networks, each on a port of its own on loopback, for the contract to be tried on. */
 @FunctionalInterface
 public interface Networks {
-  /** The limits of a peer without settings. */
-  NetworkConfig CONFIG = new NetworkConfig(Settings.spool(), Set.of());
+  /** The limits of a peer without settings, which takes no blocks. */
+  NetworkConfig CONFIG = new NetworkConfig(Settings.spool(), new NoFiles(), _ -> true, Set.of());
 
   /** On the own stack. */
   Networks OWN = () -> own(KeyPair.generate(new SecureRandom()));

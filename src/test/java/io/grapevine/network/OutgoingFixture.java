@@ -123,10 +123,11 @@ final class OutgoingFixture implements AutoCloseable {
             network.host().peerId(),
             digest.finish(),
             usage);
-    RawPeer.send(stream, new WorkMessage.Confirmation(0));
+    RawPeer.send(stream, new WorkMessage.Confirmation(false));
     RawPeer.send(
         stream,
-        new WorkMessage.Result(result.mediaType(), result.size(), receipt.envelope(), slotFor, 0));
+        new WorkMessage.Result(
+            result.mediaType(), result.size(), receipt.envelope(), slotFor, false));
     stream.output().write(result.bytes().array());
     stream.output().flush();
   }

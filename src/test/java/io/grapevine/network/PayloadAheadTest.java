@@ -40,9 +40,10 @@ class PayloadAheadTest {
     requester.award(ATTEMPT, PAYLOAD, PATIENT);
     Stream stream = requester.stream();
     assertThat(RawPeer.read(stream)).isInstanceOf(WorkMessage.Award.class);
-    assertThat(RawPeer.read(stream)).isEqualTo(new WorkMessage.Payload("text/plain", 7, null, 0));
+    assertThat(RawPeer.read(stream))
+        .isEqualTo(new WorkMessage.Payload("text/plain", 7, null, false));
     assertThat(stream.input().readNBytes(7)).isEqualTo(PAYLOAD.bytes().array());
-    RawPeer.send(stream, new WorkMessage.Confirmation(0));
+    RawPeer.send(stream, new WorkMessage.Confirmation(false));
     assertThat(events.nextOfAttempt()).isEqualTo(new AttemptEvent.AwardConfirmed(ATTEMPT));
   }
 
@@ -50,7 +51,7 @@ class PayloadAheadTest {
   void declineMeansThatNothingHasBegunThoughThePayloadWasSent() throws Exception {
     Stream stream = awarded(PATIENT);
     RawPeer.send(stream, new WorkMessage.Decline(DeclineReason.NO_BID, "no"));
-    RawPeer.send(stream, new WorkMessage.Confirmation(0));
+    RawPeer.send(stream, new WorkMessage.Confirmation(false));
     assertThat(events.nextOfAttempt())
         .isEqualTo(new AttemptEvent.AwardDeclined(ATTEMPT, DeclineReason.NO_BID, "no"));
     assertThat(events.schedulerEvents).isEmpty();
@@ -60,17 +61,18 @@ class PayloadAheadTest {
   void resultBeforeTheConfirmationEndsTheAttempt() throws Exception {
     Stream stream = awarded(PATIENT);
     RawPeer.send(
-        stream, new WorkMessage.Result("text/plain", 0, PAYLOAD.bytes(), Duration.ZERO, 0));
+        stream, new WorkMessage.Result("text/plain", 0, PAYLOAD.bytes(), Duration.ZERO, false));
     assertThat(events.nextOfAttempt()).isInstanceOf(AttemptEvent.DialFailed.class);
   }
 
   @Test
   void largeResultRenewsTheLeaseWhileItComes() throws Exception {
     Stream stream = awarded(PATIENT);
-    RawPeer.send(stream, new WorkMessage.Confirmation(0));
+    RawPeer.send(stream, new WorkMessage.Confirmation(false));
     assertThat(events.nextOfAttempt()).isEqualTo(new AttemptEvent.AwardConfirmed(ATTEMPT));
     RawPeer.send(
-        stream, new WorkMessage.Result("text/plain", 1 << 24, PAYLOAD.bytes(), Duration.ZERO, 0));
+        stream,
+        new WorkMessage.Result("text/plain", 1 << 24, PAYLOAD.bytes(), Duration.ZERO, false));
     while (events.schedulerEvents.isEmpty()) {
       stream.output().write(0);
       stream.output().flush();

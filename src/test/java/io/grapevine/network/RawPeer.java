@@ -123,7 +123,7 @@ public final class RawPeer implements AutoCloseable {
         false,
         0,
         submitter,
-        0);
+        false);
   }
 
   private void bidFor(byte[] message) {

@@ -64,7 +64,8 @@ class StreamChannelTest {
 
   @Test
   void delayedMessagesAreCreatedOnAnotherThread() throws Exception {
-    channel.sendLater(() -> new WorkChannel.Parcel(new WorkMessage.Confirmation(0), null, false));
+    channel.sendLater(
+        () -> new WorkChannel.Parcel(new WorkMessage.Confirmation(false), null, false));
     channel.sendLast(new WorkMessage.Acknowledgement());
 
     assertThat(stream.closed.await(10, TimeUnit.SECONDS)).isTrue();
@@ -81,15 +82,14 @@ class StreamChannelTest {
 
   @Test
   void contentThatIsCutIsRefusedWithoutMemoryForTheRest() {
-    assertThatThrownBy(
-            () -> channel.readContent(Integer.MAX_VALUE, Settings.spool(), () -> {}, _ -> {}))
+    assertThatThrownBy(() -> channel.readContent(Integer.MAX_VALUE, Settings.spool(), () -> {}))
         .isInstanceOf(MalformedException.class)
         .hasMessageContaining("10 of");
   }
 
   private static WorkChannel.Parcel payload(int size) {
     return new WorkChannel.Parcel(
-        new WorkMessage.Payload("application/json", size, null, 0),
+        new WorkMessage.Payload("application/json", size, null, false),
         Bytes.wrap(new byte[size]),
         false);
   }

@@ -12,6 +12,7 @@ import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.files.BlockStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -25,15 +26,20 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.GossipService;
 import io.grapevine.libp2p.pubsub.TopicReader;
 import io.grapevine.libp2p.pubsub.TopicSnapshot;
+import io.grapevine.network.blocks.BlockExchange;
 import io.grapevine.testing.PeerComponentsBuilder;
 import io.grapevine.testing.Settings;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.FileSystemUtils;
 
 /** A whole peer on a port of its own on loopback. */
 final class TestPeer implements AutoCloseable {
@@ -50,11 +56,23 @@ final class TestPeer implements AutoCloseable {
   /** When dials of discovery failed, by {@link System#nanoTime}. */
   final List<Long> unreached = new CopyOnWriteArrayList<>();
 
+  /** What the disk of its blocks seems to have free. */
+  volatile long freeBytes = 1L << 40;
+
+  /** Whether it takes all payloads for secret. */
+  volatile boolean hasSecrets;
+
+  /** Made by the first block that comes. */
+  private final Path blocks = Path.of("target", "blocks-" + UUID.randomUUID());
+
   private TestPeer(Networks networks, UnaryOperator<PeerComponentsBuilder> change)
       throws IOException {
     network = networks.start();
     PeerNetwork watched = new PeerNetwork(network.host(), new WatchedGossip(), network.discovery());
-    exchange = new Libp2pJobNetwork(watched, Networks.CONFIG, new Complaints(), JobTracing.NONE);
+    BlockStore store = new BlockStore(blocks, 1L << 30, () -> freeBytes, InstantSource.system());
+    var files = new BlockExchange(network.host(), store, new Complaints());
+    var config = new NetworkConfig(Settings.spool(), files, _ -> hasSecrets, Set.of());
+    exchange = new Libp2pJobNetwork(watched, config, new Complaints(), JobTracing.NONE);
     PeerComponentsBuilder setup =
         new PeerComponentsBuilder(exchange, new InMemoryJobJournal(), new EmptyCatalog());
     coordination =
@@ -157,6 +175,7 @@ final class TestPeer implements AutoCloseable {
   public void close() {
     coordination.close();
     kill();
+    FileSystemUtils.deleteRecursively(blocks.toFile());
   }
 
   private final class Complaints implements NetworkObserver {

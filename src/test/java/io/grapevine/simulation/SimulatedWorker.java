@@ -104,7 +104,7 @@ final class SimulatedWorker {
       case WorkerEffect.SendBid(PeerId requester, Bid bid) -> answer(requester, bid);
       case WorkerEffect.SendRefusal(PeerId requester, Refusal refusal) ->
           answer(requester, refusal);
-      case WorkerEffect.ConfirmAward(Assignment assignment) -> {
+      case WorkerEffect.ConfirmAward(Assignment assignment, boolean _) -> {
         if (behaviour != Behaviour.MUTE) {
           send(assignment, new AttemptEvent.AwardConfirmed(assignment.attempt()));
         }

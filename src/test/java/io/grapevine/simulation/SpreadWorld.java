@@ -421,7 +421,7 @@ final class SpreadWorld {
             requester(to).tell(new SchedulerEvent.BidReceived(bid));
         case WorkerEffect.SendRefusal(PeerId to, var refusal) ->
             requester(to).tell(new SchedulerEvent.RefusalReceived(refusal));
-        case WorkerEffect.ConfirmAward(Assignment to) ->
+        case WorkerEffect.ConfirmAward(Assignment to, boolean _) ->
             news(to, new AttemptEvent.AwardConfirmed(to.attempt()));
         case WorkerEffect.DeclineAward(Assignment to, var reason, String detail) ->
             news(to, new AttemptEvent.AwardDeclined(to.attempt(), reason, detail));

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.Consoles;
 import io.grapevine.files.BlockStore;
-import io.grapevine.files.FileExchange;
 import io.grapevine.files.Manifest;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
@@ -18,7 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 
 /** A real store, a second one for all other peers, and the streams of their commands. */
-public final class FakeFiles implements FileExchange, Consoles {
+public final class FakeFiles extends NoFiles implements Consoles {
   public final BlockStore remote;
 
   /** The standard output so far. An attempt without one cannot be reached. */

@@ -13,10 +13,7 @@ import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.peer.JobFiles;
 import io.grapevine.coordination.peer.PeerComponents;
-import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
-import io.grapevine.job.BlobId;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.worker.WorkerConfig;
 import java.security.SecureRandom;
@@ -118,27 +115,5 @@ public final class PeerComponentsBuilder {
         new PeerNames(network.self(), network.self().toShortString(), new NoArchive()),
         results,
         new JobFiles(network.self(), files, catalog, Duration.ofDays(1)));
-  }
-
-  private static final class NoFiles implements FileExchange {
-    @Override
-    public BlockStore store() {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void shareTree(Object owner, BlobId tree) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public long fetch(Object owner, BlobId tree, List<PeerId> sources, Listener listener) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void release(Object owner) {
-      throw new UnsupportedOperationException();
-    }
   }
 }

@@ -1,12 +1,18 @@
 package io.grapevine.network.blocks;
 
+import io.grapevine.coordination.Spool;
+import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.BlobId;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
+import io.grapevine.job.Digest;
 import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.network.NetworkObserver;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -16,9 +22,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 
-/** Shares and fetches trees over libp2p. It ends with its host. */
+/** Shares and fetches trees, payloads and results over libp2p. It ends with its host. */
 public final class BlockExchange implements FileExchange {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -35,12 +43,17 @@ public final class BlockExchange implements FileExchange {
   private final BlockStore store;
   private final Duration patience;
 
+  // The store keeps each block for an hour. A row of large jobs would fill a small disk with that.
+  private final BlockStore payloads;
+  private final BlockStore results;
+  private final Map<Object, ServedTree.OfContent> contents = new ConcurrentHashMap<>();
+
   // All guarded by this.
   private final Map<BlobId, ServedTree> trees = new HashMap<>();
   private final Map<BlobId, ServedTree> released = new BoundedMap<>(RELEASED_MAX);
   private final Map<BlobId, ServedTree> kept = new BoundedMap<>(RELEASED_MAX);
   private final Map<Object, Set<ServedTree>> owned = new HashMap<>();
-  private final Map<PeerId, Semaphore> rounds = new BoundedMap<>(1024);
+  private final Map<Object, Semaphore> rounds = new BoundedMap<>(1024);
 
   /** Serves the protocol from now on. */
   public BlockExchange(Swarm host, BlockStore store, NetworkObserver observer) {
@@ -54,6 +67,8 @@ public final class BlockExchange implements FileExchange {
     this.host = host;
     this.store = store;
     this.patience = patience;
+    this.payloads = store.cache("payloads", Long.MAX_VALUE);
+    this.results = store.cache("results", 0);
     host.register(new BlockServer(store, this::find, observer).binding());
   }
 
@@ -82,7 +97,65 @@ public final class BlockExchange implements FileExchange {
   }
 
   @Override
+  public Bytes shareContent(Object owner, Content content, PeerId reader, Listener listener)
+      throws IOException {
+    ByteArrayOutputStream index = new ByteArrayOutputStream();
+    for (long at = 0; at < content.size(); at += BlobId.BLOCK_SIZE) {
+      listener.progressed(at, content.size());
+      Bytes block = content.bytes().slice(at, at + BlobId.BLOCK_SIZE);
+      index.writeBytes(Content.of(content.mediaType(), block, () -> {}).digest().toBytes());
+    }
+    byte[] digests = index.toByteArray();
+    BlobId id = new BlobId(Digest.of(digests), content.size());
+    List<BlobId> blocks = Blobs.blocks(_ -> digests, id);
+    contents.put(owner, new ServedTree.OfContent(store, id, blocks, content.bytes(), reader));
+    return Bytes.wrap(digests);
+  }
+
+  @Override
+  public Bytes fetchContent(
+      Bytes index, long size, PeerId source, boolean isPayload, Listener listener)
+      throws IOException, InterruptedException {
+    BlockStore cache = isPayload ? payloads : results;
+    // A size that no disk takes is refused before its digests are on the heap.
+    cache.makeRoom(index.isLarge() ? size : 0);
+    BlobId id = new BlobId(Digest.of(index.array()), size);
+    List<BlobId> blocks = Blobs.blocks(_ -> index.array(), id);
+    Bytes stored = cache.bytes(blocks);
+    ServedTree wanted = new ServedTree.OfContent(cache, id, blocks, stored, source);
+    Runnable pin = () -> blocks.forEach(block -> cache.has(block, source));
+    cache.pinBlocks(pin);
+    // One turn lasts for the whole content, since a stream that waits would time out.
+    Semaphore turns = rounds(List.of(source));
+    try {
+      while (!turns.tryAcquire(250, TimeUnit.MILLISECONDS)) {
+        listener.progressed(0, size);
+      }
+      try {
+        long present = 0;
+        for (BlobId block :
+            blocks.stream().distinct().filter(it -> cache.has(it, source)).toList()) {
+          // A block that a power failure has damaged would spoil each job with this content.
+          present += cache.removeIfDamaged(block.digest()) ? 0 : block.size();
+          listener.progressed(present, size);
+          Spool.takeTurn();
+        }
+        cache.makeRoom(2 * size - present);
+        new Download(host, cache, wanted, List.of(source), _ -> new Semaphore(1), Duration.ZERO)
+            .run(List.of(source), listener);
+      } finally {
+        turns.release();
+      }
+    } catch (IOException | InterruptedException | RuntimeException failed) {
+      cache.unpinBlocks(pin, BlockStore.BREAK_MAX);
+      throw failed;
+    }
+    return Spool.holding(stored, () -> cache.unpinBlocks(pin, Duration.ZERO));
+  }
+
+  @Override
   public synchronized void release(Object owner) {
+    contents.remove(owner);
     for (ServedTree tree : Objects.requireNonNullElse(owned.remove(owner), Set.<ServedTree>of())) {
       if (tree.removeOwner(owner)) {
         trees.remove(tree.id());
@@ -105,6 +178,11 @@ public final class BlockExchange implements FileExchange {
   }
 
   private Optional<ServedTree> find(BlobId id, PeerId asker) {
+    for (ServedTree.OfContent content : contents.values()) {
+      if (content.id().equals(id) && content.peer.equals(asker)) {
+        return Optional.of(content);
+      }
+    }
     return store.isKeptFor(id, asker.toString()) ? Optional.of(kept(id)) : find(id);
   }
 
@@ -118,7 +196,7 @@ public final class BlockExchange implements FileExchange {
     return Optional.ofNullable(trees.getOrDefault(id, released.get(id)));
   }
 
-  private synchronized Semaphore rounds(PeerId peer) {
+  private synchronized Semaphore rounds(Object peer) {
     return rounds.computeIfAbsent(peer, _ -> new Semaphore(ROUNDS_PER_PEER, true));
   }
 }

@@ -124,11 +124,11 @@ final class BlockServer {
         isSource
             ? tree.leastSent(manifest, wanted, bytesMax)
             : ServedTree.some(manifest, wanted, bytesMax);
-    chosen.removeIf(number -> !store.has(manifest.block(number)));
+    chosen.removeIf(number -> !tree.has(manifest.block(number)));
     WireFields.send(stream.output(), answer.addAllBlocks(chosen));
     byte[] buffer = new byte[chosen.isEmpty() ? 0 : 64 << 10];
     for (int number : chosen) {
-      try (InputStream block = store.open(manifest.block(number).digest())) {
+      try (InputStream block = tree.open(manifest.block(number))) {
         for (int count = block.read(buffer); count > 0; count = block.read(buffer)) {
           stream.output().write(buffer, 0, count);
         }

@@ -148,8 +148,7 @@ final class Download {
   }
 
   private boolean isHere(BlobId block) {
-    return doubted.stream().allMatch(peer -> store.cameFrom(block.digest(), peer))
-        && store.has(block);
+    return doubted.stream().allMatch(peer -> store.has(block, peer)) && store.has(block);
   }
 
   private synchronized void begin(Manifest level, BitSet absent, long bytes, List<PeerId> sources)
@@ -190,6 +189,7 @@ final class Download {
 
   private synchronized boolean wantsPartners() {
     return !isOver
+        && !(tree instanceof ServedTree.OfContent)
         && missingBytes >= TRADE_BYTES_MIN
         && links.size() - sourcesLeft < ServedTree.PARTNERS_MAX
         && failedPartners.size() < FAILED_PARTNERS_MAX;

@@ -4,16 +4,19 @@ import com.google.protobuf.ByteString;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Manifest;
 import io.grapevine.job.BlobId;
+import io.grapevine.job.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.network.wire.TradingPartner;
 import java.io.IOException;
+import java.io.InputStream;
 import java.lang.ref.SoftReference;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
@@ -28,7 +31,7 @@ import java.util.stream.IntStream;
  * <p>Of a tree that it does not share, a peer gives only the blocks that it has received for this
  * tree. Otherwise the tree's author could name any block of the store in it, and read that.
  */
-final class ServedTree {
+sealed class ServedTree {
   /** Most blocks in one answer. */
   static final int BLOCKS_MAX = 4096;
 
@@ -82,6 +85,14 @@ final class ServedTree {
 
   synchronized BitSet received() {
     return (BitSet) received.clone();
+  }
+
+  boolean has(BlobId block) {
+    return this instanceof OfContent || store.has(block);
+  }
+
+  InputStream open(BlobId block) throws IOException {
+    return store.open(block.digest());
   }
 
   /** The manifest, with at least so many blocks if the store allows that. */
@@ -140,5 +151,33 @@ final class ServedTree {
     fetchers.put(fetcher, TradingPartner.newBuilder().setPeer(peer).setRecord(record).build());
     Collections.shuffle(others);
     return others.subList(0, Math.min(others.size(), PARTNERS_MAX));
+  }
+
+  /** A payload or result between this peer and one other. Its manifest has just its blocks. */
+  static final class OfContent extends ServedTree {
+    final PeerId peer;
+    private final List<BlobId> blocks;
+    private final Manifest different;
+    private final Bytes bytes;
+
+    OfContent(BlockStore store, BlobId id, List<BlobId> blocks, Bytes bytes, PeerId peer) {
+      super(store, id);
+      this.peer = peer;
+      this.blocks = blocks;
+      this.different = new Manifest(new LinkedHashSet<>(blocks), true);
+      this.bytes = bytes;
+      addOwner(peer, true);
+    }
+
+    @Override
+    Manifest manifest(int count) {
+      return different;
+    }
+
+    @Override
+    InputStream open(BlobId block) {
+      long at = (long) blocks.indexOf(block) * BlobId.BLOCK_SIZE;
+      return bytes.slice(at, at + block.size()).stream();
+    }
   }
 }

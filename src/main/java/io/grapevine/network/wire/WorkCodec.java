@@ -30,8 +30,8 @@ public final class WorkCodec {
     WorkFrame.Builder frame = WorkFrame.newBuilder();
     switch (message) {
       case WorkMessage.Award award -> frame.setAward(encode(award));
-      case WorkMessage.Confirmation(long received) ->
-          frame.getConfirmationBuilder().setPayloadReceived(received);
+      case WorkMessage.Confirmation(boolean takesBlocks) ->
+          frame.getConfirmationBuilder().setTakesBlocks(takesBlocks);
       case WorkMessage.Decline decline ->
           frame
               .getDeclineBuilder()
@@ -42,7 +42,7 @@ public final class WorkCodec {
             .getPayloadBuilder()
             .setMediaType(payload.mediaType())
             .setSize(payload.size())
-            .setOffset(payload.offset());
+            .setInBlocks(payload.inBlocks());
         if (payload.trace() != null) {
           frame.getPayloadBuilder().setTraceparent(ByteString.copyFromUtf8(payload.trace().text()));
         }
@@ -67,7 +67,7 @@ public final class WorkCodec {
               .getResultBuilder()
               .setMediaType(result.mediaType())
               .setSize(result.size())
-              .setOffset(result.offset())
+              .setInBlocks(result.inBlocks())
               .setReceipt(ByteString.copyFrom(result.receipt().array()))
               .setNextAwardMs(WireFields.millis(result.slotFor(), 0));
       case WorkMessage.WorkFailure failed ->
@@ -97,7 +97,7 @@ public final class WorkCodec {
             .setTimeLeftMs(WireFields.millis(award.timeLeft()))
             .setLeaseMs(WireFields.millis(award.lease()))
             .setLive(award.live())
-            .setResultReceived(award.resultReceived())
+            .setTakesBlocks(award.takesBlocks())
             .setWaiting(award.waiting());
     SignedSubmitter submitter = award.submitter();
     if (submitter != null) {
@@ -113,9 +113,7 @@ public final class WorkCodec {
     WorkFrame frame = WireFields.parse(WorkFrame.parser(), encoded);
     return switch (frame.getKindCase()) {
       case AWARD -> decode(frame.getAward());
-      case CONFIRMATION ->
-          new WorkMessage.Confirmation(
-              WireFields.size(frame.getConfirmation().getPayloadReceived()));
+      case CONFIRMATION -> new WorkMessage.Confirmation(frame.getConfirmation().getTakesBlocks());
       case DECLINE ->
           new WorkMessage.Decline(
               WireFields.reason(
@@ -126,7 +124,7 @@ public final class WorkCodec {
               mediaType(frame.getPayload().getMediaType()),
               WireFields.size(frame.getPayload().getSize()),
               trace(frame.getPayload().getTraceparent()),
-              WireFields.size(frame.getPayload().getOffset()));
+              frame.getPayload().getInBlocks());
       case HEARTBEAT -> decode(frame.getHeartbeat());
       case OUTPUT ->
           new WorkMessage.Output(
@@ -160,7 +158,7 @@ public final class WorkCodec {
         award.getLive(),
         WireFields.between(award.getWaiting(), 0, io.grapevine.job.Offer.JOBS_MAX, "waiting"),
         award.getSubmitter().isEmpty() ? null : submitter(award),
-        WireFields.size(award.getResultReceived()));
+        award.getTakesBlocks());
   }
 
   private static SignedSubmitter submitter(Award award) throws MalformedException {
@@ -195,7 +193,7 @@ public final class WorkCodec {
         WireFields.size(result.getSize()),
         Bytes.wrap(result.getReceipt().toByteArray()),
         WireFields.duration(result.getNextAwardMs(), 0),
-        WireFields.size(result.getOffset()));
+        result.getInBlocks());
   }
 
   private static String mediaType(String mediaType) throws MalformedException {

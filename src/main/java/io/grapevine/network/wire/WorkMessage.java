@@ -19,7 +19,7 @@ public sealed interface WorkMessage {
    *
    * @param waiting number of jobs that wait for further slots of this kind
    * @param submitter absent if the requester names none; its signature is not checked yet
-   * @param resultReceived bytes of the result that came on an earlier stream
+   * @param takesBlocks whether a large result may come in blocks
    */
   record Award(
       AttemptId attempt,
@@ -33,35 +33,35 @@ public sealed interface WorkMessage {
       boolean live,
       int waiting,
       @Nullable SignedSubmitter submitter,
-      long resultReceived)
+      boolean takesBlocks)
       implements WorkMessage {}
 
-  /** From the worker: it accepts the award, and has so many bytes of the payload already. */
-  record Confirmation(long payloadReceived) implements WorkMessage {}
+  /** From the worker: it accepts the award, and says whether the payload may come in blocks. */
+  record Confirmation(boolean takesBlocks) implements WorkMessage {}
 
   /** From the worker: it does not accept the award. */
   record Decline(DeclineReason reason, String detail) implements WorkMessage {}
 
   /**
-   * From the requester, before the bytes of the payload from the offset on.
+   * From the requester, before the bytes of the payload, or its index if it comes in blocks.
    *
    * @param trace absent if the job is not traced
    */
-  record Payload(String mediaType, long size, @Nullable TraceParent trace, long offset)
+  record Payload(String mediaType, long size, @Nullable TraceParent trace, boolean inBlocks)
       implements WorkMessage {}
 
-  /** From the worker: the attempt is still running. */
+  /** The attempt is still running; from the requester, it still makes the payload's index. */
   record Heartbeat(@Nullable Progress progress) implements WorkMessage {}
 
   /** From the worker: the next piece of the result of a live job. */
   record Output(String mediaType, Bytes piece) implements WorkMessage {}
 
   /**
-   * From the worker, with its signed receipt, before the bytes of the result from the offset on.
+   * From the worker, with its signed receipt, before the bytes of the result or its index.
    *
    * @param slotFor how long the slot is held for the next award; zero if it is not
    */
-  record Result(String mediaType, long size, Bytes receipt, Duration slotFor, long offset)
+  record Result(String mediaType, long size, Bytes receipt, Duration slotFor, boolean inBlocks)
       implements WorkMessage {}
 
   /**

@@ -8,13 +8,11 @@ import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
-import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.ref.SoftReference;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
@@ -26,7 +24,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.IntStream;
 import org.springframework.stereotype.Component;
 
 /** Reads trees and their files for clients, and fetches those that are at other peers. */
@@ -82,9 +79,7 @@ final class Trees {
   /** Whether all blocks of a file are here. */
   boolean has(BlobId file) {
     try {
-      List<Digest> blocks = Blobs.digests(store, file);
-      return IntStream.range(0, blocks.size())
-          .allMatch(at -> store.has(new BlobId(blocks.get(at), Blobs.blockSize(file, at))));
+      return Blobs.blocks(store, file).stream().allMatch(store::has);
     } catch (IOException absent) {
       return false;
     }
@@ -92,19 +87,7 @@ final class Trees {
 
   /** The bytes of a file, which are read with no block on the heap. */
   Bytes bytes(BlobId file) throws IOException {
-    List<Digest> blocks = Blobs.digests(store, file);
-    return Bytes.of(
-        at -> {
-          try (InputStream in = store.open(blocks.get((int) (at / BlobId.BLOCK_SIZE)))) {
-            in.skipNBytes(at % BlobId.BLOCK_SIZE);
-            byte[] piece = in.readNBytes(Bytes.PIECE_MAX);
-            if (piece.length == 0) {
-              throw new IOException("the blocks of " + file + " do not fit its size");
-            }
-            return piece;
-          }
-        },
-        file.size());
+    return store.bytes(Blobs.blocks(store, file));
   }
 
   /**

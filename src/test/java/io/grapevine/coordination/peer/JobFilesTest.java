@@ -12,7 +12,6 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.files.BlockStore;
-import io.grapevine.files.FileExchange;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
@@ -20,6 +19,7 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.testing.NoFiles;
 import io.grapevine.work.Runs;
 import io.grapevine.worker.Assignment;
 import java.io.IOException;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class JobFilesTest implements FileExchange, WorkCatalog {
+class JobFilesTest extends NoFiles implements WorkCatalog {
   private static final BlobId TREE = new BlobId(Digest.of(new byte[1]), 1);
   private static final Content NAMING =
       Content.of(Content.JSON, ("{\"files\":\"" + TREE + "\"}").getBytes(UTF_8));

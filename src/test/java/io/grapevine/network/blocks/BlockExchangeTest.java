@@ -3,6 +3,7 @@ package io.grapevine.network.blocks;
 import static io.grapevine.job.BlobId.BLOCK_SIZE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grapevine.files.Blobs;
@@ -12,12 +13,15 @@ import io.grapevine.files.FileExchange.Listener;
 import io.grapevine.files.Manifest;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.host.StreamHandler;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.NetworkObserver;
 import io.grapevine.network.Networks;
 import io.grapevine.network.Topics;
@@ -62,6 +66,18 @@ class BlockExchangeTest {
   private record Peer(Host host, BlockExchange files, Path folder) {
     BlockStore store() {
       return files.store();
+    }
+
+    Bytes share(Content content, Peer reader) throws IOException {
+      return files.shareContent(JOB, content, reader.host.peerId(), Listener.NONE);
+    }
+
+    /** A content of one block and ten bytes. */
+    Bytes fetch(Bytes index, Peer source, boolean isPayload)
+        throws IOException, InterruptedException {
+      PeerId from = source.host.peerId();
+      host.connect(from, source.host.addresses(), SOON);
+      return files.fetchContent(index, BLOCK_SIZE + 10, from, isPayload, Listener.NONE);
     }
 
     long fetch(BlobId tree, Host source) throws IOException, InterruptedException {
@@ -275,6 +291,77 @@ class BlockExchangeTest {
 
     assertThatThrownBy(fetch::get).hasCauseInstanceOf(InterruptedException.class);
     assertThat(ended).succeedsWithin(Duration.ofSeconds(25));
+  }
+
+  @Test
+  void contentIsServedToItsReaderOnlyAndUntilItIsReleased() throws Exception {
+    Peer source = peer();
+    Peer reader = peer();
+    Content content = Content.of("text/plain", bytes(BLOCK_SIZE + 10));
+    Bytes index = source.share(content, reader);
+
+    assertThatThrownBy(() -> peer().fetch(index, source, true)).hasMessageContaining("not have");
+    assertThat(reader.fetch(index, source, true).array()).isEqualTo(content.bytes().array());
+
+    source.files.release(JOB);
+    BlobId id = new BlobId(Digest.of(index.array()), content.size());
+    assertThat(ask(reader.host, source.host, all(id, 0, 2)).getUnknown()).isTrue();
+  }
+
+  @Test
+  void cachedContentIsNeitherGivenNorShownToAPeerThatKnowsItsDigests() throws Exception {
+    Peer source = peer();
+    Peer worker = peer();
+    Bytes index = source.share(Content.of("text/plain", bytes(BLOCK_SIZE + 10)), worker);
+    var _ = worker.fetch(index, source, true);
+    CompletableFuture<BitSet> asked = new CompletableFuture<>();
+    Host thief = scripted(stream -> asked.complete(wanted(request(stream))));
+
+    assertThatThrownBy(() -> worker.fetch(index, new Peer(thief, source.files, folder), true))
+        .isInstanceOf(IOException.class);
+
+    assertThat(asked.get().cardinality()).isEqualTo(2);
+    BlobId id = new BlobId(Digest.of(index.array()), BLOCK_SIZE + 10);
+    assertThat(ask(thief, worker.host, all(id, 0, 2)).getUnknown()).isTrue();
+  }
+
+  @Test
+  void cachedBlockThatIsDamagedIsFetchedAgain() throws Exception {
+    Peer source = peer();
+    Peer worker = peer();
+    Content content = Content.of("text/plain", bytes(BLOCK_SIZE + 10));
+    Bytes index = source.share(content, worker);
+    var _ = worker.fetch(index, source, true);
+
+    Files.write(lastBlock(worker, "payloads", index), bytes(10));
+
+    assertThat(worker.fetch(index, source, true).array()).isEqualTo(content.bytes().array());
+  }
+
+  @Test
+  void blocksOfAResultGoWhenItsBytesAreGarbageAndNoSooner() throws Exception {
+    Peer source = peer();
+    Peer requester = peer();
+    Content content = Content.of("text/plain", bytes(BLOCK_SIZE + 10));
+    Bytes used = requester.fetch(source.share(content, requester), source, false);
+    Bytes index = source.share(Content.of("text/plain", bytes(BLOCK_SIZE + 10)), requester);
+    assertThat(requester.fetch(index, source, false).size()).isEqualTo(BLOCK_SIZE + 10);
+
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .pollInterval(Duration.ofSeconds(2))
+        .until(
+            () -> {
+              System.gc();
+              return !Files.exists(lastBlock(requester, "results", index));
+            });
+
+    assertThat(used.array()).isEqualTo(content.bytes().array());
+  }
+
+  private static Path lastBlock(Peer peer, String cache, Bytes index) {
+    String name = Digest.ofDigest(index.slice(Digest.SIZE_BYTES, index.size()).array()).hex();
+    return peer.folder.resolve(cache, name.substring(0, 2), name);
   }
 
   private Host host() throws IOException {

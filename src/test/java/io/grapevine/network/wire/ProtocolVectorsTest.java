@@ -201,18 +201,21 @@ class ProtocolVectorsTest {
             false,
             0,
             SignedSubmitter.sign(requester, JOB, TYPE, PAYLOAD.digest(), "alice"),
-            0);
+            true);
     byte[] content = PAYLOAD.bytes().array();
     work("award", award, new byte[0]);
-    work("confirmation", new WorkMessage.Confirmation(0), new byte[0]);
-    work("payload", new WorkMessage.Payload(PAYLOAD.mediaType(), PAYLOAD.size(), null, 0), content);
+    work("confirmation", new WorkMessage.Confirmation(false), new byte[0]);
+    work(
+        "payload",
+        new WorkMessage.Payload(PAYLOAD.mediaType(), PAYLOAD.size(), null, false),
+        content);
     work("heartbeat", new WorkMessage.Heartbeat(null), new byte[0]);
     work("output", new WorkMessage.Output(PAYLOAD.mediaType(), PAYLOAD.bytes()), new byte[0]);
     Receipt receipt = receipt(requester, worker);
     work(
         "result",
         new WorkMessage.Result(
-            PAYLOAD.mediaType(), PAYLOAD.size(), receipt.envelope(), SLOT_TIME, 0),
+            PAYLOAD.mediaType(), PAYLOAD.size(), receipt.envelope(), SLOT_TIME, false),
         content);
     work("acknowledgement", new WorkMessage.Acknowledgement(), new byte[0]);
     vectors.put("receipt", HEX.formatHex(receipt.envelope().array()));

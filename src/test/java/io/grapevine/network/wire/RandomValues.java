@@ -165,14 +165,14 @@ public final class RandomValues {
   WorkMessage workMessage() {
     return switch (random.nextInt(10)) {
       case 0 -> award();
-      case 1 -> new WorkMessage.Confirmation(random.nextLong(Long.MAX_VALUE));
+      case 1 -> new WorkMessage.Confirmation(random.nextBoolean());
       case 2 -> new WorkMessage.Decline(constant(DeclineReason.class), text(200));
       case 3 ->
           new WorkMessage.Payload(
               "text/plain",
               random.nextLong(Long.MAX_VALUE),
               random.nextBoolean() ? trace() : null,
-              random.nextLong(Long.MAX_VALUE));
+              random.nextBoolean());
       case 4 -> new WorkMessage.Heartbeat(progress());
       case 5 ->
           new WorkMessage.Result(
@@ -180,7 +180,7 @@ public final class RandomValues {
               random.nextLong(Long.MAX_VALUE),
               Bytes.wrap(Randomised.bytes(random, 0, 500)),
               zeroOr(duration()),
-              random.nextLong(Long.MAX_VALUE));
+              random.nextBoolean());
       case 6 -> new WorkMessage.WorkFailure(failure(), random.nextBoolean(), zeroOr(duration()));
       case 7 -> new WorkMessage.Acknowledgement();
       case 8 -> new WorkMessage.Output("text/plain", Bytes.wrap(digest().toBytes()));
@@ -251,7 +251,7 @@ public final class RandomValues {
         random.nextBoolean()
             ? null
             : new SignedSubmitter(ascii(1, 128), Bytes.wrap(Randomised.bytes(random, 64, 64))),
-        random.nextLong(Long.MAX_VALUE));
+        random.nextBoolean());
   }
 
   private TraceParent trace() {

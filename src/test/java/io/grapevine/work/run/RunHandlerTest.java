@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Checkpoints;
-import io.grapevine.files.FileExchange;
 import io.grapevine.files.Tree;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
@@ -18,6 +17,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.testing.NoFiles;
 import io.grapevine.work.Console;
 import io.grapevine.work.JobContext;
 import java.io.ByteArrayInputStream;
@@ -556,7 +556,7 @@ class RunHandlerTest {
   }
 
   /** Requester and worker have the same blocks. */
-  private final class OneStore implements FileExchange, Checkpoints {
+  private final class OneStore extends NoFiles implements Checkpoints {
     @Override
     public BlockStore store() {
       return store;

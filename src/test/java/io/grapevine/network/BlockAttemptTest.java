@@ -1,0 +1,209 @@
+package io.grapevine.network;
+
+import static io.grapevine.network.RawPeer.NEVER_BID;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.coordination.JobTracing;
+import io.grapevine.files.FileExchange.Listener;
+import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
+import io.grapevine.job.Digest;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.Usage;
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.network.wire.WorkMessage;
+import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.testing.FakeCoordinationService.Peers;
+import io.grapevine.testing.NoFiles;
+import io.grapevine.testing.Settings;
+import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEvent;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Each end of an attempt whose blocks move as slowly as the test wants. */
+class BlockAttemptTest extends NoFiles {
+  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration LEASE = Duration.ofMillis(400);
+  private static final PeerId OTHER = Peers.numbered(1);
+  private static final AttemptId ATTEMPT = OutgoingFixture.attempt(1);
+  private static final Assignment ASSIGNMENT = new Assignment(OTHER, ATTEMPT, NEVER_BID);
+  private static final Bytes INDEX = Bytes.wrap(new byte[3 * Digest.SIZE_BYTES]);
+  private static final Content LARGE =
+      new Content(
+          "text/plain",
+          Bytes.of(_ -> new byte[Bytes.PIECE_MAX], 3L * BlobId.BLOCK_SIZE),
+          Digest.of(new byte[0]));
+  private static final WorkMessage IN_BLOCKS =
+      new WorkMessage.Payload("text/plain", LARGE.size(), null, true);
+
+  private final RecordedEvents events = new RecordedEvents();
+  private final PeerNetwork network = Networks.OWN.start();
+  private final NetworkContext context =
+      new NetworkContext(
+          network,
+          new NetworkConfig(Settings.spool(), this, _ -> false, Set.of()),
+          events,
+          NetworkObserver.NONE,
+          JobTracing.NONE);
+  private final LocalChannel requester = new LocalChannel(OTHER);
+  private final LocalChannel worker = requester.otherEnd();
+  private final CountDownLatch mayEnd = new CountDownLatch(1);
+  private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+  private final CompletableFuture<Object> released = new CompletableFuture<>();
+
+  BlockAttemptTest() throws IOException {}
+
+  @AfterEach
+  void stop() {
+    mayEnd.countDown();
+    requester.reset();
+    network.close();
+  }
+
+  @Test
+  void requesterKeepsItsWorkerWaitingWhileItMakesTheIndexAndSharesUntilTheEnd() throws Exception {
+    OutgoingAttempt attempt = confirmedBy(new WorkMessage.Confirmation(true));
+
+    assertThat(worker.read(LIMIT)).isInstanceOf(WorkMessage.Heartbeat.class);
+    mayEnd.countDown();
+    assertThat(afterHeartbeats(worker)).isEqualTo(IN_BLOCKS);
+    assertThat(released).isNotDone();
+
+    attempt.abandon(AttemptEnd.CANCELLED);
+    assertThat(released).succeedsWithin(LIMIT).isSameAs(attempt);
+  }
+
+  @Test
+  void workerThatTakesNoBlocksGetsTheBytes() throws Exception {
+    confirmedBy(new WorkMessage.Confirmation(false));
+
+    assertThat(worker.read(LIMIT))
+        .isEqualTo(new WorkMessage.Payload("text/plain", LARGE.size(), null, false));
+  }
+
+  @Test
+  void workerRenewsItsLeaseDuringAFetchUntilTheCancel() throws Exception {
+    IncomingAttempt attempt = incoming(false);
+    var _ = serve(attempt);
+
+    requester.send(new WorkMessage.Heartbeat(null));
+    requester.send(new WorkChannel.Parcel(IN_BLOCKS, INDEX, false));
+    assertThat(events.nextOfWorker()).isEqualTo(new WorkerEvent.PayloadArriving(ASSIGNMENT));
+    assertThat(events.nextOfWorker()).isEqualTo(new WorkerEvent.PayloadArriving(ASSIGNMENT));
+
+    requester.send(new WorkMessage.Cancel(""));
+    assertThat(stopped).succeedsWithin(LIMIT);
+  }
+
+  @Test
+  void workerSharesItsResultUntilTheAcknowledgement() throws Exception {
+    IncomingAttempt attempt = incoming(false);
+    var _ = serve(attempt);
+    mayEnd.countDown();
+
+    attempt.sendResult(LARGE, new Usage(LEASE, 0, LARGE.size()), Duration.ZERO);
+
+    assertThat(((WorkMessage.Result) afterHeartbeats(requester)).inBlocks()).isTrue();
+    assertThat(released).isNotDone();
+    requester.send(new WorkMessage.Acknowledgement());
+    assertThat(released).succeedsWithin(LIMIT).isSameAs(attempt);
+  }
+
+  @Test
+  void payloadOfALiveJobMustNotComeInBlocks() throws Exception {
+    FutureTask<?> served = serve(incoming(true));
+
+    requester.send(new WorkChannel.Parcel(IN_BLOCKS, INDEX, false));
+
+    assertThat(served)
+        .failsWithin(LIMIT)
+        .withThrowableThat()
+        .withCauseInstanceOf(MalformedException.class);
+  }
+
+  private OutgoingAttempt confirmedBy(WorkMessage.Confirmation answer) throws IOException {
+    JobOptions options = JobOptions.builder().timeout(LIMIT).maxAttempts(3).build();
+    JobSpec job = new JobSpec(ATTEMPT.job(), ScriptedRunner.ECHO, LARGE, options, null, null);
+    var dial = new SchedulerEffect.Dial(job, ATTEMPT, OTHER, NEVER_BID, 0, LIMIT, LIMIT, LEASE);
+    OutgoingAttempt attempt = new OutgoingAttempt(context, dial);
+    attempt.present(requester);
+    assertThat(((WorkMessage.Award) worker.read(LIMIT)).takesBlocks()).isTrue();
+    attempt.receive(requester, answer, _ -> {});
+    attempt.sendPayload(LARGE, null);
+    return attempt;
+  }
+
+  private IncomingAttempt incoming(boolean isLive) {
+    var award =
+        new WorkMessage.Award(
+            ATTEMPT,
+            NEVER_BID,
+            ScriptedRunner.ECHO,
+            LARGE.size(),
+            LARGE.digest(),
+            Bytes.wrap(new byte[Digest.SIZE_BYTES]),
+            LIMIT,
+            LEASE,
+            isLive,
+            0,
+            null,
+            true);
+    return new IncomingAttempt(context, ASSIGNMENT, award, worker);
+  }
+
+  private FutureTask<?> serve(IncomingAttempt attempt) throws Exception {
+    FutureTask<?> served = new FutureTask<>(attempt::serve);
+    Thread.startVirtualThread(served);
+    assertThat(events.nextOfWorker()).isInstanceOf(WorkerEvent.AwardReceived.class);
+    attempt.confirm(true);
+    assertThat(requester.read(LIMIT)).isEqualTo(new WorkMessage.Confirmation(!attempt.isLive()));
+    return served;
+  }
+
+  private static WorkMessage afterHeartbeats(WorkChannel channel) throws IOException {
+    WorkMessage message = channel.read(LIMIT);
+    return message instanceof WorkMessage.Heartbeat ? afterHeartbeats(channel) : message;
+  }
+
+  @Override
+  public Bytes shareContent(Object owner, Content content, PeerId reader, Listener listener)
+      throws IOException {
+    try {
+      return fetchContent(INDEX, 0, reader, false, listener);
+    } catch (InterruptedException stopping) {
+      throw new IOException(stopping);
+    }
+  }
+
+  @Override
+  public void release(Object owner) {
+    released.complete(owner);
+  }
+
+  @Override
+  public Bytes fetchContent(
+      Bytes index, long size, PeerId source, boolean isPayload, Listener listener)
+      throws IOException, InterruptedException {
+    try {
+      while (!mayEnd.await(10, TimeUnit.MILLISECONDS)) {
+        listener.progressed(0, size);
+      }
+      return index;
+    } finally {
+      stopped.complete(true);
+    }
+  }
+}

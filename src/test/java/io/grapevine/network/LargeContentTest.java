@@ -1,0 +1,138 @@
+package io.grapevine.network;
+
+import static io.grapevine.job.BlobId.BLOCK_SIZE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.Submission;
+import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobStatus;
+import io.grapevine.testing.Settings;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Payloads and results of three blocks between whole peers. */
+@Tag("slow")
+class LargeContentTest {
+  private static final int BLOCKS = 3;
+  private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final Content SMALL = Content.of("text/plain", new byte[1]);
+
+  private final AtomicInteger blocksSent = new AtomicInteger();
+  private final Content large =
+      Content.of("text/plain", Bytes.of(this::read, (long) BLOCKS * BLOCK_SIZE), () -> {});
+  private final TestPeer requester = TestPeer.requester(Networks.OWN);
+  private final TestPeer worker;
+  private volatile int breakAtBlock;
+  private volatile ScriptedRunner.Script work =
+      payload -> Content.of("text/plain", payload.digest().toBytes());
+
+  LargeContentTest() throws IOException {
+    ScriptedRunner runner = new ScriptedRunner(payload -> work.run(payload));
+    var config = Settings.worker(runner.concurrency()).payloadSizeMax(1 << 30).config();
+    worker = TestPeer.of(Networks.OWN, setup -> setup.worker(config, runner));
+    worker.connect(requester);
+  }
+
+  @AfterEach
+  void stop() {
+    requester.close();
+    worker.close();
+  }
+
+  @Test
+  void payloadContinuesAfterABreakAndIsNotSentForTheNextJob() throws Exception {
+    breakAtBlock = 2;
+
+    Job first = finished(submit(large));
+    Job second = finished(submit(large));
+
+    assertThat(first.attempts()).hasSize(1);
+    assertThat(result(first).bytes().array()).isEqualTo(large.digest().toBytes());
+    assertThat(result(second).bytes().array()).isEqualTo(large.digest().toBytes());
+    assertThat(blocksSent).hasValue(BLOCKS + 1);
+  }
+
+  @Test
+  void resultContinuesAfterABreak() throws Exception {
+    breakAtBlock = 2;
+    work = _ -> large;
+
+    Job job = finished(submit(SMALL));
+
+    assertThat(job.attempts()).hasSize(1);
+    assertThat(result(job).digest()).isEqualTo(large.digest());
+    assertThat(blocksSent).hasValue(BLOCKS + 1);
+  }
+
+  @Test
+  void contentsWithSecretsStayOnTheWorkStreamIfOneSideKnowsOfThem() throws Exception {
+    work = _ -> large;
+
+    for (TestPeer knowing : new TestPeer[] {requester, worker}) {
+      knowing.hasSecrets = true;
+      assertThat(result(finished(submit(large))).digest()).isEqualTo(large.digest());
+      knowing.hasSecrets = false;
+    }
+
+    assertThat(blocksSent).hasValue(0);
+  }
+
+  @Test
+  void workerWithAFullDiskSaysSoAndGetsTheJobAgain() throws Exception {
+    worker.freeBytes = 0;
+
+    JobId id = submit(large);
+
+    await()
+        .atMost(LIMIT)
+        .untilAsserted(
+            () ->
+                assertThat(requester.coordination.journal().find(id).orElseThrow().attempts())
+                    .anySatisfy(
+                        attempt -> {
+                          assertThat(attempt.end()).isEqualTo(AttemptEnd.NOT_BEGUN);
+                          assertThat(attempt.detail()).contains("no room for the payload");
+                        }));
+    worker.freeBytes = 1L << 40;
+    finished(id);
+    assertThat(blocksSent).hasValue(BLOCKS);
+  }
+
+  /** Each piece is different. Only the thread that serves blocks counts them, and can break. */
+  private byte[] read(long position) throws IOException {
+    if (position % BLOCK_SIZE == 0
+        && Thread.currentThread().getName().equals("blocks-send")
+        && blocksSent.incrementAndGet() == breakAtBlock) {
+      throw new IOException("the test breaks the stream");
+    }
+    return ByteBuffer.allocate(Bytes.PIECE_MAX).putLong(position).array();
+  }
+
+  private JobId submit(Content payload) {
+    JobOptions options = JobOptions.builder().timeout(LIMIT).maxAttempts(10).build();
+    var request = new JobRequest(ScriptedRunner.ECHO, payload, options, "", null);
+    return ((Submission.Accepted) requester.coordination.submit(request)).job().id();
+  }
+
+  private Job finished(JobId id) throws InterruptedException {
+    Job job = requester.coordination.await(id, LIMIT).orElseThrow();
+    assertThat(job.status()).as(job.toString()).isEqualTo(JobStatus.SUCCEEDED);
+    return job;
+  }
+
+  private Content result(Job job) {
+    return requester.coordination.journal().result(job.id()).orElseThrow();
+  }
+}

@@ -1,0 +1,45 @@
+package io.grapevine.testing;
+
+import io.grapevine.files.BlockStore;
+import io.grapevine.files.FileExchange;
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
+import io.grapevine.libp2p.peer.PeerId;
+import java.io.IOException;
+import java.util.List;
+
+/** An exchange that moves nothing. Fakes override what they do. */
+public class NoFiles implements FileExchange {
+  @Override
+  public BlockStore store() {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public void shareTree(Object owner, BlobId tree) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public long fetch(Object owner, BlobId tree, List<PeerId> sources, Listener listener)
+      throws IOException, InterruptedException {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public void release(Object owner) {}
+
+  @Override
+  public Bytes shareContent(Object owner, Content content, PeerId reader, Listener listener)
+      throws IOException {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public Bytes fetchContent(
+      Bytes index, long size, PeerId source, boolean isPayload, Listener listener)
+      throws IOException, InterruptedException {
+    throw new UnsupportedOperationException();
+  }
+}
