@@ -1,20 +1,104 @@
 package io.grapevine.scheduler;
 
+import static io.grapevine.limits.Comparables.min;
+
+import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Failure;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
+import java.time.Duration;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 
-/**
- * One award of the job to one worker.
- *
- * @param reservation that of the slot
- */
-record Attempt(AttemptId id, PeerId worker, ReservationId reservation) {
-  /**
-   * Whether the receipt is for a result of this attempt, for this requester. Its digest and its
-   * signature were checked before.
-   */
+/** One award of a job to one worker, from the dial to its end. {@link JobAttempts} changes it. */
+final class Attempt {
+  final AttemptId id;
+  final PeerId worker;
+  final ReservationId reservation;
+  final ProgressThrottle progress = new ProgressThrottle();
+  Phase phase = Phase.DIALING;
+
+  /** Whether the payload is sent before the worker confirms, so that it may begin unheard. */
+  boolean isEarly;
+
+  /** When the worker began, or may have; absent if the attempt does not count as a start. */
+  @Nullable Instant startedAt;
+
+  /** When the phase ends without an event: the wait for an answer, the lease, or the pause. */
+  Instant dueAt = Instant.MAX;
+
+  /** While it runs: the end of the time for one attempt. */
+  Instant timesOutAt = Instant.MAX;
+
+  /** While it runs: when it has taken so long that a second worker is tried as well. */
+  Instant hedgeAt = Instant.MAX;
+
+  /** While it is lost: when the worker has been out of reach for too long. */
+  Instant giveUpAt = Instant.MAX;
+
+  /** How often the connection was restored, and how many dials have failed since. */
+  int reconnects;
+
+  int failedDials;
+
+  /** How the connection was lost or the attempt ended, for people. */
+  String detail = "";
+
+  @Nullable AttemptEnd end;
+
+  /** The failure that the worker reported. */
+  @Nullable Failure failure;
+
+  /** How long the worker holds the slot for the next job, by its last message. */
+  Duration slotFor = Duration.ZERO;
+
+  enum Phase {
+    /** The requester dials the worker and presents the award. */
+    DIALING,
+    /** The worker has the job. */
+    RUNNING,
+    /** The worker may have the job, and the requester waits before it dials again. */
+    LOST,
+    /** The worker may have the job, and the requester has presented the award again. */
+    REDIALING,
+    OVER
+  }
+
+  Attempt(AttemptId id, PeerId worker, ReservationId reservation) {
+    this.id = id;
+    this.worker = worker;
+    this.reservation = reservation;
+  }
+
+  boolean isLive() {
+    return phase != Phase.OVER;
+  }
+
+  boolean isLost() {
+    return phase == Phase.LOST || phase == Phase.REDIALING;
+  }
+
+  /** Whether the worker may have the payload. */
+  boolean mayHaveBegun() {
+    return phase != Phase.DIALING || isEarly;
+  }
+
+  /** When the requester acts on this attempt without an event. */
+  Instant timer() {
+    return min(dueAt, phase == Phase.RUNNING ? min(hedgeAt, timesOutAt) : giveUpAt);
+  }
+
+  /** An attempt that did not begin is no start. */
+  void ended(AttemptEnd how, String why) {
+    phase = Phase.OVER;
+    end = how;
+    detail = why;
+    startedAt = how == AttemptEnd.NOT_BEGUN ? null : startedAt;
+  }
+
+  /** Whether the receipt is of this attempt. Its digest and its signature were checked before. */
   boolean isProvenBy(Receipt receipt, PeerId requester) {
     return receipt.attempt().equals(id)
         && receipt.worker().equals(worker)

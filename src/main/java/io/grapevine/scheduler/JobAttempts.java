@@ -12,28 +12,23 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
-import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
-import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ScoredBid;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.scheduler.AttemptState.Dialing;
-import io.grapevine.scheduler.AttemptState.Reconnecting;
-import io.grapevine.scheduler.AttemptState.Running;
+import io.grapevine.scheduler.Attempt.Phase;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -73,16 +68,10 @@ final class JobAttempts implements WaitingJob {
   private final OutcomeFactory outcomes;
   private final RetryBackoff backoff = new RetryBackoff();
 
-  /** The oldest first; more than one only if the job is hedged. */
-  private List<AttemptState> live = List.of();
-
   private Instant now = Instant.MIN;
   private Instant deadline;
   private Instant lastChance = Instant.MAX;
   private boolean mayRunTwice;
-
-  /** When the latest attempt began. */
-  private Instant startedAt = Instant.EPOCH;
 
   /** When any attempt was last known to run. */
   private Instant heardAt = Instant.EPOCH;
@@ -102,9 +91,6 @@ final class JobAttempts implements WaitingJob {
 
   /** The lines of a share's finished items. They are its result if it ends without one. */
   private @Nullable Bytes lines;
-
-  /** What the worker of the latest attempt said of a limit; absent if it met none. */
-  private @Nullable Refusal limit;
 
   /**
    * A job without attempts.
@@ -127,7 +113,7 @@ final class JobAttempts implements WaitingJob {
     this.outbox = new Outbox(spec, effects);
     this.finished = finished;
     this.isLongRunning = config.longRunning().contains(spec.type()) && !spec.isLive();
-    this.attempts = new AttemptBudget(spec.id(), spec.maxAttempts());
+    this.attempts = new AttemptBudget(spec.maxAttempts());
     this.outcomes = new OutcomeFactory(spec, config.self(), attempts);
     this.deadline = submittedAt.plus(spec.timeout());
     this.mayRunTwice = mayRunTwice(spec);
@@ -151,7 +137,7 @@ final class JobAttempts implements WaitingJob {
 
   /** Whether a worker may have the job. */
   boolean hasWorker() {
-    return outbox.hasWorker();
+    return attempts.has(Attempt::isLive);
   }
 
   boolean isOver() {
@@ -163,20 +149,15 @@ final class JobAttempts implements WaitingJob {
     return !over
         && at.isBefore(deadline)
         && !attempts.isUsedUp()
-        && (live.isEmpty() ? !backoff.isPausing(at) : wantsSecondWorker());
+        && (hasWorker() ? wantsSecondWorker() : !backoff.isPausing(at));
   }
 
   /** A dial is not counted as a start yet, so a second one beside it could exceed the budget. */
   private boolean wantsSecondWorker() {
-    AttemptState first = live.getFirst();
-    return (isSlow || (first instanceof Reconnecting lost && lost.isOverdue()))
-        && live.size() == 1
-        && attempts.isStarted(first.attempt().id());
-  }
-
-  /** Whether the job has a worker, so that a slot would be its second one. */
-  boolean isHedging() {
-    return !live.isEmpty();
+    List<Attempt> live = attempts.live();
+    Attempt first = live.getFirst();
+    boolean isOverdue = first.isLost() && first.giveUpAt.equals(Instant.MAX);
+    return (isSlow || isOverdue) && live.size() == 1 && first.startedAt != null;
   }
 
   @Override
@@ -184,12 +165,12 @@ final class JobAttempts implements WaitingJob {
     return worker.accepts(spec)
         && at.isBefore(deadline)
         && !backoff.isPausing(worker.id(), at)
-        && live.stream().noneMatch(each -> each.attempt().worker().equals(worker.id()));
+        && !attempts.has(each -> each.isLive() && each.worker.equals(worker.id()));
   }
 
   @Override
   public boolean hasTried(PeerId worker) {
-    return attempts.hasTried(worker);
+    return attempts.has(each -> each.worker.equals(worker));
   }
 
   /** Long-running jobs are too different, unless they are items of one batch. */
@@ -205,12 +186,20 @@ final class JobAttempts implements WaitingJob {
 
   /** The limit for which the job pauses. */
   Optional<Refusal> limit(Instant at) {
-    return Optional.ofNullable(limit).filter(met -> backoff.isPausing(met.worker(), at));
+    return limit().filter(met -> backoff.isPausing(met.worker(), at));
+  }
+
+  /** What the worker of the latest attempt said of a limit. */
+  private Optional<Refusal> limit() {
+    Attempt last = attempts.last().orElse(null);
+    return last != null && last.failure != null && last.failure.code().isLimit()
+        ? Optional.of(new Refusal(0, last.worker, RefusalReason.UNAVAILABLE, last.failure.detail()))
+        : Optional.empty();
   }
 
   /** The job leaves this scheduler without an outcome, and its workers continue. */
   void detach(Instant at) {
-    live.forEach(each -> pool.ended(spec, each.attempt(), false, Duration.ZERO, at));
+    attempts.live().forEach(each -> pool.ended(spec, each, at));
   }
 
   /** When to call {@link #deadlineReached}; empty if the job is over or waits for the journal. */
@@ -219,9 +208,9 @@ final class JobAttempts implements WaitingJob {
       return Optional.empty();
     }
     Stream<Instant> timers =
-        live.isEmpty()
-            ? Stream.concat(backoff.end(now).stream(), Stream.of(lastChance))
-            : live.stream().map(AttemptState::timer);
+        hasWorker()
+            ? attempts.live().stream().map(Attempt::timer)
+            : Stream.concat(backoff.end(now).stream(), Stream.of(lastChance));
     return Stream.concat(timers, Stream.of(deadline)).min(Instant::compareTo);
   }
 
@@ -229,11 +218,14 @@ final class JobAttempts implements WaitingJob {
 
   /** Handles news of an attempt. A result that is here is accepted even if it is late. */
   void handle(AttemptEvent event) {
-    Runnable change = () -> step(() -> apply(event));
-    if (event instanceof AttemptEvent.AwardConfirmed) {
-      outbox.afterAward(event.attempt(), change);
+    Attempt attempt = attempts.first(each -> each.id.equals(event.attempt())).orElse(null);
+    if (attempt == null) {
+      return;
+    }
+    if (event instanceof AttemptEvent.AwardConfirmed && attempt.phase == Phase.DIALING) {
+      outbox.afterAwards(() -> step(() -> apply(event, attempt)));
     } else {
-      change.run();
+      step(() -> apply(event, attempt));
     }
   }
 
@@ -246,28 +238,25 @@ final class JobAttempts implements WaitingJob {
     }
   }
 
-  private void apply(AttemptEvent event) {
+  private void apply(AttemptEvent event, Attempt attempt) {
     if (over || (!(event instanceof AttemptEvent.ResultReceived) && wakeUp())) {
       return;
     }
-    if (!isTimeLeft() && !(event instanceof AttemptEvent.ResultReceived)) {
-      expire();
-      return;
-    }
     switch (event) {
-      case AttemptEvent.AwardConfirmed(AttemptId id) -> confirmed(id);
-      case AttemptEvent.AwardDeclined(AttemptId id, DeclineReason reason, String detail) ->
-          declined(id, reason, detail);
-      case AttemptEvent.DialFailed(AttemptId id, String detail) -> dialFailed(id, detail);
-      case AttemptEvent.HeartbeatReceived(AttemptId id, Progress progress) ->
-          heartbeat(id, progress);
-      case AttemptEvent.OutputBegun(AttemptId id) -> outputBegun(id);
-      case AttemptEvent.LinesReceived(AttemptId id, Bytes all) -> linesReceived(id, all);
-      case AttemptEvent.ResultReceived result -> resultReceived(result);
-      case AttemptEvent.InvalidResultReceived(AttemptId id, String detail) ->
-          invalidResult(id, detail);
-      case AttemptEvent.WorkFailed failed -> workFailed(failed);
-      case AttemptEvent.ConnectionLost(AttemptId id, String detail) -> connectionLost(id, detail);
+      case AttemptEvent.ResultReceived result -> resultReceived(attempt, result);
+      case AttemptEvent _ when !isTimeLeft() -> expire();
+      case AttemptEvent.OutputBegun _ -> outputBegun(attempt);
+      case AttemptEvent _ when !attempt.isLive() -> {}
+      case AttemptEvent.AwardConfirmed _ -> confirmed(attempt);
+      case AttemptEvent.AwardDeclined it -> declined(attempt, it.reason(), it.detail());
+      case AttemptEvent.DialFailed it -> dialFailed(attempt, it.detail());
+      case AttemptEvent.HeartbeatReceived it -> heartbeat(attempt, it.progress());
+      // A new stream begins with the first line again.
+      case AttemptEvent.LinesReceived(var _, Bytes all) ->
+          lines = lines == null || all.size() > lines.size() ? all : lines;
+      case AttemptEvent.InvalidResultReceived it -> invalidResult(attempt, it.detail());
+      case AttemptEvent.WorkFailed failed -> workFailed(attempt, failed);
+      case AttemptEvent.ConnectionLost it -> connectionLost(attempt, it.detail());
     }
   }
 
@@ -292,7 +281,7 @@ final class JobAttempts implements WaitingJob {
   /** An offer for this job and those behind it reached so many peers. */
   void offered(int recipients) {
     Boolean isReached = recipients > 0;
-    if (wantsSlot(effects.now()) && !isHedging() && !isReached.equals(isOffered)) {
+    if (wantsSlot(effects.now()) && !hasWorker() && !isReached.equals(isOffered)) {
       isOffered = isReached;
       outbox.record(new JobEvent.OfferAnnounced(spec.id(), effects.now(), recipients));
     }
@@ -311,7 +300,7 @@ final class JobAttempts implements WaitingJob {
     }
     if (!isTimeLeft()) {
       expire();
-    } else if (live.isEmpty() && isPast(lastChance)) {
+    } else if (!hasWorker() && isPast(lastChance)) {
       // The client of a live job must not wait for a worker that has gone meanwhile.
       lastChance = spec.isLive() ? now.plus(LAST_CHANCE) : Instant.MAX;
       backoff
@@ -319,7 +308,7 @@ final class JobAttempts implements WaitingJob {
           .filter(end -> !end.isBefore(deadline) && !mayAnyoneStart())
           .ifPresent(this::endTooLate);
     }
-    live.stream().filter(each -> isPast(each.timer())).forEach(this::timeUp);
+    attempts.live().stream().filter(each -> isPast(each.timer())).forEach(this::timeUp);
   }
 
   private boolean mayAnyoneStart() {
@@ -337,10 +326,10 @@ final class JobAttempts implements WaitingJob {
   }
 
   private void expire() {
-    List<Refusal> limits = limit == null ? dispatcher.limits(spec, now) : List.of(limit);
-    if (live.isEmpty() && attempts.starts() == 0 && !limits.isEmpty()) {
+    List<Refusal> limits = limit().map(List::of).orElseGet(() -> dispatcher.limits(spec, now));
+    if (!hasWorker() && attempts.starts() == 0 && !limits.isEmpty()) {
       end(outcomes.expiredAtLimit(limits.getFirst().detail()), null);
-    } else if (attempts.count() > 0) {
+    } else if (attempts.last().isPresent()) {
       end(outcomes.expired(endAll(AttemptEnd.EXPIRED, "")), null);
     } else if (pool.workers().stream()
         .anyMatch(worker -> worker.isPresent(now) && worker.accepts(spec))) {
@@ -376,22 +365,6 @@ final class JobAttempts implements WaitingJob {
     return min(now.plus(delay), deadline);
   }
 
-  // Live attempts
-
-  private Optional<AttemptState> live(AttemptId id) {
-    return live.stream().filter(each -> each.attempt().id().equals(id)).findFirst();
-  }
-
-  /** Replaces a live attempt by its next state, or adds one more. */
-  private void put(AttemptState next) {
-    List<AttemptState> all = new ArrayList<>(live);
-    all.replaceAll(each -> each.attempt().id().equals(next.attempt().id()) ? next : each);
-    if (!all.contains(next)) {
-      all.add(next);
-    }
-    live = List.copyOf(all);
-  }
-
   // Award
 
   /**
@@ -405,99 +378,83 @@ final class JobAttempts implements WaitingJob {
     isOffered = null;
     isSlow = false;
     lastChance = Instant.MAX;
-    limit = null;
-    AttemptId id = attempts.nextId();
+    AttemptId id = new AttemptId(spec.id(), attempts.all().size() + 1);
     Attempt attempt = new Attempt(id, worker.id(), worker.useSlot());
     pool.started(attempt, now);
     pool.throttle()
         .started(attempt, spec.batch() == null ? 1 : ShareFormat.count(spec.payload()), now);
-    attempts.add(attempt);
+    attempts.all().add(attempt);
     outbox.record(
-        new JobEvent.Awarded(spec.id(), now, id, attempt.worker(), attempt.reservation(), bids));
+        new JobEvent.Awarded(spec.id(), now, id, attempt.worker, attempt.reservation, bids));
     // A small payload is sent before the worker confirms, if the job may run twice: the worker may
     // begin unheard. That costs no attempt, so it is risked only once, and not for hours of work.
-    boolean early =
+    attempt.isEarly =
         mayRunTwice
             && !isLongRunning
-            && !attempts.hasUnanswered()
+            && !attempts.has(each -> each.end == AttemptEnd.DIAL_FAILED)
             && spec.payload().size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
-    put(new Dialing(attempt, dial(attempt, Instant.MAX, waiting), early));
-    if (early) {
-      outbox.sendPayload(id);
+    dial(attempt, waiting);
+    if (attempt.isEarly) {
+      outbox.sendPayload(attempt);
     }
   }
 
-  /** Dials the worker, and returns when its answer is due. */
-  private Instant dial(Attempt attempt, Instant latest, int waiting) {
-    Instant answerBy = min(atMostIn(config.dialTimeout()), latest);
+  private void dial(Attempt attempt, int waiting) {
+    attempt.dueAt = min(atMostIn(config.dialTimeout()), attempt.giveUpAt);
     Duration limit = spec.options().attemptTimeout();
     // The worker stops by itself after this time, even if no message reaches it.
     Duration workTime =
         limit == null ? timeLeft() : min(limit.plus(config.dialTimeout()), timeLeft());
     outbox.dial(
+        attempt,
         new SchedulerEffect.Dial(
             spec,
-            attempt.id(),
-            attempt.worker(),
-            attempt.reservation(),
+            attempt.id,
+            attempt.worker,
+            attempt.reservation,
             waiting,
-            Duration.between(now, answerBy),
+            Duration.between(now, attempt.dueAt),
             workTime,
             config.lease()));
-    return answerBy;
   }
 
-  private void confirmed(AttemptId id) {
-    switch (live(id).orElse(null)) {
-      case Dialing(Attempt attempt, Instant _, boolean early) -> {
-        recordStart(attempt);
-        if (!early) {
-          outbox.sendPayload(id);
-        }
-        startedAt = now;
-        run(attempt, timesOutAt(now), 0);
-      }
-      case Reconnecting back -> {
-        Instant timesOutAt = attempts.isStarted(id) ? back.timesOutAt() : timesOutAt(now);
-        recordStart(back.attempt());
-        // A worker that has the payload ignores another copy; one that has lost it needs it.
-        outbox.sendPayload(id);
-        // A finished result comes next, and is accepted even if it is late.
-        Instant soonest = now.plus(config.reconnect().grace());
-        run(
-            back.attempt(),
-            max(timesOutAt, soonest),
-            Math.min(back.reconnects() + 1, ReconnectPolicy.PER_ATTEMPT_MAX));
-      }
-      case Running _ -> {}
-      case null -> {}
+  private void confirmed(Attempt attempt) {
+    if (attempt.phase == Phase.RUNNING) {
+      return;
     }
-  }
-
-  private void run(Attempt attempt, Instant timesOutAt, int reconnects) {
-    if (isLongRunning && !spec.options().hedged()) {
-      for (AttemptState each : live) {
-        if (each instanceof Reconnecting lost && !lost.attempt().equals(attempt)) {
-          end(lost.attempt(), AttemptEnd.CONNECTION_LOST, lost.loss());
-        }
-      }
-      endOthers(attempt, "attempt " + attempt.id() + " has the job");
+    recordStart(attempt);
+    // A worker that has the payload ignores another copy; one that has lost it needs it.
+    if (attempt.isLost() || !attempt.isEarly) {
+      outbox.sendPayload(attempt);
     }
+    Duration limit = spec.options().attemptTimeout();
+    attempt.timesOutAt = limit == null ? Instant.MAX : startOf(attempt).plus(limit);
+    if (attempt.isLost()) {
+      // A finished result comes next, and is accepted even if it is late.
+      attempt.timesOutAt = max(attempt.timesOutAt, now.plus(config.reconnect().grace()));
+      attempt.reconnects++;
+    }
+    attempt.phase = Phase.RUNNING;
+    attempt.dueAt = now.plus(lease(attempt));
+    attempt.hedgeAt = hedgeAt();
     heardAt = now;
-    put(
-        new Running(
-            attempt,
-            now.plus(lease()),
-            ProgressThrottle.from(now),
-            timesOutAt,
-            hedgeAt(),
-            reconnects));
+    if (isLongRunning && !spec.options().hedged()) {
+      attempts.live().stream()
+          .filter(Attempt::isLost)
+          .forEach(lost -> end(lost, AttemptEnd.CONNECTION_LOST, lost.detail));
+      endOthers(attempt, "has the job");
+    }
+  }
+
+  /** A clock that was set back gives an attempt no more time. */
+  private Instant startOf(Attempt attempt) {
+    return attempt.startedAt == null ? now : min(attempt.startedAt, now);
   }
 
   /** How long the worker may be silent from now on. */
-  private Duration lease() {
+  private Duration lease(Attempt attempt) {
     if (isLongRunning) {
-      return max(config.lease(), ReconnectPolicy.patience(Duration.between(startedAt, now)));
+      return max(config.lease(), ReconnectPolicy.patience(Duration.between(startOf(attempt), now)));
     }
     // An overloaded worker is late with its heartbeats, and no other one may take over.
     boolean isOnlyChance = spec.options().delivery() == Delivery.AT_MOST_ONCE;
@@ -513,202 +470,175 @@ final class JobAttempts implements WaitingJob {
         : Instant.MAX;
   }
 
-  private Instant timesOutAt(Instant start) {
-    Duration limit = spec.options().attemptTimeout();
-    return limit == null ? Instant.MAX : start.plus(limit);
-  }
-
   // Failures
 
   /** The worker does not accept the award, or ends the stream before it has begun. */
-  private void declined(AttemptId id, DeclineReason reason, String detail) {
-    AttemptState declined = live(id).orElse(null);
-    if (declined == null) {
-      return;
-    }
-    pool.worker(declined.attempt().worker()).forgetSlots();
+  private void declined(Attempt attempt, DeclineReason reason, String detail) {
+    pool.worker(attempt.worker).forgetSlots();
     if (reason == DeclineReason.NOT_ALLOWED) {
-      pool.worker(declined.attempt().worker()).refusedClientOf(spec);
+      pool.worker(attempt.worker).refusedClientOf(spec);
     }
     boolean isStartPossible =
-        switch (declined) {
-          case Dialing _ -> reason == DeclineReason.ALREADY_ENDED;
+        switch (attempt.phase) {
+          case DIALING -> reason == DeclineReason.ALREADY_ENDED;
           // A restarted worker declines an attempt that it does not remember.
-          case Running _ -> true;
+          case RUNNING, OVER -> true;
           // The worker remembers its bid, so it would remember the attempt.
-          case Reconnecting _ -> reason != DeclineReason.NO_CAPACITY;
+          case LOST, REDIALING -> reason != DeclineReason.NO_CAPACITY;
         };
     String why = detail.isBlank() ? reason.toString() : reason + ": " + detail;
-    failOver(declined, AttemptEnd.DECLINED, why, isStartPossible);
+    failOver(attempt, AttemptEnd.DECLINED, why, isStartPossible);
   }
 
-  private void dialFailed(AttemptId id, String detail) {
-    switch (live(id).orElse(null)) {
-      case Dialing dialing -> unanswered(dialing, detail);
-      case Reconnecting lost when lost.isDialed() -> dialLater(lost, detail);
-      case Reconnecting _, Running _ -> {}
-      case null -> {}
+  private void dialFailed(Attempt attempt, String detail) {
+    if (attempt.phase == Phase.DIALING) {
+      // An overloaded worker answers late. That delays the job, and is no start.
+      failOver(attempt, AttemptEnd.DIAL_FAILED, detail, false);
+    } else if (attempt.phase == Phase.REDIALING) {
+      dialLater(attempt, detail);
     }
   }
 
-  /** An overloaded worker answers late. That delays the job, and is no start. */
-  private void unanswered(Dialing dialing, String detail) {
-    failOver(dialing, AttemptEnd.DIAL_FAILED, detail, false);
-  }
-
-  private void connectionLost(AttemptId id, String detail) {
-    switch (live(id).orElse(null)) {
-      case Dialing dialing ->
-          failOver(dialing, AttemptEnd.CONNECTION_LOST, detail, dialing.early());
-      // Output may be lost with the connection, so a live attempt cannot continue.
-      case Running running
-          when spec.isLive()
-              || (running.reconnects() >= ReconnectPolicy.PER_ATTEMPT_MAX && !isLongRunning) ->
-          failOver(running, AttemptEnd.CONNECTION_LOST, detail, true);
-      case Running running -> reconnect(running, detail);
-      case Reconnecting _ -> dialFailed(id, detail);
-      case null -> {}
+  private void connectionLost(Attempt attempt, String detail) {
+    if (attempt.isLost()) {
+      dialFailed(attempt, detail);
+    } else if (attempt.phase == Phase.DIALING
+        // Output may be lost with the connection, so a live attempt cannot continue.
+        || spec.isLive()
+        || (attempt.reconnects >= ReconnectPolicy.PER_ATTEMPT_MAX && !isLongRunning)) {
+      failOver(attempt, AttemptEnd.CONNECTION_LOST, detail, attempt.mayHaveBegun());
+    } else {
+      reconnect(attempt, detail);
     }
   }
 
-  private void heartbeat(AttemptId id, @Nullable Progress reported) {
-    if (!(live(id).orElse(null) instanceof Running running)) {
-      return;
+  private void heartbeat(Attempt attempt, @Nullable Progress reported) {
+    if (attempt.phase == Phase.RUNNING) {
+      heardAt = now;
+      pool.worker(attempt.worker).works(now);
+      attempt.dueAt = now.plus(lease(attempt));
+      attempt
+          .progress
+          .heard(reported, now)
+          .ifPresent(
+              next ->
+                  outbox.record(new JobEvent.ProgressReported(spec.id(), now, attempt.id, next)));
     }
-    heardAt = now;
-    pool.worker(running.attempt().worker()).works(now);
-    ProgressThrottle throttle = running.progress().heard(reported);
-    Progress progress = throttle.recordable(now);
-    if (progress != null) {
-      outbox.record(new JobEvent.ProgressReported(spec.id(), now, id, progress));
-      throttle = throttle.recorded(now);
-    }
-    put(running.renewed(now.plus(lease()), throttle));
   }
 
   /** The handler failed, or was stopped, or will not start. */
-  private void workFailed(AttemptEvent.WorkFailed event) {
-    AttemptState failed = live(event.attempt()).orElse(null);
-    Failure failure = event.failure();
-    if (failed == null
-        || failed instanceof Reconnecting
-        || (failed instanceof Dialing && event.started())) {
+  private void workFailed(Attempt attempt, AttemptEvent.WorkFailed event) {
+    if (attempt.isLost() || (attempt.phase == Phase.DIALING && event.started())) {
       return;
     }
-    Attempt attempt = failed.attempt();
-    if (failure.code() == FailureCode.WORKER_STOPPING) {
+    Failure failure = event.failure();
+    boolean isLimit = failure.code().isLimit() && !hasOutput;
+    boolean isStopping = failure.code() == FailureCode.WORKER_STOPPING;
+    if (isStopping) {
       // Its other slots are gone, too.
-      pool.worker(attempt.worker()).forgetSlots();
+      pool.worker(attempt.worker).forgetSlots();
     }
-    if (failure.code().isLimit() && !hasOutput) {
-      limited(failed, failure, event.slotFor());
-    } else if (!event.started()) {
-      failOver(failed, AttemptEnd.NOT_BEGUN, failure.detail(), false);
-    } else if (failure.code() == FailureCode.WORKER_STOPPING) {
-      failOver(failed, AttemptEnd.HANDED_BACK, failure.detail(), true);
-    } else if (failure.retryable()
-        && spec.options().delivery() != Delivery.AT_MOST_ONCE
-        && !hasOutput) {
-      failOver(failed, AttemptEnd.WORK_FAILED, failure.detail(), true, failure, event.slotFor());
-    } else {
-      end(attempt, AttemptEnd.WORK_FAILED, failure.detail(), failure, event.slotFor());
-      if (failure.retryable()) {
-        pool.worker(attempt.worker()).failed(false, now);
+    if (!isLimit && (isStopping || !event.started())) {
+      AttemptEnd end = event.started() ? AttemptEnd.HANDED_BACK : AttemptEnd.NOT_BEGUN;
+      failOver(attempt, end, failure.detail(), event.started());
+      return;
+    }
+    attempt.failure = failure;
+    attempt.slotFor = event.slotFor();
+    if (isLimit) {
+      if (failure.code() == FailureCode.THROTTLED) {
+        pool.throttle().refused(attempt, 0, failure, now);
       }
-      endOthers(attempt, "attempt " + attempt.id() + " failed for good");
-      end(outcomes.workFailed(attempt, failure), null);
+      // Nothing was done, so the job waits again, whatever its delivery.
+      failOver(attempt, AttemptEnd.NOT_BEGUN, failure.detail(), false);
+    } else if (isRetried(failure)) {
+      failOver(attempt, AttemptEnd.WORK_FAILED, failure.detail(), true);
+    } else {
+      end(attempt, AttemptEnd.WORK_FAILED, failure.detail());
+      if (failure.retryable()) {
+        pool.worker(attempt.worker).failed(false, now);
+      }
+      failForGood(attempt, failure);
     }
   }
 
-  /** Nothing was done, so the job waits again, whatever its delivery. */
-  private void limited(AttemptState failed, Failure failure, Duration slotFor) {
-    Attempt attempt = failed.attempt();
-    if (failure.code() == FailureCode.THROTTLED) {
-      pool.throttle().refused(attempt, 0, failure, now);
-    }
-    limit = new Refusal(0, attempt.worker(), RefusalReason.UNAVAILABLE, failure.detail());
-    attempts.limited();
-    failOver(failed, AttemptEnd.NOT_BEGUN, failure.detail(), false, failure, slotFor);
+  private boolean isRetried(Failure failure) {
+    return failure.retryable() && spec.options().delivery() != Delivery.AT_MOST_ONCE && !hasOutput;
+  }
+
+  private void failForGood(Attempt attempt, Failure failure) {
+    endOthers(attempt, "failed for good");
+    end(outcomes.workFailed(attempt, failure), null);
   }
 
   /** The client is about to see output of this attempt, so no other worker gets the job. */
-  private void outputBegun(AttemptId id) {
+  private void outputBegun(Attempt attempt) {
     hasOutput = true;
-    Optional<Attempt> source = attempts.find(id);
-    if (source.isPresent() && live(id).isEmpty()) {
+    if (!attempt.isLive()) {
       // The attempt ended a moment ago, and another worker may have the job already.
-      endOthers(source.get(), "attempt " + id + " had output");
-      end(outcomes.outputBroken(source.get()), null);
+      endOthers(attempt, "had output");
+      end(outcomes.outputBroken(attempt), null);
     }
   }
 
-  /** A new stream begins with the first line again. */
-  private void linesReceived(AttemptId id, Bytes all) {
-    if (live(id).isPresent() && (lines == null || all.size() > lines.size())) {
-      lines = all;
-    }
-  }
-
-  private void resultReceived(AttemptEvent.ResultReceived event) {
-    AttemptId id = event.attempt();
-    Receipt receipt = event.receipt();
-    Attempt source =
-        attempts.find(id).filter(one -> one.isProvenBy(receipt, config.self())).orElse(null);
-    if (source == null) {
-      invalidResult(id, "the receipt is for another attempt, requester or worker");
+  private void resultReceived(Attempt attempt, AttemptEvent.ResultReceived event) {
+    if (!attempt.isProvenBy(event.receipt(), config.self())) {
+      invalidResult(attempt, "the receipt is for another attempt, requester or worker");
       return;
     }
     if (spec.batch() != null) {
       // Now, since the slot gets its next share before the batch has read this one.
       ItemResult.throttling(event.result())
           .ifPresent(
-              met -> pool.throttle().refused(source, ItemResult.begun(event.result()), met, now));
+              met -> pool.throttle().refused(attempt, ItemResult.begun(event.result()), met, now));
     }
-    pool.worker(source.worker()).works(now);
-    endOthers(source, "attempt " + id + " delivered first");
-    end(source, AttemptEnd.SUCCEEDED, "", null, event.slotFor());
+    pool.worker(attempt.worker).works(now);
+    endOthers(attempt, "delivered first");
+    attempt.failure = null;
+    attempt.slotFor = event.slotFor();
+    end(attempt, AttemptEnd.SUCCEEDED, "");
     // The client of a live job has its output already.
-    end(outcomes.succeeded(source, receipt), hasOutput ? null : event.result());
-    outbox.acknowledge(id);
+    end(outcomes.succeeded(attempt, event.receipt()), hasOutput ? null : event.result());
+    outbox.acknowledge(attempt.id);
   }
 
-  private void invalidResult(AttemptId id, String detail) {
-    lines = null;
-    live(id)
-        .ifPresent(
-            each ->
-                failOver(
-                    each,
-                    AttemptEnd.INVALID_RESULT,
-                    detail,
-                    !(each instanceof Dialing dialing) || dialing.early()));
+  private void invalidResult(Attempt attempt, String detail) {
+    if (attempt.isLive()) {
+      lines = null;
+      failOver(attempt, AttemptEnd.INVALID_RESULT, detail, attempt.mayHaveBegun());
+    }
   }
 
-  /** A timer of a live attempt has expired. */
-  private void timeUp(AttemptState attempt) {
-    switch (attempt) {
-      case Dialing dialing -> unanswered(dialing, silentFor(config.dialTimeout()));
-      case Running running when isPast(running.timesOutAt()) ->
-          failOver(running, AttemptEnd.TIMED_OUT, "", true);
-      case Running running when !isPast(running.leaseEndsAt()) -> {
-        put(running.hedged());
-        isSlow = true;
-      }
-      case Running running when isLongRunning -> reconnect(running, silentFor(lease()));
-      case Running running when isOnlySlow(running) ->
-          put(running.renewed(now.plus(config.lease()), running.progress()));
-      case Running running ->
-          failOver(running, AttemptEnd.HEARTBEATS_MISSED, silentFor(lease()), true);
-      case Reconnecting lost when isPast(lost.giveUpAt()) -> unreachable(lost, "no answer");
-      case Reconnecting lost when lost.isDialed() -> dialLater(lost, "no answer");
-      case Reconnecting lost -> dialAgain(lost);
+  /** A timer of an attempt has expired. */
+  private void timeUp(Attempt attempt) {
+    switch (attempt.phase) {
+      case DIALING -> dialFailed(attempt, silentFor(config.dialTimeout()));
+      case RUNNING -> runIsLate(attempt);
+      case REDIALING -> dialLater(attempt, "no answer");
+      case LOST -> dialAgain(attempt);
+      case OVER -> {}
+    }
+  }
+
+  private void runIsLate(Attempt attempt) {
+    if (isPast(attempt.timesOutAt)) {
+      failOver(attempt, AttemptEnd.TIMED_OUT, "", true);
+    } else if (!isPast(attempt.dueAt)) {
+      attempt.hedgeAt = Instant.MAX;
+      isSlow = true;
+    } else if (isLongRunning) {
+      reconnect(attempt, silentFor(lease(attempt)));
+    } else if (isOnlySlow(attempt)) {
+      attempt.dueAt = now.plus(config.lease());
+    } else {
+      failOver(attempt, AttemptEnd.HEARTBEATS_MISSED, silentFor(lease(attempt)), true);
     }
   }
 
   /** A worker that is heard on other attempts is overloaded. Beginning again would add to that. */
-  private boolean isOnlySlow(Running silent) {
+  private boolean isOnlySlow(Attempt silent) {
     Duration lease = config.lease();
-    return pool.worker(silent.attempt().worker()).hasWorkedSince(max(heardAt, now.minus(lease)))
+    return pool.worker(silent.worker).hasWorkedSince(max(heardAt, now.minus(lease)))
         && !isPast(heardAt.plus(lease.multipliedBy(LEASES_MAX)));
   }
 
@@ -719,7 +649,7 @@ final class JobAttempts implements WaitingJob {
   // Lost connections
 
   /** The first dial goes out at once, unless the connection was lost before. */
-  private void reconnect(Running running, String detail) {
+  private void reconnect(Attempt attempt, String detail) {
     ReconnectPolicy policy = config.reconnect();
     // Waiting costs nothing if no other worker may have the job. Otherwise a worker that is gone
     // for good must not delay the job for long.
@@ -727,83 +657,71 @@ final class JobAttempts implements WaitingJob {
         spec.options().delivery() == Delivery.AT_LEAST_ONCE
             ? policy.lossLimit()
             : min(policy.limit(), config.lease());
-    Reconnecting lost =
-        new Reconnecting(
-            running.attempt(),
-            min(atMostIn(isLongRunning ? lease() : limit), running.leaseEndsAt()),
-            false,
-            now,
-            policy.backoff(running.reconnects()),
-            running.timesOutAt(),
-            running.reconnects(),
-            detail);
-    if (isPast(lost.giveUpAt())) {
-      unreachable(lost, detail);
-    } else if (running.reconnects() > 0) {
-      dialLater(lost, detail);
+    lose(attempt, min(atMostIn(isLongRunning ? lease(attempt) : limit), attempt.dueAt), detail);
+    if (attempt.reconnects > 0) {
+      dialLater(attempt, detail);
     } else {
-      dialAgain(lost);
+      dialAgain(attempt);
     }
   }
 
-  private void dialAgain(Reconnecting lost) {
-    put(lost.dialed(dial(lost.attempt(), lost.giveUpAt(), 0)));
+  private static void lose(Attempt attempt, Instant giveUpAt, String how) {
+    attempt.giveUpAt = giveUpAt;
+    attempt.detail = how;
+    attempt.failedDials = 0;
   }
 
-  private void dialLater(Reconnecting lost, String detail) {
-    Instant dialAt = now.plus(lost.backoff().delay());
-    if (dialAt.isBefore(lost.giveUpAt())) {
-      put(lost.waiting(dialAt));
+  private void dialAgain(Attempt lost) {
+    if (isPast(lost.giveUpAt)) {
+      dialLater(lost, "no answer");
     } else {
-      unreachable(lost, detail);
+      lost.phase = Phase.REDIALING;
+      dial(lost, 0);
     }
   }
 
-  private void unreachable(Reconnecting lost, String detail) {
-    if (mayWaitForAnother()) {
-      // The fault may be here, and the work would be lost for nothing.
-      put(lost.overdue().waiting(now.plus(lost.backoff().delay())));
+  /** Gives the attempt up if no time is left for another dial. */
+  private void dialLater(Attempt lost, String detail) {
+    lost.phase = Phase.LOST;
+    lost.dueAt = now.plus(config.reconnect().pause(lost));
+    lost.failedDials++;
+    if (lost.dueAt.isBefore(lost.giveUpAt)) {
       return;
     }
-    String why = "%s; it cannot be reached again: %s".formatted(lost.loss(), detail);
-    failOver(lost, AttemptEnd.CONNECTION_LOST, why, true);
+    if (mayWaitForAnother(lost)) {
+      // The fault may be here, and the work would be lost for nothing.
+      lost.giveUpAt = Instant.MAX;
+    } else {
+      String why = "%s; it cannot be reached again: %s".formatted(lost.detail, detail);
+      failOver(lost, AttemptEnd.CONNECTION_LOST, why, true);
+    }
   }
 
   /** Whether the silent worker of a long-running job keeps it until another one has a slot. */
-  private boolean mayWaitForAnother() {
+  private boolean mayWaitForAnother(Attempt lost) {
     return isLongRunning
         && spec.options().delivery() == Delivery.AT_LEAST_ONCE
-        && live.size() == 1
-        && attempts.isStarted(live.getFirst().attempt().id())
+        && attempts.live().size() == 1
+        && lost.startedAt != null
         && !attempts.isUsedUp();
   }
 
   // Ends
 
-  private void failOver(
-      AttemptState failed, AttemptEnd end, String detail, boolean mayHaveStarted) {
-    failOver(failed, end, detail, mayHaveStarted, null, Duration.ZERO);
-  }
-
-  /**
-   * Ends a live attempt without a result. Then the job waits for another slot, or is over.
-   *
-   * @param failure what the worker said, if it did
-   */
-  private void failOver(
-      AttemptState failed,
-      AttemptEnd end,
-      String detail,
-      boolean mayHaveStarted,
-      @Nullable Failure failure,
-      Duration slotFor) {
-    Attempt attempt = failed.attempt();
-    if (mayHaveStarted && failed instanceof Dialing) {
-      // Only this entry tells a restarted requester that the worker may have begun.
+  /** Ends a live attempt without a result. Then the job waits for another slot, or is over. */
+  private void failOver(Attempt attempt, AttemptEnd end, String detail, boolean mayHaveStarted) {
+    if (attempt.failure != null) {
+      backoff.failed(attempt.worker, attempt.failure, now, timeLeft());
+    } else if (attempt.phase == Phase.DIALING
+        || end == AttemptEnd.DECLINED
+        || end == AttemptEnd.NOT_BEGUN) {
+      backoff.declined(attempt.worker, now, timeLeft());
+    }
+    if (mayHaveStarted) {
       recordStart(attempt);
     }
-    end(attempt, end, detail, failure, slotFor);
-    KnownWorker worker = pool.worker(attempt.worker());
+    end(attempt, end, detail);
+    KnownWorker worker = pool.worker(attempt.worker);
     switch (end) {
       // These are no fault of the worker.
       case DECLINED, NOT_BEGUN, HANDED_BACK -> {}
@@ -813,21 +731,11 @@ final class JobAttempts implements WaitingJob {
         worker.forgetSlots();
       }
     }
-    if (failure != null) {
-      backoff.failed(attempt.worker(), failure, now, timeLeft());
-    } else if (failed instanceof Dialing
-        || end == AttemptEnd.DECLINED
-        || end == AttemptEnd.NOT_BEGUN) {
-      backoff.declined(attempt.worker(), now, timeLeft());
-    }
-    if (mayHaveStarted) {
-      attempts.started(attempt.id());
-    }
     if (hasOutput) {
       end(outcomes.outputBroken(attempt), null);
     } else if (mayHaveStarted && spec.options().delivery() == Delivery.AT_MOST_ONCE) {
       end(outcomes.possiblyStarted(attempt), null);
-    } else if (live.isEmpty()) {
+    } else if (!hasWorker()) {
       waitForNext(Optional.of(attempt));
     }
   }
@@ -846,44 +754,39 @@ final class JobAttempts implements WaitingJob {
     }
   }
 
-  /** Records that the worker has begun, or may have; once per attempt. */
+  /** Only this entry tells a restarted requester that the worker has begun, or may have. */
   private void recordStart(Attempt attempt) {
-    if (attempts.started(attempt.id())) {
-      outbox.record(new JobEvent.AttemptStarted(spec.id(), now, attempt.id()));
+    if (attempt.startedAt == null) {
+      attempt.startedAt = now;
+      outbox.record(new JobEvent.AttemptStarted(spec.id(), now, attempt.id));
     }
   }
 
-  /** Cancels all live attempts except for the one that has decided the job. */
-  private void endOthers(Attempt decisive, String why) {
-    for (AttemptState each : live) {
-      if (!each.attempt().equals(decisive)) {
-        if (!(each instanceof Dialing dialing) || dialing.early()) {
+  /** Cancels all live attempts except for the one that has decided the job by what it did. */
+  private void endOthers(Attempt decisive, String what) {
+    for (Attempt each : attempts.live()) {
+      if (each != decisive) {
+        if (each.mayHaveBegun()) {
           // If the requester dies before it has recorded the decision, this worker may have begun.
-          recordStart(each.attempt());
+          recordStart(each);
         }
-        end(each.attempt(), AttemptEnd.CANCELLED, why);
+        end(each, AttemptEnd.CANCELLED, "attempt " + decisive.id + " " + what);
       }
     }
   }
 
   /** Ends all live attempts; returns the first one, if there was one. */
   private Optional<Attempt> endAll(AttemptEnd end, String detail) {
-    Optional<Attempt> first = live.stream().findFirst().map(AttemptState::attempt);
-    live.forEach(each -> end(each.attempt(), end, detail));
+    Optional<Attempt> first = attempts.first(Attempt::isLive);
+    attempts.live().forEach(each -> end(each, end, detail));
     return first;
   }
 
   private void end(Attempt attempt, AttemptEnd end, String detail) {
-    end(attempt, end, detail, null, Duration.ZERO);
-  }
-
-  private void end(
-      Attempt attempt, AttemptEnd end, String detail, @Nullable Failure failure, Duration slotFor) {
-
-    pool.ended(spec, attempt, end == AttemptEnd.SUCCEEDED, slotFor, now);
-    attempts.ended(attempt, end, detail);
-    live = live.stream().filter(each -> !each.attempt().id().equals(attempt.id())).toList();
-    outbox.record(new JobEvent.AttemptEnded(spec.id(), now, attempt.id(), end, detail, failure));
+    attempt.ended(end, detail);
+    pool.ended(spec, attempt, now);
+    outbox.record(
+        new JobEvent.AttemptEnded(spec.id(), now, attempt.id, end, detail, attempt.failure));
     switch (end) {
       // The worker has ended the attempt itself, or is about to get the acknowledgement.
       case SUCCEEDED, DECLINED, WORK_FAILED, HANDED_BACK, NOT_BEGUN -> {}
@@ -894,7 +797,7 @@ final class JobAttempts implements WaitingJob {
           TIMED_OUT,
           CANCELLED,
           EXPIRED ->
-          outbox.abandon(attempt.id(), end);
+          outbox.abandon(attempt.id, end);
     }
   }
 
@@ -903,44 +806,75 @@ final class JobAttempts implements WaitingJob {
   /**
    * Continues a job from its history. Workers that may have the job are dialled; if there are none,
    * the job waits for a slot or is over.
+   *
+   * <p>The latest entries may be missing: only the submission, awards that a payload followed, and
+   * the outcome are certain to be written before they take effect. So an award without a start may
+   * have been started, and an award that is missing cannot have been.
    */
-  void resume(AttemptHistory history) {
-    history.unended().forEach(outbox::resume);
+  void resume(List<JobEvent> history) {
     step(() -> restore(history));
   }
 
-  private void restore(AttemptHistory history) {
+  /** An attempt that succeeded without an outcome has a result that its worker still keeps. */
+  static boolean mayGoOn(@Nullable AttemptEnd recorded) {
+    return recorded == null || recorded == AttemptEnd.SUCCEEDED;
+  }
+
+  private void restore(List<JobEvent> history) {
     // A clock that was set back gives the job no more time.
-    deadline = min(history.submittedAt(), now).plus(spec.timeout());
-    history.restore(attempts, backoff, now, deadline);
+    deadline = min(history.getFirst().at(), now).plus(spec.timeout());
+    List<Attempt> ofOthers = new ArrayList<>();
+    PeerId requester = JobEvent.submission(history).requester();
+    Optional<Attempt> endedLast = Optional.empty();
+    for (JobEvent event : history) {
+      switch (event) {
+        case JobEvent.Resumed resumed -> requester = resumed.requester();
+        case JobEvent.Awarded award -> {
+          Attempt attempt = new Attempt(award.attempt(), award.worker(), award.reservation());
+          attempt.phase = Phase.LOST;
+          attempts.all().add(attempt);
+          if (!requester.equals(config.self())) {
+            ofOthers.add(attempt);
+          }
+        }
+        case JobEvent.AttemptStarted start -> attempts.get(start.attempt()).startedAt = start.at();
+        case JobEvent.AttemptEnded ended when mayGoOn(ended.end()) ->
+            attempts.get(ended.attempt()).phase = Phase.LOST;
+        case JobEvent.AttemptEnded ended -> endedLast = Optional.of(restore(ended));
+        default -> {}
+      }
+    }
     outbox.record(new JobEvent.Resumed(spec.id(), now, config.self()));
-    Optional<AttemptHistory.Decision> decisive = history.decisiveFailure();
-    if (decisive.isPresent()) {
-      Attempt failed = decisive.get().attempt();
-      history
-          .unended()
-          .forEach(
-              attempt ->
-                  end(
-                      attempt,
-                      AttemptEnd.CANCELLED,
-                      "attempt " + failed.id() + " failed for good"));
-      end(outcomes.workFailed(failed, decisive.get().failure()), null);
-      return;
+    for (Attempt past : attempts.all()) {
+      if (past.end == AttemptEnd.WORK_FAILED && past.failure != null && !isRetried(past.failure)) {
+        failForGood(past, past.failure);
+        return;
+      }
     }
-    Optional<Attempt> lastOfOthers = giveUp(history.ofOthers(config.self()));
-    List<Job.Attempt> own = history.ofRequester(config.self());
-    if (own.isEmpty()) {
-      continueWithoutWorkers(history, lastOfOthers);
-      return;
+    for (Attempt attempt : ofOthers.stream().filter(Attempt::isLive).toList()) {
+      // Its worker would not answer this requester, and may have begun.
+      recordStart(attempt);
+      end(attempt, AttemptEnd.CONNECTION_LOST, "its requester is gone");
+      endedLast = Optional.of(attempt);
     }
-    deadline = max(deadline, now.plus(config.reconnect().grace()));
-    for (Job.Attempt begun : own) {
-      Attempt attempt = history.attemptOf(begun);
-      startedAt = min(Objects.requireNonNullElse(begun.startedAt(), now), now);
-      pool.started(attempt, startedAt);
-      put(search(attempt, timesOutAt(startedAt), "its requester was restarted"));
+    if (hasWorker()) {
+      attempts.live().forEach(attempt -> pool.started(attempt, startOf(attempt)));
+      search(config.reconnect().grace(), "its requester was restarted");
+    } else {
+      continueWithoutWorkers(endedLast);
     }
+  }
+
+  /** Continues the pause after a failure. A clock that was set back makes it no longer. */
+  private Attempt restore(JobEvent.AttemptEnded ended) {
+    Attempt attempt = attempts.get(ended.attempt());
+    attempt.ended(ended.end(), ended.detail());
+    attempt.failure = ended.verdict();
+    if (attempt.failure != null) {
+      Instant at = min(ended.at(), now);
+      backoff.failed(attempt.worker, attempt.failure, at, Duration.between(at, deadline));
+    }
+    return attempt;
   }
 
   /**
@@ -952,55 +886,42 @@ final class JobAttempts implements WaitingJob {
   private boolean wakeUp() {
     Duration late = config.reconnect().grace();
     if (spec.isLive()
-        || live.stream().noneMatch(each -> isPast(min(each.timer(), deadline).plus(late)))
-        || live.stream().anyMatch(Dialing.class::isInstance)) {
+        || !attempts.has(each -> each.isLive() && isPast(min(each.timer(), deadline).plus(late)))
+        || attempts.has(each -> each.phase == Phase.DIALING)) {
       return false;
     }
     // The network takes some seconds to come back.
-    deadline = max(deadline, now.plus(config.reconnect().limit()));
-    for (AttemptState each : live) {
-      put(search(each.attempt(), timesOutAt(startedAt), "its requester was asleep"));
-    }
+    search(config.reconnect().limit(), "its requester was asleep");
     return true;
   }
 
-  /** Dials the worker of an attempt after this requester was away. */
-  private Reconnecting search(Attempt attempt, Instant timesOutAt, String loss) {
+  /** Dials the workers after this requester was away. The job gets at least this time for it. */
+  private void search(Duration least, String loss) {
+    deadline = max(deadline, now.plus(least));
     ReconnectPolicy policy = config.reconnect();
     // If no other worker may have the job, the search lasts as long as a result is of use.
     Duration search =
         spec.options().delivery() == Delivery.AT_MOST_ONCE
             ? max(policy.limit(), min(timeLeft().minus(policy.grace()), SEARCH_MAX))
             : policy.limit();
-    Instant giveUpAt = atMostIn(isLongRunning ? max(search, lease()) : search);
-    return new Reconnecting(attempt, giveUpAt, false, now, policy.backoff(0), timesOutAt, 0, loss)
-        .dialed(dial(attempt, giveUpAt, 0));
-  }
-
-  /**
-   * Gives up the attempts that another requester awarded: their workers would not answer this one,
-   * and may have begun. Returns the latest of them.
-   */
-  private Optional<Attempt> giveUp(List<Attempt> ofOthers) {
-    for (Attempt attempt : ofOthers) {
-      recordStart(attempt);
-      end(attempt, AttemptEnd.CONNECTION_LOST, "its requester is gone");
+    for (Attempt attempt : attempts.live()) {
+      attempt.reconnects = 0;
+      lose(attempt, atMostIn(isLongRunning ? max(search, lease(attempt)) : search), loss);
+      dialAgain(attempt);
     }
-    return ofOthers.isEmpty() ? Optional.empty() : Optional.of(ofOthers.getLast());
   }
 
   /** The end may have been decided before the restart without being written. */
-  private void continueWithoutWorkers(AttemptHistory history, Optional<Attempt> lastOfOthers) {
-    Optional<Attempt> started = lastOfOthers.or(history::firstStarted);
-    // If another attempt ended after it, that one decided the job, and not the client.
-    Optional<Attempt> cancelled = lastOfOthers.isEmpty() ? history.cancelled() : Optional.empty();
+  private void continueWithoutWorkers(Optional<Attempt> endedLast) {
+    Optional<Attempt> started = attempts.first(each -> each.startedAt != null);
     if (spec.options().delivery() == Delivery.AT_MOST_ONCE && started.isPresent()) {
       end(outcomes.possiblyStarted(started.get()), null);
-    } else if (cancelled.isPresent()) {
-      end(outcomes.cancelled(cancelled, ""), null);
+    } else if (endedLast.filter(each -> each.end == AttemptEnd.CANCELLED).isPresent()) {
+      // If another attempt ended after it, that one decided the job, and not the client.
+      end(outcomes.cancelled(endedLast, ""), null);
     } else if (!isTimeLeft()) {
       expire();
-    } else if (attempts.count() > 0) {
+    } else if (endedLast.isPresent()) {
       waitForNext(attempts.last());
     }
   }

@@ -9,10 +9,6 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,12 +38,7 @@ final class Outbox {
   /** Later actions wait for this write, that of the outcome. */
   private long barrier;
 
-  /** Attempts that have not ended, or are asked for their result again. */
-  private final Set<AttemptId> live = new LinkedHashSet<>();
-
-  /** The write that the payload of an attempt waits for. */
-  private final Map<AttemptId, Long> awards = new LinkedHashMap<>();
-
+  /** The write that payloads, confirmations and deadlines wait for. */
   private long latestAward;
 
   /** Whether the job was not accepted, so that nothing of it is written. */
@@ -101,38 +92,12 @@ final class Outbox {
     afterCommit(latestAward, action);
   }
 
-  /** Handles a worker's confirmation when its award is durable. */
-  void afterAward(AttemptId attempt, Runnable action) {
-    Long award = awards.remove(attempt);
-    if (award == null) {
-      // The award was made before a restart, or is confirmed again.
-      action.run();
-    } else {
-      afterCommit(award, action);
-    }
-  }
-
   /** The job is not accepted: nothing more is written. */
   void withdraw() {
     isWithdrawn = true;
   }
 
-  /** Adds an attempt from before a restart. */
-  void resume(Attempt attempt) {
-    live.add(attempt.id());
-  }
-
-  /** Whether a worker may have the job. */
-  boolean hasWorker() {
-    return !live.isEmpty();
-  }
-
   void record(JobEvent event) {
-    if (event instanceof JobEvent.Awarded awarded) {
-      live.add(awarded.attempt());
-    } else if (event instanceof JobEvent.AttemptEnded ended) {
-      live.remove(ended.attempt());
-    }
     if (isWithdrawn) {
       return;
     }
@@ -141,30 +106,25 @@ final class Outbox {
       return;
     }
     long write = write(event, null);
-    if (event instanceof JobEvent.Awarded awarded) {
+    if (event instanceof JobEvent.Awarded
+        || (event instanceof JobEvent.AttemptStarted
+            && spec.options().delivery() == Delivery.AT_MOST_ONCE)) {
       latestAward = write;
-      awards.put(awarded.attempt(), write);
-    } else if (event instanceof JobEvent.AttemptStarted started
-        && spec.options().delivery() == Delivery.AT_MOST_ONCE) {
-      awards.put(started.attempt(), write);
     }
   }
 
-  void dial(SchedulerEffect.Dial award) {
-    // Also an attempt that has delivered, if its result was lost with a restart.
-    live.add(award.attempt());
-    inOrder(() -> sendIfLive(award));
+  void dial(Attempt attempt, SchedulerEffect.Dial award) {
+    inOrder(() -> sendIfLive(attempt, award));
   }
 
-  void sendPayload(AttemptId attempt) {
-    afterCommit(
-        awards.getOrDefault(attempt, 0L),
-        () -> sendIfLive(new SchedulerEffect.SendPayload(attempt, spec.payload())));
+  void sendPayload(Attempt attempt) {
+    afterAwards(
+        () -> sendIfLive(attempt, new SchedulerEffect.SendPayload(attempt.id, spec.payload())));
   }
 
   /** The attempt may have ended while its dial or payload waited for the journal. */
-  private void sendIfLive(SchedulerEffect.AttemptEffect effect) {
-    if (live.contains(effect.attempt())) {
+  private void sendIfLive(Attempt attempt, SchedulerEffect effect) {
+    if (attempt.isLive()) {
       effects.add(effect);
     }
   }

@@ -4,6 +4,7 @@ import static io.grapevine.job.Failure.permanent;
 import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.toList;
 
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Bytes;
@@ -19,16 +20,28 @@ import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.Usage;
+import io.grapevine.job.WellFormedText;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.BoundedMap;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the outcome of a job, with a text for the client. */
 final class OutcomeFactory {
+  /** Most workers in the text of an outcome; the latest ones. */
+  private static final int WORKERS_TOLD_MAX = 5;
+
+  /** Most characters of all details in that text together. */
+  private static final int DETAILS_LENGTH_MAX = 1_500;
+
   private final JobSpec spec;
   private final PeerId requester;
   private final AttemptBudget attempts;
@@ -87,7 +100,7 @@ final class OutcomeFactory {
   }
 
   Outcome succeeded(Attempt attempt, Receipt receipt) {
-    return outcome(JobStatus.SUCCEEDED, attempt.worker(), null, receipt);
+    return outcome(JobStatus.SUCCEEDED, attempt.worker, null, receipt);
   }
 
   /** A handler failed, and no other worker may or need try. */
@@ -129,19 +142,43 @@ final class OutcomeFactory {
 
   /** Each worker has tried, and would fail again. */
   Outcome noWorkerLeft(Optional<Attempt> last) {
-    String detail = "No worker can do the job. " + attempts.latestEnds();
+    String detail = "No worker can do the job. " + latestEnds();
     return failed(last, retryable(FailureCode.ATTEMPTS_EXHAUSTED, detail));
   }
 
   private String tries() {
     return "was awarded %s and started %s, without success. How it ended: %s"
-        .formatted(times(attempts.count()), times(attempts.starts()), attempts.latestEnds());
+        .formatted(times(attempts.all().size()), times(attempts.starts()), latestEnds());
+  }
+
+  /** How the job ended at the latest workers. */
+  private String latestEnds() {
+    SequencedMap<PeerId, Attempt> latest = new BoundedMap<>(WORKERS_TOLD_MAX);
+    attempts.all().forEach(attempt -> latest.putLast(attempt.worker, attempt));
+    return ends(latest.values());
+  }
+
+  /** Workers with the same end are named together. */
+  private static String ends(Collection<Attempt> ended) {
+    Collection<List<Attempt>> groups =
+        ended.stream()
+            .collect(groupingBy(one -> one.end + one.detail, LinkedHashMap::new, toList()))
+            .values();
+    StringJoiner text = new StringJoiner("; ");
+    for (List<Attempt> same : groups) {
+      String workers =
+          same.stream().map(one -> "…" + one.worker.toShortString()).collect(joining(", "));
+      String why =
+          WellFormedText.shortened(same.getFirst().detail, DETAILS_LENGTH_MAX / groups.size());
+      text.add(same.getFirst().end + " at worker " + workers + (why.isBlank() ? "" : ": " + why));
+    }
+    return text.toString();
   }
 
   /** A worker was lost after it may have started, and the job must not run twice. */
   Outcome possiblyStarted(Attempt last) {
     String detail =
-        "A worker may have started the job, which is to run at most once: " + attempts.lastEnd();
+        "A worker may have started the job, which is to run at most once: " + ends(List.of(last));
     return failed(Optional.of(last), permanent(FailureCode.POSSIBLY_STARTED, detail));
   }
 
@@ -245,7 +282,7 @@ final class OutcomeFactory {
   }
 
   private Outcome unsuccessful(JobStatus status, Optional<Attempt> last, Failure failure) {
-    return outcome(status, last.map(Attempt::worker).orElse(null), failure, null);
+    return outcome(status, last.map(one -> one.worker).orElse(null), failure, null);
   }
 
   private Outcome outcome(
@@ -254,6 +291,6 @@ final class OutcomeFactory {
       @Nullable Failure failure,
       @Nullable Receipt receipt) {
     return new Outcome(
-        spec.id(), spec.type(), status, requester, worker, attempts.count(), failure, receipt);
+        spec.id(), spec.type(), status, requester, worker, attempts.all().size(), failure, receipt);
   }
 }

@@ -3,7 +3,6 @@ package io.grapevine.scheduler;
 import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 
-import io.grapevine.limits.Backoff;
 import java.time.Duration;
 
 /**
@@ -44,12 +43,9 @@ public record ReconnectPolicy(
         Duration.ofSeconds(2));
   }
 
-  /** The pauses between dials after this number of restored connections. */
-  Backoff backoff(int reconnects) {
-    Backoff backoff = new Backoff(pause, pauseMax);
-    for (int before = 1; before < reconnects; before++) {
-      backoff = backoff.next();
-    }
-    return backoff;
+  /** The pause before the next dial of a lost attempt. */
+  Duration pause(Attempt lost) {
+    int doublings = Math.max(0, lost.reconnects - 1) + lost.failedDials;
+    return min(pause.multipliedBy(1L << Math.min(doublings, Short.SIZE)), pauseMax);
   }
 }

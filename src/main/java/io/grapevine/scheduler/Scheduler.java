@@ -281,7 +281,7 @@ public final class Scheduler {
   private void await(JobAttempts job) {
     JobId id = job.spec().id();
     boolean isWanted = job.wantsSlot(effects.now());
-    boolean isHedging = job.isHedging();
+    boolean isHedging = job.hasWorker();
     dispatcher.hedge(id, isWanted && isHedging);
     if (!isWanted || isHedging) {
       lines.remove(id);
@@ -539,14 +539,15 @@ public final class Scheduler {
     if (history.getLast() instanceof JobEvent.Concluded over) {
       republish(over);
     } else if (!queue.has(spec.id())) {
-      AttemptHistory attempts = new AttemptHistory(history);
-      queue.resume(spec, attempts.hasWorker());
+      queue.resume(
+          spec,
+          Job.of(history).attempts().stream().anyMatch(one -> JobAttempts.mayGoOn(one.end())));
       effects.add(new SchedulerEffect.Resumed(history));
       if (spec.isBatch()) {
         change(addBatch(entry), ActiveBatch::restore);
       } else {
         add(spec, entry.at());
-        step(spec.id(), "its recovery", job -> job.resume(attempts));
+        step(spec.id(), "its recovery", job -> job.resume(history));
       }
     }
   }

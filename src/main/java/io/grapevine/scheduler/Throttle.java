@@ -44,12 +44,12 @@ final class Throttle {
       }
     }
     pace.started(attempt, items, now);
-    Report report = reports.get(attempt.worker());
+    Report report = reports.get(attempt.worker);
     if (report != null) {
       pace.advance(items, now);
       // Each worker may have a limit of its own, so the quickest one must not get all awards.
       Duration round = pace.interval().multipliedBy(items * (2L * reports.size() - 1)).dividedBy(2);
-      reports.put(attempt.worker(), new Report(report.until(), report.detail(), now.plus(round)));
+      reports.put(attempt.worker, new Report(report.until(), report.detail(), now.plus(round)));
     }
   }
 
@@ -57,9 +57,9 @@ final class Throttle {
   void refused(Attempt attempt, int done, Failure failure, Instant now) {
     Duration asked = failure.retryAfter();
     Instant until = now.plus(LIMITED).plus(Objects.requireNonNullElse(asked, Duration.ZERO));
-    reports.put(attempt.worker(), new Report(until, failure.detail(), now));
+    reports.put(attempt.worker, new Report(until, failure.detail(), now));
     // A long pause holds for the others only as long as their own reports do.
-    pace.refused(attempt, done, asked, other -> isLimited(other.worker(), now), now);
+    pace.refused(attempt, done, asked, other -> isLimited(other.worker, now), now);
   }
 
   private boolean isLimited(PeerId worker, Instant now) {

@@ -1,12 +1,12 @@
 package io.grapevine.scheduler;
 
+import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.RunTimes;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -82,25 +82,21 @@ final class WorkerPool {
 
   /** A worker has an attempt since this instant. */
   void started(Attempt attempt, Instant at) {
-    KnownWorker worker = worker(attempt.worker());
+    KnownWorker worker = worker(attempt.worker);
     Run run = new Run(worker.speed(), at);
     if (latest != null) {
       run.follows(latest);
     }
     latest = run;
     bidAwaitedSince = null;
-    worker.started(attempt.id(), run);
+    worker.started(attempt.id, run);
   }
 
-  /**
-   * An attempt is over.
-   *
-   * @param slotFor how long its slot is held for the next job; zero if it is not
-   */
-  void ended(JobSpec job, Attempt attempt, boolean isSuccess, Duration slotFor, Instant now) {
-    KnownWorker worker = worker(attempt.worker());
-    Run run = worker.ended(attempt.id(), attempt.reservation(), slotFor, now);
-    if (isSuccess) {
+  /** An attempt is over, or has left this scheduler. */
+  void ended(JobSpec job, Attempt attempt, Instant now) {
+    KnownWorker worker = worker(attempt.worker);
+    Run run = worker.ended(attempt.id, attempt.reservation, attempt.slotFor, now);
+    if (attempt.end == AttemptEnd.SUCCEEDED) {
       Run measured = isTelling(job) ? run : null;
       worker.succeeded(measured);
       if (measured != null) {

@@ -4,7 +4,6 @@ import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.peer;
 import static io.grapevine.testing.JobSamples.reservation;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.DeclineReason;
@@ -122,10 +121,10 @@ class AttemptRecoveryTest {
   void unreachableWorkerIsDialledForALimitedTime() {
     JobFixture fixture = JobFixture.running().restarted(SOON);
     int dials = 0;
-    while (fixture.attempts.isHedging()) {
+    while (fixture.attempts.hasWorker()) {
       dials += fixture.lines().contains("dial #1 worker 1") ? 1 : 0;
       fixture.dialFailed(1);
-      if (fixture.attempts.isHedging()) {
+      if (fixture.attempts.hasWorker()) {
         fixture.whenDue();
       }
     }
@@ -268,27 +267,5 @@ class AttemptRecoveryTest {
     List<JobEvent> history = fixture.history();
     history.removeIf(JobEvent.AttemptEnded.class::isInstance);
     return history;
-  }
-
-  @Test
-  void historyWithoutABeginningOrWithAnOutcomeIsRejected() {
-    JobFixture fixture = JobFixture.running().result(1, 1);
-    List<JobEvent> history = fixture.history();
-    history.add(new JobEvent.Concluded(fixture.spec.id(), fixture.now, fixture.outcome()));
-    assertThatIllegalArgumentException().isThrownBy(() -> new AttemptHistory(history));
-    assertThatIllegalArgumentException()
-        .isThrownBy(() -> new AttemptHistory(history.subList(1, 4)));
-    assertThatIllegalArgumentException().isThrownBy(() -> new AttemptHistory(List.of()));
-  }
-
-  @Test
-  void workerHasAJobUntilItsResultIsStoredOrGone() {
-    JobFixture fixture = JobFixture.of(3, Delivery.AT_LEAST_ONCE);
-    assertThat(new AttemptHistory(fixture.history()).hasWorker()).isFalse();
-    assertThat(new AttemptHistory(fixture.award(1).history()).hasWorker()).isTrue();
-    JobFixture delivered = JobFixture.running().result(1, 1);
-    assertThat(new AttemptHistory(delivered.history()).hasWorker()).isTrue();
-    JobFixture declined = fixture.declined(1, DeclineReason.NO_CAPACITY);
-    assertThat(new AttemptHistory(declined.history()).hasWorker()).isFalse();
   }
 }

@@ -5,6 +5,7 @@ import static io.grapevine.testing.JobSamples.peer;
 import static io.grapevine.testing.JobSamples.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Delivery;
@@ -125,12 +126,9 @@ class HedgingTest {
     Attempt earlier =
         new Attempt(new AttemptId(JobSamples.job(50), 1), peer(50), JobSamples.reservation(50));
     fixture.pool.started(earlier, JobSamples.START.minus(USUAL));
-    fixture.pool.ended(
-        JobSamples.spec(50, 1, Delivery.AT_LEAST_ONCE),
-        earlier,
-        true,
-        Duration.ZERO,
-        JobSamples.START);
+    earlier.end = AttemptEnd.SUCCEEDED;
+    earlier.slotFor = Duration.ZERO;
+    fixture.pool.ended(JobSamples.spec(50, 1, Delivery.AT_LEAST_ONCE), earlier, JobSamples.START);
     return fixture.award(1).confirmed(1);
   }
 

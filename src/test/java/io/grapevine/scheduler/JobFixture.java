@@ -210,7 +210,7 @@ final class JobFixture {
   JobFixture resumed(List<JobEvent> journalled, int by, Duration away) {
     JobFixture fixture = new JobFixture(spec, by, journalled);
     fixture.now = now.plus(away);
-    return fixture.step(() -> fixture.attempts.resume(new AttemptHistory(journalled)));
+    return fixture.step(() -> fixture.attempts.resume(journalled));
   }
 
   // What happened
@@ -234,7 +234,7 @@ final class JobFixture {
   }
 
   boolean isWaiting() {
-    return attempts.wantsSlot(now) && !attempts.isHedging();
+    return attempts.wantsSlot(now) && !attempts.hasWorker();
   }
 
   Outcome outcome() {

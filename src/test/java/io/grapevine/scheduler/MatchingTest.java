@@ -5,6 +5,7 @@ import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.Bid;
@@ -275,7 +276,9 @@ class MatchingTest {
   private void run(int worker) {
     Attempt attempt = award(worker);
     now = now.plusSeconds(1);
-    pool.ended(new Waiting().spec(), attempt, true, Duration.ofSeconds(3), now);
+    attempt.end = AttemptEnd.SUCCEEDED;
+    attempt.slotFor = Duration.ofSeconds(3);
+    pool.ended(new Waiting().spec(), attempt, now);
   }
 
   private void worker(int number, int slots, @Nullable Duration runTime) {

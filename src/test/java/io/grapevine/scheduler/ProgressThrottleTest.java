@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Progress;
 import java.time.Duration;
-import java.time.Instant;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ProgressThrottleTest {
@@ -18,24 +18,24 @@ class ProgressThrottleTest {
 
   @Test
   void recordsOfAnHourAreLimited() {
-    assertThat(recordedOf(Duration.ofMillis(500), HOUR)).isBetween(800, 900);
-    assertThat(recordedOf(Duration.ofMillis(5), HOUR)).as("a talkative worker").isBetween(800, 999);
+    assertThat(recordedOf(Duration.ofMillis(500), HOUR)).isBetween(800L, 900L);
+    assertThat(recordedOf(Duration.ofMillis(5), HOUR))
+        .as("a talkative worker")
+        .isBetween(800L, 999L);
   }
 
   @Test
   void recordNeedsANewReport() {
-    ProgressThrottle pace = ProgressThrottle.from(START);
-    assertThat(pace.recordable(START)).isNull();
-    pace = pace.heard(new Progress(1, "")).recorded(START).heard(null);
-    assertThat(pace.recordable(START.plus(HOUR))).isNull();
+    ProgressThrottle pace = new ProgressThrottle();
+    assertThat(pace.heard(null, START)).isEmpty();
+    assertThat(pace.heard(new Progress(1, ""), START)).isPresent();
+    assertThat(pace.heard(null, START.plus(HOUR))).isEmpty();
   }
 
-  private static int recordedOf(Duration pause, Duration total) {
-    ProgressThrottle pace = ProgressThrottle.from(START);
-    for (Instant now = START; now.isBefore(START.plus(total)); now = now.plus(pause)) {
-      pace = pace.heard(new Progress(1, ""));
-      pace = pace.recordable(now) == null ? pace : pace.recorded(now);
-    }
-    return pace.recorded();
+  private static long recordedOf(Duration pause, Duration total) {
+    ProgressThrottle pace = new ProgressThrottle();
+    return Stream.iterate(START, START.plus(total)::isAfter, now -> now.plus(pause))
+        .filter(now -> pace.heard(new Progress(1, ""), now).isPresent())
+        .count();
   }
 }

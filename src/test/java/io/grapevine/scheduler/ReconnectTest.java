@@ -30,9 +30,9 @@ class ReconnectTest {
   @Test
   void workerThatIsGoneDelaysTheJobByOneSecondAtMost() {
     JobFixture fixture = JobFixture.running().connectionLost(1);
-    while (fixture.attempts.isHedging()) {
+    while (fixture.attempts.hasWorker()) {
       fixture.dialFailed(1);
-      if (fixture.attempts.isHedging()) {
+      if (fixture.attempts.hasWorker()) {
         fixture.whenDue();
       }
     }
@@ -71,7 +71,7 @@ class ReconnectTest {
   @Test
   void workerThatIsHeardOnOtherAttemptsMayBeSilentForFourLeases() {
     JobFixture fixture = JobFixture.running();
-    while (fixture.attempts.isHedging()) {
+    while (fixture.attempts.hasWorker()) {
       fixture.pool.worker(JobSamples.peer(1)).works(fixture.now.plusSeconds(1));
       fixture.whenDue();
     }
@@ -118,7 +118,7 @@ class ReconnectTest {
   void workerThatBreaksTheConnectionAgainAndAgainIsGivenUp() {
     JobFixture fixture = JobFixture.running();
     int restored = 0;
-    while (fixture.connectionLost(1).attempts.isHedging()) {
+    while (fixture.connectionLost(1).attempts.hasWorker()) {
       if (!fixture.lines().contains("dial #1 worker 1")) {
         fixture.whenDue();
       }
