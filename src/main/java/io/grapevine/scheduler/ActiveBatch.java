@@ -1,6 +1,7 @@
 package io.grapevine.scheduler;
 
 import static io.grapevine.limits.Comparables.max;
+import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.BatchPlan;
@@ -14,7 +15,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
-import io.grapevine.job.Outcome;
+import io.grapevine.job.Kind;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ShareFormat;
@@ -38,6 +39,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,19 +47,18 @@ import org.jspecify.annotations.Nullable;
  * An unfinished batch. It waits for slots like a job. For each slot it cuts a share, which is a job
  * with as many items as take a moment, and collects their results.
  */
-final class ActiveBatch {
+final class ActiveBatch extends ActiveJob {
   /** Pause after a share was not stored, and between attempts to read the journal. */
   private static final Duration RETRY = Duration.ofSeconds(1);
 
   /** Pause between checks of a share that may end at another requester. */
   private static final Duration CHECK = Duration.ofSeconds(5);
 
-  private final JobSpec spec;
   private final Instant deadline;
   private final PeerId self;
-  private final Effects effects;
+
   private final BiConsumer<JobId, String> cancelShare;
-  private final BiConsumer<Outcome, Content> conclude;
+
   private final BatchPlan plan;
   private final Frontier frontier;
   private final ItemTally tally;
@@ -66,8 +67,8 @@ final class ActiveBatch {
   /** Shares that are not settled. */
   private final Map<JobId, OpenShare> open = new LinkedHashMap<>();
 
-  /** Shares that were not over when their result was asked for. */
-  private final Set<JobId> unfinished = new LinkedHashSet<>();
+  /** Reads that had no answer, and are repeated at {@link #checkAt}. */
+  private final Set<SchedulerEffect.ReadShares> unread = new LinkedHashSet<>();
 
   /** Workers that have delivered a share. */
   private final Set<PeerId> workers = new LinkedHashSet<>();
@@ -84,10 +85,10 @@ final class ActiveBatch {
   /** The latest limit that an item met, unless all of them have got past it. */
   private @Nullable Refusal limit;
 
-  private int finished;
+  private int finishedShares;
   private boolean restoring;
   private boolean started;
-  private boolean concluded;
+
   private Instant pausedUntil = Instant.MIN;
   private Instant checkAt = Instant.MAX;
   private @Nullable Failure ending;
@@ -97,49 +98,38 @@ final class ActiveBatch {
   private record OpenShare(List<BatchItem> items, Instant since) {}
 
   /**
-   * A batch that waits for {@link #start} or {@link #restore}.
+   * A batch that waits for {@link #start} or {@link #resume}.
    *
    * @param cancelShare cancels a share with a reason, after the current step
-   * @param conclude writes the outcome and the result; is called once
    */
   ActiveBatch(
       JobEvent.Submitted entry,
       BatchPlan plan,
       PeerId self,
+      Dispatcher dispatcher,
       Effects effects,
       BiConsumer<JobId, String> cancelShare,
-      BiConsumer<Outcome, Content> conclude) {
-    this.spec = entry.spec();
+      Runnable finished) {
+    super(entry.spec(), dispatcher, effects, finished);
     this.deadline = entry.at().plus(spec.timeout());
     this.plan = plan;
     this.self = self;
-    this.effects = effects;
+
     this.cancelShare = cancelShare;
-    this.conclude = conclude;
+
     this.frontier = new Frontier(plan, ShareFormat.items(spec.payload()));
     this.tally = new ItemTally(spec, frontier.items().size());
     this.queue = new ItemQueue(frontier.items(), frontier::group, tally);
-  }
-
-  JobId id() {
-    return spec.id();
-  }
-
-  JobSpec spec() {
-    return spec;
-  }
-
-  /** Shares that are not settled. */
-  Set<JobId> shares() {
-    return open.keySet();
+    report();
   }
 
   /** The number of items that can run now. */
-  int ready() {
+  @Override
+  int slotsWanted() {
     boolean mayRun =
         started
             && !restoring
-            && !concluded
+            && !isOver()
             && ending == null
             && !effects.now().isBefore(pausedUntil)
             && effects.now().isBefore(deadline);
@@ -155,13 +145,43 @@ final class ActiveBatch {
         : queue.size();
   }
 
-  /** The limit for which all waiting items pause. */
-  Optional<Refusal> limit() {
+  @Override
+  Optional<Refusal> limit(Instant at) {
     return Optional.ofNullable(limit).filter(_ -> ending == null && queue.size() == 0);
   }
 
+  @Override
+  Set<PeerId> pausing() {
+    return workers()
+        .map(KnownWorker::id)
+        .filter(this::hasTried)
+        .collect(Collectors.toUnmodifiableSet());
+  }
+
+  private Stream<KnownWorker> workers() {
+    return dispatcher.pool(Kind.of(spec)).workers().stream();
+  }
+
+  /** Items that failed at one worker wait for another one, if there is one. */
+  @Override
+  public boolean mayStartAt(KnownWorker worker, Instant now) {
+    return !effects.isBehind()
+        && slotsWanted() > 0
+        && worker.isAllowed(spec)
+        && !(hasTried(worker.id()) && isAnotherPresent(worker, now))
+        // More shares would only pile up behind one that it declined a moment ago.
+        && !dispatcher.pausesFor(worker.id(), Kind.of(spec), open.keySet());
+  }
+
+  private boolean isAnotherPresent(KnownWorker worker, Instant now) {
+    return workers()
+        .filter(other -> other != worker && other.isAllowed(spec))
+        .anyMatch(other -> other.isPresent(now) && !other.isResting(now));
+  }
+
   /** Whether each item that can run now failed at this worker. */
-  boolean hasFailedAt(PeerId worker) {
+  @Override
+  public boolean hasTried(PeerId worker) {
     return queue.size() > 0
         && queue.size() <= failedAt.size() + refusedAt.size()
         && queue.allMatch(item -> hasFailedAt(item, worker));
@@ -192,9 +212,10 @@ final class ActiveBatch {
                 .timeout(Duration.between(now, deadline))
                 .maxAttempts(1)
                 .build(),
-            id(),
+            spec.id(),
             spec.client());
     open.put(share.id(), new OpenShare(items, now));
+    report();
     return share;
   }
 
@@ -204,18 +225,27 @@ final class ActiveBatch {
     advance();
   }
 
-  /** The batch continues after a restart: its shares are read first. */
-  void restore() {
+  /** The shares are read first. */
+  @Override
+  void resume(List<JobEvent> history) {
     restoring = true;
-    effects.add(new SchedulerEffect.ReadShares(id(), plan));
+    effects.add(new SchedulerEffect.ReadShares(spec.id(), null, plan));
   }
 
-  /** Continues with the shares that the journal has. */
-  void restored(List<ShareResult> ended, List<JobSpec> running, FoundItems found) {
-    if (!restoring) {
-      return;
+  /** The journal has answered a read. */
+  void sharesRead(SchedulerEvent.SharesRead read) {
+    JobId share = read.request().share();
+    if (share == null && restoring) {
+      restore(read.ended(), read.open(), read.found());
+    } else if (open.containsKey(share)) {
+      settle(read.ended().getFirst());
+      follow(read.found());
+      advance();
     }
-    restoring = false;
+  }
+
+  /** Goes through the shares of the journal as if they had just been cut. */
+  private void restore(List<ShareResult> ended, List<JobSpec> running, FoundItems found) {
     NavigableMap<Integer, Bytes> sent = new TreeMap<>();
     Stream.concat(
             ended.stream().flatMap(result -> result.items().stream()),
@@ -223,9 +253,13 @@ final class ActiveBatch {
         .forEach(item -> sent.put(item.number(), item.payload()));
     frontier.restore(sent).forEach(tally::skip);
     tally.grow(frontier.items().size());
-    ended.forEach(result -> settle(result, true));
+    queue.addNew();
+    for (ShareResult result : ended) {
+      queue.remove(result.items());
+      settle(result);
+    }
+    restoring = false;
     follow(found);
-    queue.restore();
     for (JobSpec share : running) {
       List<BatchItem> cut = ShareFormat.decode(share.payload());
       queue.remove(cut);
@@ -239,38 +273,30 @@ final class ActiveBatch {
     start();
   }
 
-  /** The journal could not be read. */
-  void notRestored() {
-    pausedUntil = effects.now().plus(RETRY);
+  /** The batch itself or one of its shares is in the journal. */
+  void admitted(JobId job) {
+    if (job.equals(spec.id())) {
+      start();
+    } else if (ending != null) {
+      cancelShare.accept(job, ending.detail());
+    }
   }
 
-  /** A share is in the journal. */
-  void shareAdmitted(JobId share) {
-    if (ending != null) {
-      cancelShare.accept(share, ending.detail());
-    }
+  boolean hasShare(JobId share) {
+    return open.containsKey(share);
   }
 
   /** A share was not stored: its items wait again. */
   void shareRejected(JobId share) {
-    OpenShare cut = open.remove(share);
-    if (cut != null && ending == null) {
-      queue.giveBack(cut.items());
-    }
+    queue.giveBack(Objects.requireNonNull(open.remove(share)).items());
     pausedUntil = effects.now().plus(RETRY);
     advance();
   }
 
-  /** Reads how a share ended; answered by {@link #shareRead} or {@link #shareUnfinished}. */
+  /** Reads how a share ended. */
   void readShare(JobId share) {
-    effects.add(new SchedulerEffect.ReadShare(share, plan));
-  }
-
-  /** A share is over. */
-  void shareRead(ShareResult result, FoundItems found) {
-    if (!concluded && settle(result, false)) {
-      follow(found);
-      advance();
+    if (open.containsKey(share)) {
+      effects.add(new SchedulerEffect.ReadShares(spec.id(), share, plan));
     }
   }
 
@@ -283,31 +309,30 @@ final class ActiveBatch {
     }
   }
 
-  /** A share is not over, or cannot be read: reads it again later. */
-  void shareUnfinished(JobId share) {
-    if (open.containsKey(share)) {
-      unfinished.add(share);
-      Instant next = effects.now().plus(CHECK);
-      checkAt = next.isBefore(checkAt) ? next : checkAt;
-    }
-    advance();
+  /** The journal cannot be read, or the share is not over: asks again later. */
+  void readFailed(SchedulerEffect.ReadShares request) {
+    unread.add(request);
+    checkAt = min(checkAt, effects.now().plus(request.share() == null ? RETRY : CHECK));
   }
 
+  @Override
   void cancel(String reason) {
     end(JobStatus.CANCELLED, Failure.permanent(FailureCode.CANCELLED, reason));
     open.keySet().forEach(share -> cancelShare.accept(share, reason));
     start();
   }
 
+  @Override
   void deadlineReached() {
     Instant now = effects.now();
-    if (restoring) {
-      if (!now.isBefore(pausedUntil)) {
-        effects.add(new SchedulerEffect.ReadShares(id(), plan));
-      }
-      return;
+    if (!now.isBefore(checkAt)) {
+      checkAt = Instant.MAX;
+      unread.stream()
+          .filter(read -> read.share() == null || open.containsKey(read.share()))
+          .forEach(effects::add);
+      unread.clear();
     }
-    if (!now.isBefore(deadline)) {
+    if (!now.isBefore(deadline) && !restoring) {
       // The shares end by themselves, since their time is that of the batch.
       end(
           JobStatus.EXPIRED,
@@ -317,38 +342,34 @@ final class ActiveBatch {
                   + (limit == null ? "" : " A limit held it back: " + limit.detail())));
       started = true;
     }
-    if (!now.isBefore(checkAt)) {
-      checkAt = Instant.MAX;
-      List<JobId> due = unfinished.stream().filter(open::containsKey).toList();
-      unfinished.clear();
-      due.forEach(this::readShare);
-    }
     advance();
   }
 
-  /** When to call {@link #deadlineReached}. */
+  @Override
   Optional<Instant> nextDeadline() {
-    if (concluded) {
+    if (isOver()) {
       return Optional.empty();
-    }
-    if (restoring) {
-      return pausedUntil.isAfter(effects.now()) ? Optional.of(pausedUntil) : Optional.empty();
     }
     return Stream.of(
             queue.nextPauseEnd(),
             Optional.of(checkAt).filter(Instant.MAX::isAfter),
             Optional.of(pausedUntil).filter(effects.now()::isBefore),
-            Optional.of(deadline).filter(_ -> ending == null))
+            Optional.of(deadline).filter(_ -> ending == null && !restoring))
         .flatMap(Optional::stream)
         .min(Instant::compareTo);
   }
 
+  @Override
+  void detach() {
+    effects.add(new SchedulerEffect.BatchClosed(spec.id()));
+  }
+
   /** Reports the progress to clients if it has changed. */
-  void report() {
+  private void report() {
     BatchProgress progress = progress();
     if (!progress.equals(reported)) {
       reported = progress;
-      effects.add(new SchedulerEffect.BatchProgressed(id(), progress));
+      effects.add(new SchedulerEffect.BatchProgressed(spec.id(), progress));
     }
   }
 
@@ -359,33 +380,30 @@ final class ActiveBatch {
         running,
         tally.succeeded(),
         tally.failed(),
-        finished + open.size(),
+        finishedShares + open.size(),
         workers.size(),
         frontier.leftOut());
   }
 
   /** Lets items run whose pause is over, and ends the batch when all items are settled. */
   private void advance() {
-    if (concluded || restoring) {
+    if (isOver() || restoring) {
       return;
     }
     queue.endPauses(effects.now());
-    if (started && open.isEmpty()) {
-      if (ending != null) {
-        tally.abandon(ending);
-      }
-      if (tally.isComplete()) {
-        conclude();
-      }
+    boolean isIdle = started && open.isEmpty();
+    if (isIdle && ending != null) {
+      tally.abandon(ending);
+    }
+    report();
+    if (isIdle && tally.isComplete()) {
+      conclude();
     }
   }
 
-  /** Counts the results of a share; false if they were counted before. */
-  private boolean settle(ShareResult result, boolean fromHistory) {
+  /** Counts the results of a share. */
+  private void settle(ShareResult result) {
     OpenShare share = open.remove(result.share());
-    if (share == null && !fromHistory) {
-      return false;
-    }
     result.settle(tally);
     if (result.failure() == null && share != null && result.done() > 0) {
       // Not the time on the way, which does not depend on the number of items.
@@ -395,16 +413,15 @@ final class ActiveBatch {
     if (result.worker() != null) {
       workers.add(result.worker());
     }
-    finished++;
-    effects.add(new SchedulerEffect.ShareFinished(id(), result.share(), fromHistory));
+    finishedShares++;
+    effects.add(new SchedulerEffect.ShareFinished(spec.id(), result.share(), restoring));
     if (ending == null) {
-      giveBack(result, fromHistory);
+      giveBack(result);
     }
-    return true;
   }
 
   /** Items that are not settled wait again, after a pause if they failed or came too early. */
-  private void giveBack(ShareResult result, boolean fromHistory) {
+  private void giveBack(ShareResult result) {
     Map<Integer, ItemResult> lines = ShareResult.byItem(result.items(), result.results());
     Duration timeLeft = Duration.between(result.endedAt(), deadline);
     List<BatchItem> untried = new ArrayList<>();
@@ -427,13 +444,11 @@ final class ActiveBatch {
         }
       } else if (line == null || asked.isZero()) {
         untried.add(item);
-      } else if (!fromHistory) {
+      } else {
         defer(item, line, result);
       }
     }
-    if (!fromHistory) {
-      queue.giveBack(untried);
-    }
+    queue.giveBack(untried);
     limit = limitedSince.isEmpty() ? null : limit;
   }
 
@@ -469,7 +484,7 @@ final class ActiveBatch {
   }
 
   private void conclude() {
-    concluded = true;
+
     boolean succeeded =
         tally.failed() == 0
             || (plan.growth().isBestEffort() && ending == null && tally.succeeded() > 0);
@@ -482,11 +497,10 @@ final class ActiveBatch {
                   .formatted(tally.failed(), tally.items()),
               !tally.isAnyFailedForGood());
     }
-    report();
     BatchProgress progress = progress();
     Content result = progress.toContent();
     JobStatus status = succeeded ? JobStatus.SUCCEEDED : endStatus;
-    conclude.accept(
+    outbox.conclude(
         OutcomeFactory.ofBatch(
             spec, self, status, succeeded ? null : failure, progress.shares(), result),
         result);

@@ -16,7 +16,9 @@ import io.grapevine.job.ScoredBid;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WaitReason.AwaitedWorker;
 import io.grapevine.job.WaitReason.Cause;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.BoundedMap;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,8 +27,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /**
@@ -34,14 +40,27 @@ import java.util.stream.Stream;
  * decide for the first job of each line, and asks for more slots if jobs are left.
  */
 final class Dispatcher {
+  /** Clients choose the kinds. So above this number, those are forgotten of which no job waits. */
+  static final int KINDS_MAX = 1_000;
+
+  /** Most kinds that are checked for each new one. */
+  private static final int LOOKS_MAX = 16;
+
+  /** Most offers to which answers are accepted; the latest ones. */
+  private static final int OFFERS_MAX = 10_000;
+
+  private final PeerId self;
+  private final ToIntFunction<WorkType> capable;
   private final JobQueue queue;
   private final FairQueue lines;
-  private final Offers offers;
+
   private final Matching matching;
   private final Effects effects;
   private final Function<JobId, WaitingJob> jobs;
   private final Awarder awarder;
-  private final KindMap<WorkerPool> pools;
+  private final SequencedMap<Kind, WorkerPool> pools = new LinkedHashMap<>();
+  private final Map<Long, Asked> offers = new BoundedMap<>(OFFERS_MAX);
+  private long latestOffer;
 
   /** Kinds for which an offer was made, and whose jobs have not all got a slot since. */
   private final Set<Kind> asked = new LinkedHashSet<>();
@@ -53,6 +72,9 @@ final class Dispatcher {
   private Instant dueAt = Instant.MAX;
 
   private boolean isDue;
+
+  /** The jobs for which an offer was made. */
+  private record Asked(Kind kind, JobId first) {}
 
   /** Starts a job at the worker that was chosen. */
   @FunctionalInterface
@@ -68,25 +90,34 @@ final class Dispatcher {
   }
 
   Dispatcher(
+      PeerId self,
+      ToIntFunction<WorkType> capable,
       JobQueue queue,
-      Offers offers,
       Matching matching,
       Effects effects,
       Function<JobId, WaitingJob> jobs,
       Awarder awarder) {
     this.queue = queue;
     this.lines = queue.lines();
-    this.offers = offers;
+    this.self = self;
+    this.capable = capable;
     this.matching = matching;
     this.effects = effects;
     this.jobs = jobs;
     this.awarder = awarder;
-    this.pools = new KindMap<>(kind -> lines.size(kind) > 0);
   }
 
   /** The workers for a kind of job. */
   WorkerPool pool(Kind kind) {
-    return pools.get(kind, WorkerPool::new);
+    for (int looks = 0;
+        pools.size() >= KINDS_MAX && !pools.containsKey(kind) && looks < LOOKS_MAX;
+        looks++) {
+      Map.Entry<Kind, WorkerPool> oldest = pools.pollFirstEntry();
+      if (lines.size(oldest.getKey()) > 0) {
+        pools.putLast(oldest.getKey(), oldest.getValue());
+      }
+    }
+    return pools.computeIfAbsent(kind, _ -> new WorkerPool());
   }
 
   // What changes
@@ -104,33 +135,44 @@ final class Dispatcher {
   }
 
   void bidReceived(Bid bid, Instant now) {
-    offers
-        .answered(bid.offer(), bid.worker())
-        .ifPresent(kind -> pool(kind).worker(bid.worker()).received(bid, now));
-    changed();
+    answered(bid.offer(), bid.worker(), pool -> pool.worker(bid.worker()).received(bid, now));
   }
 
   void refusalReceived(Refusal refusal, Instant now) {
-    Optional<Kind> kind = offers.answered(refusal.offer(), refusal.worker());
-    if (kind.isPresent() && refusal.reason() == RefusalReason.BUSY) {
-      pool(kind.get()).worker(refusal.worker()).busy(now);
-    } else if (kind.isPresent()) {
-      offers.refused(kind.get(), refusal);
-      pool(kind.get()).absent(refusal.worker());
+    answered(
+        refusal.offer(),
+        refusal.worker(),
+        pool -> {
+          if (refusal.reason() == RefusalReason.BUSY) {
+            pool.worker(refusal.worker()).busy(now);
+          } else {
+            pool.absent(refusal.worker());
+            pool.offers().refused(refusal);
+          }
+        });
+  }
+
+  private void answered(long offer, PeerId worker, Consumer<WorkerPool> answer) {
+    Asked known = offers.get(offer);
+    if (known != null) {
+      pool(known.kind()).offers().answered(worker);
+      answer.accept(pool(known.kind()));
+      changed();
     }
-    changed();
   }
 
   /** Returns the job for which the offer was made. */
   Optional<JobId> published(long offer, int recipients, int subscribers) {
     changed();
-    return offers.published(offer, recipients, subscribers);
+    Optional<Asked> known = Optional.ofNullable(offers.get(offer));
+    known.ifPresent(one -> pool(one.kind()).offers().published(recipients, subscribers));
+    return known.map(Asked::first);
   }
 
   /** The last connection with a peer has ended. */
   void disconnected(PeerId peer) {
     pools.values().forEach(pool -> pool.absent(peer));
-    offers.forgetRefusals(peer);
+
     changed();
   }
 
@@ -179,16 +221,16 @@ final class Dispatcher {
 
   private void satisfied(Kind kind) {
     asked.remove(kind);
-    offers.satisfied(kind);
+    pool(kind).offers().satisfied();
   }
 
   private boolean award(JobId id, Kind kind, int waiting, Instant now) {
     WorkerPool pool = pool(kind);
-    if (offers.isRefreshDue(kind, now)) {
+    if (pool.offers().isRefreshDue(now)) {
       publish(kind, waiting, id, now);
     }
     Optional<KnownWorker> chosen =
-        matching.choose(jobs.apply(id), pool, waiting, offers.openSince(kind), now);
+        matching.choose(jobs.apply(id), pool, waiting, pool.offers().openSince(), now);
     chosen.ifPresent(worker -> awarder.award(id, worker, bids(pool, worker, now), waiting - 1));
     return chosen.isPresent();
   }
@@ -210,15 +252,25 @@ final class Dispatcher {
   }
 
   private void ask(Kind kind, int count, JobId first, Instant now) {
-    if (!now.isBefore(offers.due(kind, count))) {
+    if (!now.isBefore(pool(kind).offers().due(count))) {
       publish(kind, count, first, now);
     }
-    dueAt = min(dueAt, offers.due(kind, count));
+    dueAt = min(dueAt, pool(kind).offers().due(count));
   }
 
   private void publish(Kind kind, int count, JobId first, Instant now) {
     asked.add(kind);
-    Offer offer = offers.ask(kind, count, first, workers(kind, first), now);
+    Set<PeerId> workers = workers(kind, first);
+    int rate =
+        pool(kind)
+            .offers()
+            .ask(count, workers.isEmpty() ? capable.applyAsInt(kind.type()) : 0, now);
+    // The clock may have been set back, but ids never repeat.
+    latestOffer = Math.max(latestOffer + 1, now.toEpochMilli() * 1_000);
+    offers.put(latestOffer, new Asked(kind, first));
+    int told = Math.min(count, Offer.JOBS_MAX);
+    Offer offer =
+        new Offer(latestOffer, kind.type(), self, told, rate, kind.requirements(), workers);
     effects.add(new SchedulerEffect.PublishOffer(offer));
   }
 
@@ -240,7 +292,7 @@ final class Dispatcher {
   List<Refusal> refusals(JobSpec job, Instant now) {
     return Stream.concat(
             present(job, now).filter(one -> !one.accepts(job)).map(one -> refusal(job, one)),
-            offers.refusals(Kind.of(job)).stream()
+            pool(Kind.of(job)).offers().refusals().stream()
                 .filter(one -> job.options().accepts(one.worker())))
         .limit(Job.BIDS_MAX)
         .toList();
@@ -274,8 +326,12 @@ final class Dispatcher {
     return limits.size() == able.size() ? limits : List.of();
   }
 
-  int recipients(Kind kind) {
-    return offers.recipients(kind);
+  /** Whether one of these jobs waits and must not go to this worker yet. */
+  boolean pausesFor(PeerId worker, Kind kind, Set<JobId> some) {
+    // The lines are few, the jobs may be hundreds.
+    Predicate<Line> pauses = line -> line.pausing().contains(worker);
+    return lines.linesOf(kind).stream().anyMatch(pauses)
+        && some.stream().flatMap(job -> lines.lineOf(job).stream()).anyMatch(pauses);
   }
 
   /** What a job waits for that has no worker. */

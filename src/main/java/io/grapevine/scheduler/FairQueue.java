@@ -71,8 +71,11 @@ final class FairQueue {
    * @param size for how many jobs it stands; a batch has many items
    */
   void add(JobId job, Line line, Place place, int size) {
-    remove(job);
     Entry entry = new Entry(job, line, place, size);
+    if (entry.equals(entries.get(job))) {
+      return;
+    }
+    remove(job);
     entries.put(job, entry);
     waiting.merge(line.kind(), size, Integer::sum);
     lines.computeIfAbsent(line.kind(), _ -> new LinkedHashMap<>()).merge(line, 1, Integer::sum);

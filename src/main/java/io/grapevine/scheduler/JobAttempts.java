@@ -12,6 +12,7 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
@@ -43,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * <p>This class is longer than others because it is one idea: every way in which an attempt can
  * end, and what follows from it.
  */
-final class JobAttempts implements WaitingJob {
+final class JobAttempts extends ActiveJob {
   /** Longest search after a restart for the worker of a job that must run at most once. */
   private static final Duration SEARCH_MAX = Duration.ofMinutes(10);
 
@@ -56,19 +57,14 @@ final class JobAttempts implements WaitingJob {
   /** A hedged job gets a second worker when it takes so many times as long as usual. */
   private static final int SLOW_FACTOR = 3;
 
-  private final JobSpec spec;
   private final SchedulerConfig config;
   private final WorkerPool pool;
-  private final Dispatcher dispatcher;
-  private final Effects effects;
-  private final Outbox outbox;
-  private final Runnable finished;
+
   private final boolean isLongRunning;
   private final AttemptBudget attempts;
   private final OutcomeFactory outcomes;
   private final RetryBackoff backoff = new RetryBackoff();
 
-  private Instant now = Instant.MIN;
   private Instant deadline;
   private Instant lastChance = Instant.MAX;
   private boolean mayRunTwice;
@@ -76,8 +72,6 @@ final class JobAttempts implements WaitingJob {
   /** When any attempt was last known to run. */
   private Instant heardAt = Instant.EPOCH;
 
-  private boolean over;
-  private boolean isFinishing;
   private boolean isDeadlineWaiting;
 
   /** Whether the offers for this job reached a peer; absent before the first. */
@@ -96,7 +90,6 @@ final class JobAttempts implements WaitingJob {
    * A job without attempts.
    *
    * @param submittedAt when its time began
-   * @param finished runs when the outcome is durable, and every message has left
    */
   JobAttempts(
       JobSpec spec,
@@ -105,13 +98,10 @@ final class JobAttempts implements WaitingJob {
       Dispatcher dispatcher,
       Effects effects,
       Runnable finished) {
-    this.spec = spec;
+    super(spec, dispatcher, effects, finished);
     this.config = config;
     this.pool = dispatcher.pool(Kind.of(spec));
-    this.dispatcher = dispatcher;
-    this.effects = effects;
-    this.outbox = new Outbox(spec, effects);
-    this.finished = finished;
+
     this.isLongRunning = config.longRunning().contains(spec.type()) && !spec.isLive();
     this.attempts = new AttemptBudget(spec.maxAttempts());
     this.outcomes = new OutcomeFactory(spec, config.self(), attempts);
@@ -131,25 +121,21 @@ final class JobAttempts implements WaitingJob {
   // State
 
   @Override
-  public JobSpec spec() {
-    return spec;
-  }
-
-  /** Whether a worker may have the job. */
   boolean hasWorker() {
     return attempts.has(Attempt::isLive);
   }
 
-  boolean isOver() {
-    return over;
+  @Override
+  int slotsWanted() {
+    return wantsSlot() ? 1 : 0;
   }
 
   /** Whether the job needs a slot now: its first one, the next one, or a second one if hedged. */
-  boolean wantsSlot(Instant at) {
-    return !over
-        && at.isBefore(deadline)
+  private boolean wantsSlot() {
+    return !isOver()
+        && isTimeLeft()
         && !attempts.isUsedUp()
-        && (hasWorker() ? wantsSecondWorker() : !backoff.isPausing(at));
+        && (hasWorker() ? wantsSecondWorker() : !backoff.isPausing(now()));
   }
 
   /** A dial is not counted as a start yet, so a second one beside it could exceed the budget. */
@@ -179,12 +165,12 @@ final class JobAttempts implements WaitingJob {
     return !isLongRunning || spec.batch() != null;
   }
 
-  /** The workers that must not have the job yet. */
-  Set<PeerId> pausing(Instant at) {
-    return backoff.pausing(at);
+  @Override
+  Set<PeerId> pausing() {
+    return backoff.pausing(now());
   }
 
-  /** The limit for which the job pauses. */
+  @Override
   Optional<Refusal> limit(Instant at) {
     return limit().filter(met -> backoff.isPausing(met.worker(), at));
   }
@@ -197,20 +183,20 @@ final class JobAttempts implements WaitingJob {
         : Optional.empty();
   }
 
-  /** The job leaves this scheduler without an outcome, and its workers continue. */
-  void detach(Instant at) {
-    attempts.live().forEach(each -> pool.ended(spec, each, at));
+  @Override
+  void detach() {
+    attempts.live().forEach(each -> pool.ended(spec, each, now()));
   }
 
-  /** When to call {@link #deadlineReached}; empty if the job is over or waits for the journal. */
+  @Override
   Optional<Instant> nextDeadline() {
-    if (over || isDeadlineWaiting) {
+    if (isOver() || isDeadlineWaiting) {
       return Optional.empty();
     }
     Stream<Instant> timers =
         hasWorker()
             ? attempts.live().stream().map(Attempt::timer)
-            : Stream.concat(backoff.end(now).stream(), Stream.of(lastChance));
+            : Stream.concat(backoff.end(now()).stream(), Stream.of(lastChance));
     return Stream.concat(timers, Stream.of(deadline)).min(Instant::compareTo);
   }
 
@@ -223,23 +209,14 @@ final class JobAttempts implements WaitingJob {
       return;
     }
     if (event instanceof AttemptEvent.AwardConfirmed && attempt.phase == Phase.DIALING) {
-      outbox.afterAwards(() -> step(() -> apply(event, attempt)));
+      outbox.afterAwards(() -> apply(event, attempt));
     } else {
-      step(() -> apply(event, attempt));
-    }
-  }
-
-  private void step(Runnable change) {
-    now = effects.now();
-    change.run();
-    if (over && !isFinishing) {
-      isFinishing = true;
-      outbox.inOrder(finished);
+      apply(event, attempt);
     }
   }
 
   private void apply(AttemptEvent event, Attempt attempt) {
-    if (over || (!(event instanceof AttemptEvent.ResultReceived) && wakeUp())) {
+    if (isOver() || (!(event instanceof AttemptEvent.ResultReceived) && wakeUp())) {
       return;
     }
     switch (event) {
@@ -260,51 +237,48 @@ final class JobAttempts implements WaitingJob {
     }
   }
 
+  @Override
   void cancel(String reason) {
-    if (!over) {
-      step(() -> end(outcomes.cancelled(endAll(AttemptEnd.CANCELLED, reason), reason), null));
+    if (!isOver()) {
+      end(outcomes.cancelled(endAll(AttemptEnd.CANCELLED, reason), reason), null);
     }
   }
 
-  /** The job is not accepted: frees its slots, and writes nothing. */
-  void withdraw() {
-    isFinishing = true;
-    outbox.withdraw();
-    cancel("");
-  }
-
-  /** The journal has stored this write and all before it. */
-  void stored(long write) {
-    outbox.stored(write);
+  /** Ends a job whose earlier state machine failed because of a defect. */
+  void faulted(Job job) {
+    end(OutcomeFactory.faulted(job), null);
+    job.attempts().stream()
+        .filter(attempt -> attempt.end() == null)
+        .forEach(attempt -> outbox.abandon(attempt.id(), AttemptEnd.CANCELLED));
   }
 
   /** An offer for this job and those behind it reached so many peers. */
   void offered(int recipients) {
     Boolean isReached = recipients > 0;
-    if (wantsSlot(effects.now()) && !hasWorker() && !isReached.equals(isOffered)) {
+    if (wantsSlot() && !hasWorker() && !isReached.equals(isOffered)) {
       isOffered = isReached;
       outbox.record(new JobEvent.OfferAnnounced(spec.id(), effects.now(), recipients));
     }
   }
 
-  /** The time named by {@link #nextDeadline} has come, or a little more. */
+  @Override
   void deadlineReached() {
     isDeadlineWaiting = true;
-    outbox.afterAwards(() -> step(this::checkTimers));
+    outbox.afterAwards(this::checkTimers);
   }
 
   private void checkTimers() {
     isDeadlineWaiting = false;
-    if (over || wakeUp()) {
+    if (isOver() || wakeUp()) {
       return;
     }
     if (!isTimeLeft()) {
       expire();
     } else if (!hasWorker() && isPast(lastChance)) {
       // The client of a live job must not wait for a worker that has gone meanwhile.
-      lastChance = spec.isLive() ? now.plus(LAST_CHANCE) : Instant.MAX;
+      lastChance = spec.isLive() ? now().plus(LAST_CHANCE) : Instant.MAX;
       backoff
-          .end(now)
+          .end(now())
           .filter(end -> !end.isBefore(deadline) && !mayAnyoneStart())
           .ifPresent(this::endTooLate);
     }
@@ -312,57 +286,62 @@ final class JobAttempts implements WaitingJob {
   }
 
   private boolean mayAnyoneStart() {
-    return !backoff.isPausing(now)
+    return !backoff.isPausing(now())
         && pool.workers().stream()
-            .anyMatch(worker -> worker.isPresent(now) && mayStartAt(worker, now));
+            .anyMatch(worker -> worker.isPresent(now()) && mayStartAt(worker, now()));
   }
 
   private void endTooLate(Instant retryAt) {
     Outcome outcome =
         retryAt.equals(RetryBackoff.NEVER)
             ? outcomes.noWorkerLeft(attempts.last())
-            : outcomes.retryTooLate(attempts.last(), Duration.between(now, retryAt), timeLeft());
+            : outcomes.retryTooLate(attempts.last(), Duration.between(now(), retryAt), timeLeft());
     end(outcome, null);
   }
 
   private void expire() {
-    List<Refusal> limits = limit().map(List::of).orElseGet(() -> dispatcher.limits(spec, now));
+    List<Refusal> limits = limit().map(List::of).orElseGet(() -> dispatcher.limits(spec, now()));
     if (!hasWorker() && attempts.starts() == 0 && !limits.isEmpty()) {
       end(outcomes.expiredAtLimit(limits.getFirst().detail()), null);
     } else if (attempts.last().isPresent()) {
       end(outcomes.expired(endAll(AttemptEnd.EXPIRED, "")), null);
     } else if (pool.workers().stream()
-        .anyMatch(worker -> worker.isPresent(now) && worker.accepts(spec))) {
+        .anyMatch(worker -> worker.isPresent(now()) && worker.accepts(spec))) {
       end(outcomes.expiredWaiting(), null);
     } else {
-      Collection<Refusal> refusals = dispatcher.refusals(spec, now);
-      refusals.forEach(refusal -> outbox.record(new JobEvent.BidRefused(spec.id(), now, refusal)));
-      end(outcomes.refused(refusals, dispatcher.recipients(Kind.of(spec))), null);
+      Collection<Refusal> refusals = dispatcher.refusals(spec, now());
+      refusals.forEach(
+          refusal -> outbox.record(new JobEvent.BidRefused(spec.id(), now(), refusal)));
+      end(outcomes.refused(refusals, pool.offers().recipients()), null);
     }
   }
 
   private void end(Outcome outcome, @Nullable Content result) {
-    over = true;
+
     outbox.conclude(outcome, result == null && lines != null ? ShareFormat.result(lines) : result);
   }
 
   // Time
 
+  private Instant now() {
+    return effects.now();
+  }
+
   private boolean isPast(Instant instant) {
-    return !now.isBefore(instant);
+    return !now().isBefore(instant);
   }
 
   private Duration timeLeft() {
-    return Duration.between(now, deadline);
+    return Duration.between(now(), deadline);
   }
 
   private boolean isTimeLeft() {
-    return now.isBefore(deadline);
+    return now().isBefore(deadline);
   }
 
   /** The instant after this delay, or the deadline if that is earlier. */
   private Instant atMostIn(Duration delay) {
-    return min(now.plus(delay), deadline);
+    return min(now().plus(delay), deadline);
   }
 
   // Award
@@ -374,18 +353,17 @@ final class JobAttempts implements WaitingJob {
    * @param waiting other jobs for which this worker could hold more slots
    */
   void award(KnownWorker worker, List<ScoredBid> bids, int waiting) {
-    now = effects.now();
     isOffered = null;
     isSlow = false;
     lastChance = Instant.MAX;
     AttemptId id = new AttemptId(spec.id(), attempts.all().size() + 1);
     Attempt attempt = new Attempt(id, worker.id(), worker.useSlot());
-    pool.started(attempt, now);
+    pool.started(attempt, now());
     pool.throttle()
-        .started(attempt, spec.batch() == null ? 1 : ShareFormat.count(spec.payload()), now);
+        .started(attempt, spec.batch() == null ? 1 : ShareFormat.count(spec.payload()), now());
     attempts.all().add(attempt);
     outbox.record(
-        new JobEvent.Awarded(spec.id(), now, id, attempt.worker, attempt.reservation, bids));
+        new JobEvent.Awarded(spec.id(), now(), id, attempt.worker, attempt.reservation, bids));
     // A small payload is sent before the worker confirms, if the job may run twice: the worker may
     // begin unheard. That costs no attempt, so it is risked only once, and not for hours of work.
     attempt.isEarly =
@@ -413,7 +391,7 @@ final class JobAttempts implements WaitingJob {
             attempt.worker,
             attempt.reservation,
             waiting,
-            Duration.between(now, attempt.dueAt),
+            Duration.between(now(), attempt.dueAt),
             workTime,
             config.lease()));
   }
@@ -431,13 +409,13 @@ final class JobAttempts implements WaitingJob {
     attempt.timesOutAt = limit == null ? Instant.MAX : startOf(attempt).plus(limit);
     if (attempt.isLost()) {
       // A finished result comes next, and is accepted even if it is late.
-      attempt.timesOutAt = max(attempt.timesOutAt, now.plus(config.reconnect().grace()));
+      attempt.timesOutAt = max(attempt.timesOutAt, now().plus(config.reconnect().grace()));
       attempt.reconnects++;
     }
     attempt.phase = Phase.RUNNING;
-    attempt.dueAt = now.plus(lease(attempt));
+    attempt.dueAt = now().plus(lease(attempt));
     attempt.hedgeAt = hedgeAt();
-    heardAt = now;
+    heardAt = now();
     if (isLongRunning && !spec.options().hedged()) {
       attempts.live().stream()
           .filter(Attempt::isLost)
@@ -448,13 +426,14 @@ final class JobAttempts implements WaitingJob {
 
   /** A clock that was set back gives an attempt no more time. */
   private Instant startOf(Attempt attempt) {
-    return attempt.startedAt == null ? now : min(attempt.startedAt, now);
+    return attempt.startedAt == null ? now() : min(attempt.startedAt, now());
   }
 
   /** How long the worker may be silent from now on. */
   private Duration lease(Attempt attempt) {
     if (isLongRunning) {
-      return max(config.lease(), ReconnectPolicy.patience(Duration.between(startOf(attempt), now)));
+      return max(
+          config.lease(), ReconnectPolicy.patience(Duration.between(startOf(attempt), now())));
     }
     // An overloaded worker is late with its heartbeats, and no other one may take over.
     boolean isOnlyChance = spec.options().delivery() == Delivery.AT_MOST_ONCE;
@@ -466,7 +445,7 @@ final class JobAttempts implements WaitingJob {
         spec.options().hedged() && spec.options().delivery() == Delivery.AT_LEAST_ONCE;
     double usual = pool.usualSeconds();
     return isHedged && usual > 0
-        ? now.plus(Duration.ofMillis((long) (usual * SLOW_FACTOR * 1e3)))
+        ? now().plus(Duration.ofMillis((long) (usual * SLOW_FACTOR * 1e3)))
         : Instant.MAX;
   }
 
@@ -514,15 +493,15 @@ final class JobAttempts implements WaitingJob {
 
   private void heartbeat(Attempt attempt, @Nullable Progress reported) {
     if (attempt.phase == Phase.RUNNING) {
-      heardAt = now;
-      pool.worker(attempt.worker).works(now);
-      attempt.dueAt = now.plus(lease(attempt));
+      heardAt = now();
+      pool.worker(attempt.worker).works(now());
+      attempt.dueAt = now().plus(lease(attempt));
       attempt
           .progress
-          .heard(reported, now)
+          .heard(reported, now())
           .ifPresent(
               next ->
-                  outbox.record(new JobEvent.ProgressReported(spec.id(), now, attempt.id, next)));
+                  outbox.record(new JobEvent.ProgressReported(spec.id(), now(), attempt.id, next)));
     }
   }
 
@@ -547,7 +526,7 @@ final class JobAttempts implements WaitingJob {
     attempt.slotFor = event.slotFor();
     if (isLimit) {
       if (failure.code() == FailureCode.THROTTLED) {
-        pool.throttle().refused(attempt, 0, failure, now);
+        pool.throttle().refused(attempt, 0, failure, now());
       }
       // Nothing was done, so the job waits again, whatever its delivery.
       failOver(attempt, AttemptEnd.NOT_BEGUN, failure.detail(), false);
@@ -556,7 +535,7 @@ final class JobAttempts implements WaitingJob {
     } else {
       end(attempt, AttemptEnd.WORK_FAILED, failure.detail());
       if (failure.retryable()) {
-        pool.worker(attempt.worker).failed(false, now);
+        pool.worker(attempt.worker).failed(false, now());
       }
       failForGood(attempt, failure);
     }
@@ -590,9 +569,10 @@ final class JobAttempts implements WaitingJob {
       // Now, since the slot gets its next share before the batch has read this one.
       ItemResult.throttling(event.result())
           .ifPresent(
-              met -> pool.throttle().refused(attempt, ItemResult.begun(event.result()), met, now));
+              met ->
+                  pool.throttle().refused(attempt, ItemResult.begun(event.result()), met, now()));
     }
-    pool.worker(attempt.worker).works(now);
+    pool.worker(attempt.worker).works(now());
     endOthers(attempt, "delivered first");
     attempt.failure = null;
     attempt.slotFor = event.slotFor();
@@ -629,7 +609,7 @@ final class JobAttempts implements WaitingJob {
     } else if (isLongRunning) {
       reconnect(attempt, silentFor(lease(attempt)));
     } else if (isOnlySlow(attempt)) {
-      attempt.dueAt = now.plus(config.lease());
+      attempt.dueAt = now().plus(config.lease());
     } else {
       failOver(attempt, AttemptEnd.HEARTBEATS_MISSED, silentFor(lease(attempt)), true);
     }
@@ -638,7 +618,7 @@ final class JobAttempts implements WaitingJob {
   /** A worker that is heard on other attempts is overloaded. Beginning again would add to that. */
   private boolean isOnlySlow(Attempt silent) {
     Duration lease = config.lease();
-    return pool.worker(silent.worker).hasWorkedSince(max(heardAt, now.minus(lease)))
+    return pool.worker(silent.worker).hasWorkedSince(max(heardAt, now().minus(lease)))
         && !isPast(heardAt.plus(lease.multipliedBy(LEASES_MAX)));
   }
 
@@ -683,7 +663,7 @@ final class JobAttempts implements WaitingJob {
   /** Gives the attempt up if no time is left for another dial. */
   private void dialLater(Attempt lost, String detail) {
     lost.phase = Phase.LOST;
-    lost.dueAt = now.plus(config.reconnect().pause(lost));
+    lost.dueAt = now().plus(config.reconnect().pause(lost));
     lost.failedDials++;
     if (lost.dueAt.isBefore(lost.giveUpAt)) {
       return;
@@ -711,11 +691,11 @@ final class JobAttempts implements WaitingJob {
   /** Ends a live attempt without a result. Then the job waits for another slot, or is over. */
   private void failOver(Attempt attempt, AttemptEnd end, String detail, boolean mayHaveStarted) {
     if (attempt.failure != null) {
-      backoff.failed(attempt.worker, attempt.failure, now, timeLeft());
+      backoff.failed(attempt.worker, attempt.failure, now(), timeLeft());
     } else if (attempt.phase == Phase.DIALING
         || end == AttemptEnd.DECLINED
         || end == AttemptEnd.NOT_BEGUN) {
-      backoff.declined(attempt.worker, now, timeLeft());
+      backoff.declined(attempt.worker, now(), timeLeft());
     }
     if (mayHaveStarted) {
       recordStart(attempt);
@@ -725,9 +705,9 @@ final class JobAttempts implements WaitingJob {
     switch (end) {
       // These are no fault of the worker.
       case DECLINED, NOT_BEGUN, HANDED_BACK -> {}
-      case WORK_FAILED -> worker.failed(false, now);
+      case WORK_FAILED -> worker.failed(false, now());
       default -> {
-        worker.failed(true, now);
+        worker.failed(true, now());
         worker.forgetSlots();
       }
     }
@@ -741,24 +721,24 @@ final class JobAttempts implements WaitingJob {
   }
 
   private void waitForNext(Optional<Attempt> last) {
-    Instant retryAt = backoff.end(now).orElse(now);
+    Instant retryAt = backoff.end(now()).orElse(now());
     // An invalid result can be the reason, and results are accepted after the deadline.
     if (!isTimeLeft()) {
       end(outcomes.expired(last), null);
     } else if (attempts.isUsedUp()) {
       end(outcomes.usedUp(last), null);
-    } else if (backoff.isPausing(now) && !retryAt.isBefore(deadline)) {
+    } else if (backoff.isPausing(now()) && !retryAt.isBefore(deadline)) {
       endTooLate(retryAt);
     } else if (!retryAt.isBefore(deadline)) {
-      lastChance = now.plus(LAST_CHANCE);
+      lastChance = now().plus(LAST_CHANCE);
     }
   }
 
   /** Only this entry tells a restarted requester that the worker has begun, or may have. */
   private void recordStart(Attempt attempt) {
     if (attempt.startedAt == null) {
-      attempt.startedAt = now;
-      outbox.record(new JobEvent.AttemptStarted(spec.id(), now, attempt.id));
+      attempt.startedAt = now();
+      outbox.record(new JobEvent.AttemptStarted(spec.id(), now(), attempt.id));
     }
   }
 
@@ -784,9 +764,9 @@ final class JobAttempts implements WaitingJob {
 
   private void end(Attempt attempt, AttemptEnd end, String detail) {
     attempt.ended(end, detail);
-    pool.ended(spec, attempt, now);
+    pool.ended(spec, attempt, now());
     outbox.record(
-        new JobEvent.AttemptEnded(spec.id(), now, attempt.id, end, detail, attempt.failure));
+        new JobEvent.AttemptEnded(spec.id(), now(), attempt.id, end, detail, attempt.failure));
     switch (end) {
       // The worker has ended the attempt itself, or is about to get the acknowledgement.
       case SUCCEEDED, DECLINED, WORK_FAILED, HANDED_BACK, NOT_BEGUN -> {}
@@ -811,18 +791,10 @@ final class JobAttempts implements WaitingJob {
    * the outcome are certain to be written before they take effect. So an award without a start may
    * have been started, and an award that is missing cannot have been.
    */
+  @Override
   void resume(List<JobEvent> history) {
-    step(() -> restore(history));
-  }
-
-  /** An attempt that succeeded without an outcome has a result that its worker still keeps. */
-  static boolean mayGoOn(@Nullable AttemptEnd recorded) {
-    return recorded == null || recorded == AttemptEnd.SUCCEEDED;
-  }
-
-  private void restore(List<JobEvent> history) {
     // A clock that was set back gives the job no more time.
-    deadline = min(history.getFirst().at(), now).plus(spec.timeout());
+    deadline = min(history.getFirst().at(), now()).plus(spec.timeout());
     List<Attempt> ofOthers = new ArrayList<>();
     PeerId requester = JobEvent.submission(history).requester();
     Optional<Attempt> endedLast = Optional.empty();
@@ -844,7 +816,7 @@ final class JobAttempts implements WaitingJob {
         default -> {}
       }
     }
-    outbox.record(new JobEvent.Resumed(spec.id(), now, config.self()));
+    outbox.record(new JobEvent.Resumed(spec.id(), now(), config.self()));
     for (Attempt past : attempts.all()) {
       if (past.end == AttemptEnd.WORK_FAILED && past.failure != null && !isRetried(past.failure)) {
         failForGood(past, past.failure);
@@ -865,13 +837,18 @@ final class JobAttempts implements WaitingJob {
     }
   }
 
+  /** An attempt that succeeded without an outcome has a result that its worker still keeps. */
+  static boolean mayGoOn(@Nullable AttemptEnd recorded) {
+    return recorded == null || recorded == AttemptEnd.SUCCEEDED;
+  }
+
   /** Continues the pause after a failure. A clock that was set back makes it no longer. */
   private Attempt restore(JobEvent.AttemptEnded ended) {
     Attempt attempt = attempts.get(ended.attempt());
     attempt.ended(ended.end(), ended.detail());
     attempt.failure = ended.verdict();
     if (attempt.failure != null) {
-      Instant at = min(ended.at(), now);
+      Instant at = min(ended.at(), now());
       backoff.failed(attempt.worker, attempt.failure, at, Duration.between(at, deadline));
     }
     return attempt;
@@ -897,7 +874,7 @@ final class JobAttempts implements WaitingJob {
 
   /** Dials the workers after this requester was away. The job gets at least this time for it. */
   private void search(Duration least, String loss) {
-    deadline = max(deadline, now.plus(least));
+    deadline = max(deadline, now().plus(least));
     ReconnectPolicy policy = config.reconnect();
     // If no other worker may have the job, the search lasts as long as a result is of use.
     Duration search =

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class Outbox {
   private final JobSpec spec;
   private final Effects effects;
+  private final Runnable finished;
   private final Deque<Entry> unwritten = new ArrayDeque<>();
   private final Deque<Action> actions = new ArrayDeque<>();
 
@@ -49,9 +50,10 @@ final class Outbox {
   /** An action that runs when this write is durable. */
   private record Action(long write, Runnable action) {}
 
-  Outbox(JobSpec spec, Effects effects) {
+  Outbox(JobSpec spec, Effects effects, Runnable finished) {
     this.spec = spec;
     this.effects = effects;
+    this.finished = finished;
   }
 
   /** Writes an entry, and notifies watchers when it is durable. Returns the number of the write. */
@@ -62,7 +64,7 @@ final class Outbox {
   }
 
   /** Runs an action in its turn, which may be now. */
-  void inOrder(Runnable action) {
+  private void inOrder(Runnable action) {
     afterCommit(0, action);
   }
 
@@ -138,12 +140,19 @@ final class Outbox {
     }
   }
 
-  /** Ends the job; comes once. Nothing but {@link #acknowledge} follows. */
+  /** Ends the job; comes once. Of a batch, the outcomes of the shares are published instead. */
   void conclude(Outcome outcome, @Nullable Content result) {
     if (!isWithdrawn) {
       barrier = write(new JobEvent.Concluded(spec.id(), effects.now(), outcome), result);
-      inOrder(() -> effects.add(new SchedulerEffect.Publish(outcome)));
+      if (!spec.isBatch()) {
+        inOrder(() -> effects.add(new SchedulerEffect.Publish(outcome)));
+      }
+      inOrder(finished);
     }
+  }
+
+  boolean isConcluded() {
+    return barrier > 0;
   }
 
   void acknowledge(AttemptId attempt) {

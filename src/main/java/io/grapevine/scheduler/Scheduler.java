@@ -1,8 +1,6 @@
 package io.grapevine.scheduler;
 
-import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.BatchPlan;
-import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -32,7 +30,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -59,15 +56,7 @@ public final class Scheduler {
   /** Submissions that are being written. */
   private final Map<JobId, Admission> admissions = new LinkedHashMap<>();
 
-  private final Map<JobId, JobAttempts> jobs = new LinkedHashMap<>();
-  private final Map<JobId, ActiveBatch> batches = new LinkedHashMap<>();
-  private final Map<JobId, ActiveBatch> byShare = new LinkedHashMap<>();
-
-  /**
-   * Outcomes that are being written of jobs without attempts: batches, and jobs that ended by a
-   * defect.
-   */
-  private final Map<JobId, Conclusion> conclusions = new LinkedHashMap<>();
+  private final Map<JobId, ActiveJob> jobs = new LinkedHashMap<>();
 
   /** Actions that run after the current step, like separate events. */
   private final Queue<Runnable> later = new ArrayDeque<>();
@@ -76,8 +65,6 @@ public final class Scheduler {
   private boolean draining;
 
   private record Admission(JobEvent.Submitted entry, long write) {}
-
-  private record Conclusion(JobSpec spec, long write, JobEvent.Concluded event, Runnable then) {}
 
   /**
    * A scheduler without jobs.
@@ -99,9 +86,10 @@ public final class Scheduler {
     this.effects = new Effects(config.writesMax());
     this.queue = new JobQueue(config.queue());
     this.lines = queue.lines();
-    Offers offers = new Offers(config.self(), capable, kind -> lines.size(kind) > 0);
+
     Matching matching = new Matching(config.policy(), workDone);
-    this.dispatcher = new Dispatcher(queue, offers, matching, effects, this::waiting, this::award);
+    this.dispatcher =
+        new Dispatcher(config.self(), capable, queue, matching, effects, this::job, this::award);
     this.quotas = new ClientQuotas(config.clients());
   }
 
@@ -120,14 +108,21 @@ public final class Scheduler {
       case SchedulerEvent.Duplicate(var job) -> {
         effects.answered();
         withdraw(job);
-        change(byShare.remove(job), batch -> batch.shareRejected(job));
+        shareRejected(job);
       }
       case AttemptEvent news ->
-          step(news.attempt().job(), news.getClass().getSimpleName(), job -> job.handle(news));
+          step(
+              news.attempt().job(),
+              JobAttempts.class,
+              news.getClass().getSimpleName(),
+              job -> job.handle(news));
       case SchedulerEvent.OfferPublished(long offer, int recipients, int subscribers) ->
           dispatcher
               .published(offer, recipients, subscribers)
-              .ifPresent(job -> step(job, "its offer", first -> first.offered(recipients)));
+              .ifPresent(
+                  job ->
+                      step(
+                          job, JobAttempts.class, "its offer", first -> first.offered(recipients)));
       case SchedulerEvent.BidReceived(var bid) -> dispatcher.bidReceived(bid, now);
       case SchedulerEvent.RefusalReceived(var refusal) -> dispatcher.refusalReceived(refusal, now);
       case SchedulerEvent.Disconnected(var peer) -> dispatcher.disconnected(peer);
@@ -139,22 +134,19 @@ public final class Scheduler {
         }
       }
       case SchedulerEvent.HistoriesRead(var read, var histories) -> recover(read, histories);
-      case SchedulerEvent.HistoriesUnreadable() -> recovery.retry(now);
-      case SchedulerEvent.ShareRead(var result, var found) ->
-          change(byShare.remove(result.share()), batch -> batch.shareRead(result, found));
-      case SchedulerEvent.ShareUnfinished(var share) ->
-          change(byShare.get(share), batch -> batch.shareUnfinished(share));
-      case SchedulerEvent.SharesRead(var id, var ended, var open, var found) ->
-          change(batches.get(id), batch -> batch.restored(ended, open, found));
-      case SchedulerEvent.SharesUnreadable(var batch) ->
-          change(batches.get(batch), ActiveBatch::notRestored);
+      case SchedulerEvent.ReadFailed(SchedulerEffect.ReadShares request) ->
+          stepBatch(request.batch(), batch -> batch.readFailed(request));
+      case SchedulerEvent.ReadFailed _ -> recovery.retry(now);
+      case SchedulerEvent.SharesRead read ->
+          stepBatch(read.request().batch(), batch -> batch.sharesRead(read));
       case SchedulerEvent.EffectFailed(var job, var effect, var fault) -> fault(job, effect, fault);
       case SchedulerEvent.OwnershipLost() -> loseOwnership();
       case SchedulerEvent.OwnershipRegained() -> owned = true;
       case SchedulerEvent.Suspend(var ids) ->
           suspendAll(spec -> ids.contains(Objects.requireNonNullElse(spec.batch(), spec.id())));
       case SchedulerEvent.Drain() -> drain();
-      case SchedulerEvent.CancelAll(var reason) -> cancelAll(reason);
+      case SchedulerEvent.CancelAll(var reason) ->
+          List.copyOf(jobs.keySet()).forEach(id -> cancel(id, reason));
       case SchedulerEvent.DeadlineReached() -> deadlineReached();
     }
     settle();
@@ -179,32 +171,22 @@ public final class Scheduler {
    * job here.
    */
   public Optional<WaitReason> waitReason(JobId id, Instant now) {
-    ActiveBatch batch = batches.get(id);
-    if (batch != null) {
-      return throttled(batch.spec(), batch.limit(), now)
-          .or(
-              () ->
-                  lines.has(id)
-                      ? Optional.of(dispatcher.waitReason(batch.spec(), now))
-                      : Optional.empty());
+    ActiveJob job = jobs.get(id);
+    if (job == null || job.hasWorker() || job.isOver()) {
+      return Optional.empty();
     }
-    JobAttempts job = jobs.get(id);
-    return job == null || job.hasWorker() || job.isOver()
-        ? Optional.empty()
-        : throttled(job.spec(), job.limit(now), now)
-            .or(() -> Optional.of(dispatcher.waitReason(job.spec(), now)));
-  }
-
-  /** The limit for which a job pauses itself, or else those that hold for its kind. */
-  private Optional<WaitReason> throttled(JobSpec job, Optional<Refusal> own, Instant now) {
+    // The limit for which it pauses itself, or else those that hold for its kind.
     List<Refusal> limits =
-        own.map(List::of)
-            .orElseGet(() -> lines.has(job.id()) ? dispatcher.limits(job, now) : List.of());
-    return limits.isEmpty()
+        job.limit(now)
+            .map(List::of)
+            .orElseGet(() -> lines.has(id) ? dispatcher.limits(job.spec, now) : List.of());
+    if (!limits.isEmpty()) {
+      int waiting = lines.size(Kind.of(job.spec));
+      return Optional.of(new WaitReason(WaitReason.Cause.THROTTLED, List.of(), limits, waiting));
+    }
+    return job.spec.isBatch() && !lines.has(id)
         ? Optional.empty()
-        : Optional.of(
-            new WaitReason(
-                WaitReason.Cause.THROTTLED, List.of(), limits, lines.size(Kind.of(job))));
+        : Optional.of(dispatcher.waitReason(job.spec, now));
   }
 
   /** Runs the delayed actions and awards jobs, until nothing is left. */
@@ -231,19 +213,17 @@ public final class Scheduler {
     } else if (needsStore(spec) && (effects.isBehind() || !owned)) {
       reject(spec, Rejection.STORE_UNAVAILABLE, JobQueueLimits.RETRY_AFTER_MIN);
     } else {
-      switch (quotas.enter(client, effects.now())) {
-        case ClientQuotas.Answer.Entered(String account) -> {
-          if (queue.enter(spec, account)) {
-            write(entry);
-          } else {
-            quotas.leave(account);
-            reject(spec, Rejection.QUEUE_FULL, queue.retryAfter(effects.now()));
-          }
-        }
-        case ClientQuotas.Answer.TooManyOpen() ->
-            reject(spec, Rejection.CLIENT_HAS_TOO_MANY, queue.retryAfter(effects.now()));
-        case ClientQuotas.Answer.TooFast(Duration retryAfter) ->
-            reject(spec, Rejection.CLIENT_IS_TOO_FAST, retryAfter);
+      Instant now = effects.now();
+      ClientQuotas.Account account = quotas.of(client, now);
+      if (account.open >= config.clients().openMax()) {
+        reject(spec, Rejection.CLIENT_HAS_TOO_MANY, queue.retryAfter(now));
+      } else if (!account.rate.tryUse(now)) {
+        reject(spec, Rejection.CLIENT_IS_TOO_FAST, account.rate.untilNext(now));
+      } else if (queue.enter(spec, account.name)) {
+        account.open++;
+        write(entry);
+      } else {
+        reject(spec, Rejection.QUEUE_FULL, queue.retryAfter(now));
       }
     }
   }
@@ -257,20 +237,34 @@ public final class Scheduler {
     effects.add(new SchedulerEffect.Rejected(spec.id(), reason, retryAfter));
   }
 
-  /** A job that is awarded while its submission is being written saves the time of a commit. */
   private void write(JobEvent.Submitted entry) {
-    JobSpec spec = entry.spec();
-    if (spec.isBatch()) {
-      // First, since a client may ask for the results as soon as the entry is written.
-      awaitBatch(addBatch(entry));
+    // A job that is awarded while its submission is being written saves the time of a commit. A
+    // client may ask for the results of a batch as soon as it is written.
+    if (entry.spec().isBatch() || (config.durable() && recovery.nextDeadline().isEmpty())) {
+      await(add(entry));
     }
-    admissions.put(spec.id(), new Admission(entry, effects.write(entry, null)));
-    if (!spec.isBatch() && config.durable() && recovery.nextDeadline().isEmpty()) {
-      await(add(spec, entry.at()));
-    }
+    admissions.put(entry.job(), new Admission(entry, effects.write(entry, null)));
   }
 
-  private JobAttempts add(JobSpec spec, Instant submittedAt) {
+  private ActiveJob add(JobEvent.Submitted entry) {
+    JobSpec spec = entry.spec();
+    if (!spec.isBatch()) {
+      return addJob(spec, entry.at());
+    }
+    ActiveBatch batch =
+        new ActiveBatch(
+            entry,
+            plans.apply(spec),
+            config.self(),
+            dispatcher,
+            effects,
+            (share, reason) -> later.add(() -> cancel(share, reason)),
+            () -> finish(spec));
+    jobs.put(spec.id(), batch);
+    return batch;
+  }
+
+  private JobAttempts addJob(JobSpec spec, Instant submittedAt) {
     JobAttempts job =
         new JobAttempts(spec, submittedAt, config, dispatcher, effects, () -> finish(spec));
     jobs.put(spec.id(), job);
@@ -278,18 +272,14 @@ public final class Scheduler {
   }
 
   /** Puts a job into the queue if it needs a slot, and sets its timer. */
-  private void await(JobAttempts job) {
-    JobId id = job.spec().id();
-    boolean isWanted = job.wantsSlot(effects.now());
-    boolean isHedging = job.hasWorker();
-    dispatcher.hedge(id, isWanted && isHedging);
-    if (!isWanted || isHedging) {
+  private void await(ActiveJob job) {
+    JobId id = job.spec.id();
+    int wanted = draining && job.spec.isBatch() ? 0 : job.slotsWanted();
+    dispatcher.hedge(id, wanted > 0 && job.hasWorker());
+    if (wanted == 0 || job.hasWorker()) {
       lines.remove(id);
     } else {
-      Line line = Line.of(job.spec(), job.pausing(effects.now()));
-      if (!lines.lineOf(id).filter(line::equals).isPresent()) {
-        queue.await(id, line, 1);
-      }
+      queue.await(id, Line.of(job.spec, job.pausing()), wanted);
     }
     deadlines.set(id, job.nextDeadline());
     dispatcher.changed();
@@ -298,88 +288,64 @@ public final class Scheduler {
   private void stored(JobId id, long write) {
     effects.answered();
     Admission admission = admissions.get(id);
-    Conclusion conclusion = conclusions.get(id);
     if (admission != null && admission.write() == write) {
       admissions.remove(id);
-      admitted(admission);
-    } else if (conclusion != null && conclusion.write() == write) {
-      conclusions.remove(id);
-      effects.add(new SchedulerEffect.Notify(conclusion.event()));
-      conclusion.then().run();
-      finish(conclusion.spec());
+      admitted(admission.entry());
     } else {
-      step(id, "what waited for the journal", job -> job.stored(write));
+      step(id, ActiveJob.class, "what waited for the journal", job -> job.outbox.stored(write));
     }
   }
 
-  private void admitted(Admission admission) {
-    JobEvent.Submitted entry = admission.entry();
-    JobSpec spec = entry.spec();
+  private void admitted(JobEvent.Submitted entry) {
+    JobId id = entry.job();
     effects.add(new SchedulerEffect.Notify(entry));
-    if (!queue.has(spec.id())) {
+    if (!queue.has(id)) {
       // It was suspended while it was being written, and is in the journal after all.
-      recovery.add(spec.id(), JobRecovery.Reason.SUSPENDED, effects.now());
-    } else {
-      if (spec.isBatch()) {
-        change(batches.get(spec.id()), ActiveBatch::start);
-      } else if (!jobs.containsKey(spec.id())) {
-        await(add(spec, entry.at()));
-      }
-      change(byShare.get(spec.id()), batch -> batch.shareAdmitted(spec.id()));
-      leaveIfDraining(spec.id());
+      recovery.add(id, JobRecovery.Reason.SUSPENDED, effects.now());
+      return;
     }
+    if (!jobs.containsKey(id)) {
+      await(add(entry));
+    }
+    stepBatch(entry.spec().batch(), batch -> batch.admitted(id));
+    leaveIfDraining(id);
   }
 
   private void storeFailed(JobId id, long write) {
     effects.answered();
     Admission admission = admissions.get(id);
-    Conclusion conclusion = conclusions.get(id);
     if (admission != null && admission.write() == write) {
       withdraw(id);
       recovery.add(id, JobRecovery.Reason.UNCERTAIN, effects.now());
-    } else if (conclusion != null) {
-      suspend(conclusion.spec());
     } else if (jobs.containsKey(id)) {
-      suspend(jobs.get(id).spec());
+      suspend(job(id).spec);
     }
   }
 
   /** Removes a job whose submission is not in the journal, and frees its slot. */
   private void withdraw(JobId id) {
-    Admission admission = admissions.remove(id);
-    if (admission == null) {
+    if (admissions.remove(id) == null) {
       return;
     }
-    JobAttempts job = jobs.get(id);
-    if (job != null) {
-      job.withdraw();
+    if (jobs.get(id) instanceof JobAttempts job) {
+      job.outbox.withdraw();
+      job.cancel("");
     }
     remove(id);
     leaveQueue(id);
   }
 
   private void cancel(JobId id, String reason) {
-    if (batches.containsKey(id)) {
-      change(batch(id), batch -> batch.cancel(reason));
-    } else if (jobs.containsKey(id)) {
-      step(id, "its cancellation", job -> job.cancel(reason));
+    if (jobs.containsKey(id)) {
+      step(id, ActiveJob.class, "its cancellation", job -> job.cancel(reason));
     } else {
       recovery.cancel(id, reason);
     }
   }
 
-  private void cancelAll(String reason) {
-    List.copyOf(batches.keySet()).forEach(id -> cancel(id, reason));
-    List.copyOf(jobs.keySet()).forEach(id -> cancel(id, reason));
-  }
-
   private void deadlineReached() {
     for (JobId id : deadlines.due(effects.now())) {
-      if (batches.containsKey(id)) {
-        change(batch(id), ActiveBatch::deadlineReached);
-      } else {
-        step(id, "its deadline", JobAttempts::deadlineReached);
-      }
+      step(id, ActiveJob.class, "its deadline", ActiveJob::deadlineReached);
     }
     Set<JobId> unread = recovery.due(effects.now());
     if (!unread.isEmpty() && owned) {
@@ -389,26 +355,31 @@ public final class Scheduler {
     }
   }
 
-  /** Changes one job. An exception ends this job only. */
-  private void step(JobId id, String on, Consumer<JobAttempts> change) {
-    JobAttempts job = jobs.get(id);
-    if (job == null) {
+  /** Changes one job, if it is of this type. An exception ends this job only. */
+  private <T extends ActiveJob> void step(JobId id, Class<T> type, String on, Consumer<T> change) {
+    ActiveJob job = jobs.get(id);
+    if (!type.isInstance(job)) {
       return;
     }
     try {
-      change.accept(job);
+      change.accept(type.cast(job));
     } catch (RuntimeException defect) {
       fault(id, on, defect);
     }
     if (jobs.containsKey(id)) {
-      await(job);
+      await(job(id));
       leaveIfDraining(id);
     }
   }
 
+  private void stepBatch(@Nullable JobId id, Consumer<ActiveBatch> change) {
+    if (id != null) {
+      step(id, ActiveBatch.class, "its shares", change);
+    }
+  }
+
   private void fault(JobId id, String on, RuntimeException defect) {
-    JobAttempts job = jobs.get(id);
-    if (job == null) {
+    if (!jobs.containsKey(id)) {
       return;
     }
     remove(id);
@@ -420,10 +391,7 @@ public final class Scheduler {
 
   private void drain() {
     draining = true;
-    if (config.durable()) {
-      List.copyOf(batches.values()).forEach(batch -> leave(batch.spec()));
-      List.copyOf(jobs.keySet()).forEach(this::leaveIfDraining);
-    }
+    List.copyOf(jobs.keySet()).forEach(this::leaveIfDraining);
   }
 
   /**
@@ -431,7 +399,7 @@ public final class Scheduler {
    * client of a live job can ask another peer at once.
    */
   private void leaveIfDraining(JobId id) {
-    JobAttempts job = jobs.get(id);
+    ActiveJob job = jobs.get(id);
     if (draining
         && config.durable()
         && job != null
@@ -439,16 +407,11 @@ public final class Scheduler {
         && !job.isOver()
         && !admissions.containsKey(id)) {
       if (needsStore(job.spec())) {
-        leave(job.spec());
+        finish(job.spec());
       } else {
         later.add(() -> cancel(id, "The peer of this job is about to stop."));
       }
     }
-  }
-
-  private void leave(JobSpec spec) {
-    remove(spec.id());
-    finish(spec);
   }
 
   private void loseOwnership() {
@@ -457,40 +420,38 @@ public final class Scheduler {
   }
 
   private void suspendAll(Predicate<JobSpec> wanted) {
-    Map<JobId, JobSpec> all = new LinkedHashMap<>();
-    jobs.forEach((id, job) -> all.put(id, job.spec()));
-    batches.forEach((id, batch) -> all.put(id, batch.spec()));
-    conclusions.values().forEach(conclusion -> all.put(conclusion.spec().id(), conclusion.spec()));
-    all.values().stream().filter(Scheduler::needsStore).filter(wanted).forEach(this::suspend);
+    jobs.values().stream()
+        .map(ActiveJob::spec)
+        .filter(Scheduler::needsStore)
+        .filter(wanted)
+        .toList()
+        .forEach(this::suspend);
   }
 
   /** Suspends a job until its history can be read. Its workers continue. */
   private void suspend(JobSpec spec) {
     effects.add(new SchedulerEffect.Detach(spec.id()));
-    conclusions.remove(spec.id());
-    leave(spec);
+    finish(spec);
     recovery.add(spec.id(), JobRecovery.Reason.SUSPENDED, effects.now());
   }
 
   private void remove(JobId id) {
-    JobAttempts job = jobs.remove(id);
+    ActiveJob job = jobs.remove(id);
     if (job != null) {
-      job.detach(effects.now());
+      job.detach();
     }
     lines.remove(id);
     dispatcher.hedge(id, false);
     deadlines.set(id, Optional.empty());
-    if (batches.remove(id) != null) {
-      byShare.values().removeIf(batch -> batch.id().equals(id));
-      effects.add(new SchedulerEffect.BatchClosed(id));
-    }
   }
 
-  /** Removes a job that is over. If it is a share, its batch reads the result. */
+  /**
+   * Removes a job that is over or goes on elsewhere. If it is a share, its batch reads the result.
+   */
   private void finish(JobSpec spec) {
     remove(spec.id());
     leaveQueue(spec.id());
-    change(byShare.get(spec.id()), batch -> batch.readShare(spec.id()));
+    stepBatch(spec.batch(), batch -> batch.readShare(spec.id()));
   }
 
   private void leaveQueue(JobId id) {
@@ -502,14 +463,15 @@ public final class Scheduler {
     for (JobId id : read) {
       JobRecovery.Wait wait = recovery.remove(id).orElse(null);
       List<JobEvent> history = histories.getOrDefault(id, List.of());
-      if (wait == null || jobs.containsKey(id) || batches.containsKey(id)) {
+      if (wait == null || jobs.containsKey(id)) {
         continue;
       }
       if (history.isEmpty()) {
         leaveQueue(id);
-        change(byShare.remove(id), batch -> batch.shareRejected(id));
+        shareRejected(id);
       } else if (wait.reason() == JobRecovery.Reason.FAULTED && !isOver(history)) {
-        concludeFaulted(history);
+        Job job = Job.of(history);
+        addJob(job.spec(), job.submittedAt()).faulted(job);
       } else {
         leaveQueue(id);
         resume(history);
@@ -543,12 +505,8 @@ public final class Scheduler {
           spec,
           Job.of(history).attempts().stream().anyMatch(one -> JobAttempts.mayGoOn(one.end())));
       effects.add(new SchedulerEffect.Resumed(history));
-      if (spec.isBatch()) {
-        change(addBatch(entry), ActiveBatch::restore);
-      } else {
-        add(spec, entry.at());
-        step(spec.id(), "its recovery", job -> job.resume(history));
-      }
+      add(entry);
+      step(spec.id(), ActiveJob.class, "its recovery", job -> job.resume(history));
     }
   }
 
@@ -561,88 +519,14 @@ public final class Scheduler {
     }
   }
 
-  private void concludeFaulted(List<JobEvent> history) {
-    Job job = Job.of(history);
-    Outcome outcome = OutcomeFactory.faulted(job);
-    conclude(
-        job.spec(),
-        outcome,
-        null,
-        () -> {
-          for (Job.Attempt attempt : job.attempts()) {
-            if (attempt.end() == null) {
-              effects.add(new SchedulerEffect.AbandonAttempt(attempt.id(), AttemptEnd.CANCELLED));
-            }
-          }
-          effects.add(new SchedulerEffect.Publish(outcome));
-        });
-  }
-
-  /** Writes the outcome of a job that has no attempts. */
-  private void conclude(JobSpec spec, Outcome outcome, @Nullable Content result, Runnable then) {
-    JobEvent.Concluded event = new JobEvent.Concluded(spec.id(), effects.now(), outcome);
-    conclusions.put(spec.id(), new Conclusion(spec, effects.write(event, result), event, then));
-  }
-
-  /** A batch in the queue. Its items have their own sizes and attempts. */
-  private final class WaitingBatch implements WaitingJob {
-    private final JobSpec spec;
-    private final ActiveBatch batch;
-
-    WaitingBatch(ActiveBatch batch) {
-      this.batch = batch;
-      this.spec = batch.spec();
-    }
-
-    @Override
-    public JobSpec spec() {
-      return spec;
-    }
-
-    /** Items that failed at one worker wait for another one, if there is one. */
-    @Override
-    public boolean mayStartAt(KnownWorker worker, Instant now) {
-      return !effects.isBehind()
-          && batch.ready() > 0
-          && worker.isAllowed(spec)
-          && !(hasTried(worker.id()) && isAnotherPresent(worker, now))
-          && !hasDeclined(worker.id());
-    }
-
-    /** Whether a share waits that this worker declined a moment ago. More would only pile up. */
-    private boolean hasDeclined(PeerId worker) {
-      // The lines are few, the shares may be hundreds.
-      return lines.linesOf(Kind.of(spec)).stream().anyMatch(line -> line.pausing().contains(worker))
-          && batch.shares().stream()
-              .anyMatch(
-                  share ->
-                      lines
-                          .lineOf(share)
-                          .filter(line -> line.pausing().contains(worker))
-                          .isPresent());
-    }
-
-    private boolean isAnotherPresent(KnownWorker worker, Instant now) {
-      return dispatcher.pool(Kind.of(spec)).workers().stream()
-          .filter(other -> other != worker && other.isAllowed(spec))
-          .anyMatch(other -> other.isPresent(now) && !other.isResting(now));
-    }
-
-    @Override
-    public boolean hasTried(PeerId worker) {
-      return batch.hasFailedAt(worker);
-    }
-  }
-
-  private WaitingJob waiting(JobId id) {
-    JobAttempts job = jobs.get(id);
-    return job == null ? new WaitingBatch(batch(id)) : job;
+  private ActiveJob job(JobId id) {
+    return Objects.requireNonNull(jobs.get(id));
   }
 
   private void award(JobId id, KnownWorker worker, List<ScoredBid> bids, int waiting) {
     queue.start(id);
-    JobId awarded = jobs.containsKey(id) ? id : startShare(batch(id), worker);
-    step(awarded, "its award", job -> job.award(worker, bids, waiting));
+    JobId awarded = job(id) instanceof ActiveBatch batch ? startShare(batch, worker) : id;
+    step(awarded, JobAttempts.class, "its award", job -> job.award(worker, bids, waiting));
   }
 
   /** Cuts a share of a batch for a slot. It is written together with its award. */
@@ -653,56 +537,20 @@ public final class Scheduler {
             ? 1
             : pool.throttle().itemsMax(worker.id(), effects.now());
     JobSpec share = batch.cut(ids.get(), worker.id(), pool.slots(effects.now()), itemsMax);
-    awaitBatch(batch);
+    await(batch);
     JobEvent.Submitted entry =
         new JobEvent.Submitted(share.id(), effects.now(), share, config.self());
     queue.addShare(share);
     admissions.put(share.id(), new Admission(entry, effects.write(entry, null)));
-    add(share, entry.at()).shareOf(batch.spec());
+    addJob(share, entry.at()).shareOf(batch.spec());
     return share.id();
   }
 
-  private ActiveBatch batch(JobId id) {
-    return Objects.requireNonNull(batches.get(id));
-  }
-
-  private ActiveBatch addBatch(JobEvent.Submitted entry) {
-    JobSpec spec = entry.spec();
-    ActiveBatch batch =
-        new ActiveBatch(
-            entry,
-            plans.apply(spec),
-            config.self(),
-            effects,
-            (share, reason) -> later.add(() -> cancel(share, reason)),
-            (outcome, result) -> conclude(spec, outcome, result, () -> {}));
-    batches.put(spec.id(), batch);
-    return batch;
-  }
-
-  /** Changes a batch, if there is one. */
-  private void change(@Nullable ActiveBatch batch, Consumer<ActiveBatch> change) {
-    if (batch != null) {
-      change.accept(batch);
-      awaitBatch(batch);
-    }
-  }
-
-  /** Reports a batch's progress, sets its timer, and puts it into the queue if items can run. */
-  private void awaitBatch(ActiveBatch batch) {
-    batch.shares().forEach(share -> byShare.put(share, batch));
-    batch.report();
-    deadlines.set(batch.id(), batch.nextDeadline());
-    if (batch.ready() == 0 || draining) {
-      lines.remove(batch.id());
-    } else {
-      Set<PeerId> failed =
-          dispatcher.pool(Kind.of(batch.spec())).workers().stream()
-              .map(KnownWorker::id)
-              .filter(batch::hasFailedAt)
-              .collect(Collectors.toUnmodifiableSet());
-      queue.await(batch.id(), Line.of(batch.spec(), failed), batch.ready());
-      dispatcher.changed();
-    }
+  /** A job is not in the journal. If it is a share, its items wait again. */
+  private void shareRejected(JobId id) {
+    jobs.values().stream()
+        .filter(job -> job instanceof ActiveBatch batch && batch.hasShare(id))
+        .findFirst()
+        .ifPresent(whole -> stepBatch(whole.spec.id(), batch -> batch.shareRejected(id)));
   }
 }

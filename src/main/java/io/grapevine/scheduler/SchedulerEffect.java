@@ -111,18 +111,13 @@ public sealed interface SchedulerEffect {
   record ReadHistories(Set<JobId> jobs) implements SchedulerEffect {}
 
   /**
-   * Read how a share ended.
+   * Read how the shares of a batch ended.
    *
-   * @param plan finds further items in its results
-   */
-  record ReadShare(JobId share, BatchPlan plan) implements SchedulerEffect {}
-
-  /**
-   * Read all shares of a batch.
-   *
+   * @param share the only one to read; absent for all
    * @param plan finds further items in their results
    */
-  record ReadShares(JobId batch, BatchPlan plan) implements SchedulerEffect {}
+  record ReadShares(JobId batch, @Nullable JobId share, BatchPlan plan)
+      implements SchedulerEffect {}
 
   /** The progress of a batch has changed. */
   record BatchProgressed(JobId batch, BatchProgress progress) implements SchedulerEffect {}

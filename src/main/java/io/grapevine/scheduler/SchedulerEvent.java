@@ -77,32 +77,23 @@ public sealed interface SchedulerEvent {
   record HistoriesRead(Set<JobId> jobs, Map<JobId, List<JobEvent>> histories)
       implements SchedulerEvent {}
 
-  /** The journal cannot be read now; the scheduler asks again later. */
-  record HistoriesUnreadable() implements SchedulerEvent {}
-
-  /**
-   * The answer to {@link SchedulerEffect.ReadShare} for a share that is over.
-   *
-   * @param result without the contents
-   * @param found further items in the contents
-   */
-  record ShareRead(ShareResult result, FoundItems found) implements SchedulerEvent {}
-
-  /** The answer to {@link SchedulerEffect.ReadShare} if the share is not over, or unreadable. */
-  record ShareUnfinished(JobId share) implements SchedulerEvent {}
-
   /**
    * The answer to {@link SchedulerEffect.ReadShares}.
    *
-   * @param ended shares that are over, in the order in which they were begun
+   * @param ended shares that are over, without the contents of their results, in the order in which
+   *     they were begun
    * @param open shares without an outcome
    * @param found further items in the contents of the results
    */
-  record SharesRead(JobId batch, List<ShareResult> ended, List<JobSpec> open, FoundItems found)
+  record SharesRead(
+      SchedulerEffect.ReadShares request,
+      List<ShareResult> ended,
+      List<JobSpec> open,
+      FoundItems found)
       implements SchedulerEvent {}
 
-  /** The shares of a batch cannot be read now. */
-  record SharesUnreadable(JobId batch) implements SchedulerEvent {}
+  /** The journal cannot be read now, or the share is not over; the scheduler asks again later. */
+  record ReadFailed(SchedulerEffect request) implements SchedulerEvent {}
 
   /** An effect for this job failed because of a defect. Only this job ends. */
   record EffectFailed(JobId job, String effect, RuntimeException fault) implements SchedulerEvent {}

@@ -30,6 +30,7 @@ final class WorkerPool {
   private final RunTimes runTimes = new RunTimes();
 
   private final Throttle throttle = new Throttle();
+  private final Offers offers = new Offers();
 
   private @Nullable Run latest;
 
@@ -44,12 +45,17 @@ final class WorkerPool {
     return throttle;
   }
 
+  Offers offers() {
+    return offers;
+  }
+
   KnownWorker worker(PeerId id) {
     return workers.computeIfAbsent(id, KnownWorker::new);
   }
 
   /** A peer does no such jobs now, or is gone. */
   void absent(PeerId id) {
+    offers.forgetRefusal(id);
     KnownWorker worker = workers.get(id);
     if (worker != null) {
       worker.absent();

@@ -25,6 +25,7 @@ import io.grapevine.job.ShareFormat;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.batch.FoundItems;
 import io.grapevine.scheduler.batch.ShareResult;
+import io.grapevine.testing.Settings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,21 +34,28 @@ import org.junit.jupiter.api.Test;
 
 class ActiveBatchTest {
   private static final JobId BATCH = job(1);
+  private static final BatchPlan ONE_GROUP =
+      new BatchPlan() {
+        @Override
+        public String group(String item) {
+          return "one";
+        }
+      };
 
   private final Effects effects = new Effects(1);
   private final List<JobId> cancelled = new ArrayList<>();
   private int shares = 100;
-  private @Nullable JobStatus outcome;
+  private final List<SchedulerEffect> seen = new ArrayList<>();
 
   @Test
   void batchWaitsWithItsItemsUntilAllAreInShares() {
     ActiveBatch batch = batch("1\n2\n3");
-    assertThat(batch.ready()).isZero();
+    assertThat(batch.slotsWanted()).isZero();
     batch.start();
-    assertThat(batch.ready()).isEqualTo(3);
+    assertThat(batch.slotsWanted()).isEqualTo(3);
     for (int number = 1; number <= 3; number++) {
       assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1, 100))).containsExactly(item(number));
-      assertThat(batch.ready()).isEqualTo(3 - number);
+      assertThat(batch.slotsWanted()).isEqualTo(3 - number);
     }
   }
 
@@ -67,8 +75,8 @@ class ActiveBatchTest {
     ActiveBatch batch = batch("1\n2");
     batch.start();
     JobSpec lost = batch.cut(job(shares++), peer(1), 1, 100);
-    batch.shareRead(failed(lost, peer(1)), found());
-    assertThat(batch.ready()).isEqualTo(2);
+    read(batch, failed(lost, peer(1)));
+    assertThat(batch.slotsWanted()).isEqualTo(2);
     assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1, 100)))
         .as("not this one")
         .containsExactly(item(2));
@@ -81,9 +89,9 @@ class ActiveBatchTest {
     ActiveBatch batch = batch("1\n2\n3\n4\n5\n6");
     batch.start();
     int losses = 0;
-    while (outcome == null) {
+    while (outcome() == null) {
       List<JobSpec> running = new ArrayList<>();
-      while (batch.ready() > 0) {
+      while (batch.slotsWanted() > 0) {
         running.add(batch.cut(job(shares++), peer(1), 9, 100));
       }
       assertThat(running).isNotEmpty();
@@ -92,12 +100,11 @@ class ActiveBatchTest {
               .flatMap(share -> itemsOf(share).stream())
               .anyMatch(item -> item.number() % 3 == 0);
       losses += isLost ? 1 : 0;
-      running.forEach(
-          share -> batch.shareRead(isLost ? failed(share, peer(1)) : delivered(share), found()));
+      running.forEach(share -> read(batch, isLost ? failed(share, peer(1)) : delivered(share)));
     }
 
     assertThat(losses).as("two for all, and one for each of the two").isEqualTo(4);
-    assertThat(effects.take())
+    assertThat(seen)
         .filteredOn(SchedulerEffect.BatchProgressed.class::isInstance)
         .last()
         .asString()
@@ -112,13 +119,13 @@ class ActiveBatchTest {
     Failure limit = new Failure(FailureCode.DEFERRED, "\"slow\" down", true, Duration.ofSeconds(2));
     List<ItemResult> lines = List.of(ItemResult.failed(1, limit).withoutContent());
 
-    batch.shareRead(
+    read(
+        batch,
         new ShareResult(
-            share.id(), itemsOf(share), lines, null, peer(1), AttemptEnd.SUCCEEDED, START, null),
-        found());
+            share.id(), itemsOf(share), lines, null, peer(1), AttemptEnd.SUCCEEDED, START, null));
 
-    assertThat(batch.ready()).isZero();
-    assertThat(batch.limit().orElseThrow().detail()).isEqualTo("\"slow\" down");
+    assertThat(batch.slotsWanted()).isZero();
+    assertThat(batch.limit(START).orElseThrow().detail()).isEqualTo("\"slow\" down");
     effects.begin(START.plusSeconds(2));
     batch.deadlineReached();
     assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1, 100))).containsExactly(item(1));
@@ -129,10 +136,10 @@ class ActiveBatchTest {
     ActiveBatch batch = batch("1\n2");
     batch.start();
     for (int number = 1; number <= 2; number++) {
-      assertThat(outcome).isNull();
-      batch.shareRead(delivered(batch.cut(job(shares++), peer(1), 1, 100)), found());
+      assertThat(outcome()).isNull();
+      read(batch, delivered(batch.cut(job(shares++), peer(1), 1, 100)));
     }
-    assertThat(outcome).isEqualTo(JobStatus.SUCCEEDED);
+    assertThat(outcome()).isEqualTo(JobStatus.SUCCEEDED);
   }
 
   @Test
@@ -140,11 +147,11 @@ class ActiveBatchTest {
     ActiveBatch batch = batch("1");
     batch.start();
     batch.shareRejected(batch.cut(job(shares++), peer(1), 1, 100).id());
-    assertThat(batch.ready()).isZero();
+    assertThat(batch.slotsWanted()).isZero();
     assertThat(batch.nextDeadline()).contains(START.plusSeconds(1));
     effects.begin(START.plusSeconds(1));
     batch.deadlineReached();
-    assertThat(batch.ready()).isEqualTo(1);
+    assertThat(batch.slotsWanted()).isEqualTo(1);
   }
 
   @Test
@@ -153,11 +160,11 @@ class ActiveBatchTest {
     batch.start();
     JobSpec open = batch.cut(job(shares++), peer(1), 1, 100);
     batch.cancel("changed my mind");
-    assertThat(batch.ready()).isZero();
+    assertThat(batch.slotsWanted()).isZero();
     assertThat(cancelled).containsExactly(open.id());
-    assertThat(outcome).isNull();
-    batch.shareRead(delivered(open), found());
-    assertThat(outcome).isEqualTo(JobStatus.CANCELLED);
+    assertThat(outcome()).isNull();
+    read(batch, delivered(open));
+    assertThat(outcome()).isEqualTo(JobStatus.CANCELLED);
   }
 
   @Test
@@ -165,28 +172,100 @@ class ActiveBatchTest {
     ActiveBatch batch = batch("1\n2");
     batch.start();
     effects.begin(START.plusSeconds(60));
-    assertThat(batch.ready()).isZero();
+    assertThat(batch.slotsWanted()).isZero();
     batch.deadlineReached();
-    assertThat(outcome).isEqualTo(JobStatus.EXPIRED);
+    assertThat(outcome()).isEqualTo(JobStatus.EXPIRED);
   }
 
   @Test
   void batchContinuesAfterARestartAlthoughItsFirstShareWasRefused() {
     ActiveBatch batch = batch("1\n2\n3");
-    batch.restore();
+    batch.resume(List.of());
     JobSpec refused = share(2, item(1));
     JobSpec delivered = share(3, item(2));
     Failure refusal = Failure.permanent(FailureCode.ALL_REFUSED, "too large");
     ShareResult first =
         new ShareResult(
             refused.id(), itemsOf(refused), List.of(), refusal, null, null, START, null);
-    batch.restored(List.of(first, delivered(delivered)), List.of(), found());
-    assertThat(outcome).isNull();
-    assertThat(batch.ready()).isEqualTo(1);
+    restore(batch, List.of(first, delivered(delivered)), List.of());
+    assertThat(outcome()).isNull();
+    assertThat(batch.slotsWanted()).isEqualTo(1);
     assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1, 100))).containsExactly(item(3));
   }
 
+  @Test
+  void batchKeepsPausesAndOpenSharesAfterARestart() {
+    ActiveBatch batch = batch("1\n2\n3\n4");
+    batch.resume(List.of());
+    ItemResult failure =
+        ItemResult.failed(1, Failure.transientFailure(FailureCode.WORK_FAILED, ""));
+
+    restore(
+        batch,
+        List.of(ended(2, failure), delivered(share(3, item(2)))),
+        List.of(share(4, item(3))));
+
+    assertThat(itemsOf(batch.cut(job(shares++), peer(1), 1, 100))).containsExactly(item(4));
+    assertThat(batch.slotsWanted()).isZero();
+    effects.begin(START.plusSeconds(1));
+    batch.deadlineReached();
+    assertThat(batch.slotsWanted()).isOne();
+  }
+
+  @Test
+  void groupThatCameTooEarlyBeforeARestartRunsEachOfItsItemsOnce() {
+    ActiveBatch batch = batch("1\n2\n3\n4", ONE_GROUP);
+    batch.resume(List.of());
+    ShareResult early = ended(2, ItemResult.deferred(1, Duration.ofSeconds(1)));
+    ShareResult again = ended(5, ItemResult.deferred(2, Duration.ofSeconds(1)));
+    restore(batch, List.of(early, delivered(share(3, item(1))), again), List.of(share(6, item(4))));
+    effects.begin(START.plusSeconds(1));
+    batch.deadlineReached();
+
+    List<BatchItem> later = new ArrayList<>();
+    while (batch.slotsWanted() > 0) {
+      JobSpec share = batch.cut(job(shares++), peer(1), 1, 100);
+      later.addAll(itemsOf(share));
+      read(batch, delivered(share));
+    }
+
+    assertThat(later).containsExactly(item(2), item(3));
+  }
+
+  private static ShareResult ended(int share, ItemResult line) {
+    return new ShareResult(
+        job(share),
+        List.of(item(line.item())),
+        List.of(line),
+        null,
+        peer(1),
+        AttemptEnd.SUCCEEDED,
+        START,
+        null);
+  }
+
+  private static void read(ActiveBatch batch, ShareResult result) {
+    var request = new SchedulerEffect.ReadShares(BATCH, result.share(), BatchPlan.FIXED);
+    batch.sharesRead(new SchedulerEvent.SharesRead(request, List.of(result), List.of(), found()));
+  }
+
+  private static void restore(ActiveBatch batch, List<ShareResult> ended, List<JobSpec> open) {
+    var request = new SchedulerEffect.ReadShares(BATCH, null, BatchPlan.FIXED);
+    batch.sharesRead(new SchedulerEvent.SharesRead(request, ended, open, found()));
+  }
+
+  private @Nullable JobStatus outcome() {
+    seen.addAll(effects.take());
+    return seen.getLast() instanceof SchedulerEffect.Write(long _, JobEvent.Concluded end, var _)
+        ? end.outcome().status()
+        : null;
+  }
+
   private ActiveBatch batch(String items) {
+    return batch(items, BatchPlan.FIXED);
+  }
+
+  private ActiveBatch batch(String items, BatchPlan plan) {
     JobSpec plain = spec(1, 3, Delivery.AT_LEAST_ONCE);
     JobSpec batch =
         new JobSpec(
@@ -197,13 +276,15 @@ class ActiveBatchTest {
             BATCH,
             null);
     effects.begin(START);
+    SchedulerConfig config = Settings.scheduler(peer(100));
     return new ActiveBatch(
         new JobEvent.Submitted(BATCH, START, batch, peer(100)),
-        BatchPlan.FIXED,
+        plan,
         peer(100),
+        JobFixture.dispatcher(config, new JobQueue(config.queue()), effects),
         effects,
         (share, _) -> cancelled.add(share),
-        (end, _) -> outcome = end.status());
+        () -> {});
   }
 
   private static JobSpec share(int number, BatchItem item) {

@@ -32,7 +32,7 @@ class AttemptRecoveryTest {
     assertThat(fixture.lines()).containsExactly("record Resumed", "dial #1 worker 1");
     assertThat(fixture.dial().timeLeft()).isEqualTo(Duration.ofSeconds(59));
     assertThat(fixture.dial().reservation()).isEqualTo(reservation(1));
-    assertThat(fixture.attempts.wantsSlot(fixture.now)).isFalse();
+    assertThat(fixture.wantsSlot()).isFalse();
   }
 
   @Test

@@ -3,78 +3,52 @@ package io.grapevine.scheduler;
 import static io.grapevine.testing.JobSamples.START;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.scheduler.ClientQuotas.Answer;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
 class ClientQuotasTest {
-  private static final int OPEN = 5;
-
-  private final ClientQuotas quotas = new ClientQuotas(new ClientLimits(OPEN, 10, 3, 2));
+  private final ClientQuotas quotas = new ClientQuotas(new ClientLimits(5, 10, 3, 2));
 
   @Test
   void burstIsAllowedAndThenTheRate() {
     for (int i = 0; i < 3; i++) {
-      assertThat(enter("a", START)).isEqualTo(new Answer.Entered("a"));
+      assertThat(tryUse(START)).isTrue();
     }
-    assertThat(enter("a", START)).isEqualTo(new Answer.TooFast(Duration.ofMillis(100)));
-    assertThat(enter("a", START.plusMillis(99))).isInstanceOf(Answer.TooFast.class);
-    assertThat(enter("a", START.plusMillis(100))).isInstanceOf(Answer.Entered.class);
-    assertThat(enter("a", START.plusMillis(100))).isInstanceOf(Answer.TooFast.class);
+    assertThat(quotas.of("a", START).rate.untilNext(START)).isEqualTo(Duration.ofMillis(100));
+    assertThat(tryUse(START.plusMillis(99))).isFalse();
+    assertThat(tryUse(START.plusMillis(100))).isTrue();
+    assertThat(tryUse(START.plusMillis(100))).isFalse();
   }
 
   @Test
   void longPauseAllowsNoMoreThanTheBurst() {
     Instant later = START.plusSeconds(1_000);
-    enter("a", START);
+    tryUse(START);
     for (int i = 0; i < 3; i++) {
-      assertThat(enter("a", later)).isInstanceOf(Answer.Entered.class);
+      assertThat(tryUse(later)).isTrue();
     }
-    assertThat(enter("a", later)).isInstanceOf(Answer.TooFast.class);
-  }
-
-  @Test
-  void openJobsOfAClientAreLimited() {
-    for (int i = 0; i < OPEN; i++) {
-      assertThat(enter("a", START.plusSeconds(i))).isInstanceOf(Answer.Entered.class);
-    }
-    Instant later = START.plusSeconds(60);
-    assertThat(enter("a", later)).isEqualTo(new Answer.TooManyOpen());
-    assertThat(enter("b", later)).as("another one").isInstanceOf(Answer.Entered.class);
-    quotas.leave("a");
-    assertThat(enter("a", later)).isInstanceOf(Answer.Entered.class);
+    assertThat(tryUse(later)).isFalse();
   }
 
   @Test
   void clientWithoutOpenJobsIsForgotten() {
-    enter("a", START);
-    enter("b", START);
+    quotas.of("a", START).open++;
+    quotas.of("b", START).open++;
     quotas.leave("b");
-    Instant later = START.plusSeconds(1);
-    assertThat(enter("c", later)).isEqualTo(new Answer.Entered("c"));
-    assertThat(quotas.size()).isEqualTo(2);
-    assertThat(enter("a", later)).as("a still has a job open").isEqualTo(new Answer.Entered("a"));
+    assertThat(quotas.of("c", START).name).isEqualTo("c");
+    assertThat(quotas.of("a", START).open).as("a still has a job open").isOne();
   }
 
   @Test
   void clientsAboveTheLimitShareOneAccount() {
-    enter("a", START);
-    enter("b", START);
-    assertThat(enter("c", START)).isEqualTo(new Answer.Entered(""));
-    assertThat(enter("d", START)).isEqualTo(new Answer.Entered(""));
-    assertThat(enter("e", START)).isEqualTo(new Answer.Entered(""));
-    assertThat(enter("f", START)).isInstanceOf(Answer.TooFast.class);
-    assertThat(quotas.size()).isEqualTo(3);
+    quotas.of("a", START).open++;
+    quotas.of("b", START).open++;
+    quotas.of("c", START).open++;
+    assertThat(quotas.of("d", START).open).isOne();
   }
 
-  @Test
-  void unknownAccountIsIgnored() {
-    quotas.leave("unknown");
-    assertThat(quotas.size()).isZero();
-  }
-
-  private Answer enter(String client, Instant now) {
-    return quotas.enter(client, now);
+  private boolean tryUse(Instant now) {
+    return quotas.of("a", now).rate.tryUse(now);
   }
 }

@@ -25,9 +25,9 @@ class HedgingTest {
   void secondWorkerTriesWhenTheFirstIsSlow() {
     JobFixture fixture = running(Delivery.AT_LEAST_ONCE, true);
     assertThat(fixture.attempts.nextDeadline()).contains(START.plus(USUAL.multipliedBy(3)));
-    assertThat(fixture.attempts.wantsSlot(fixture.now)).isFalse();
+    assertThat(fixture.wantsSlot()).isFalse();
     assertThat(fixture.whenDue().lines()).isEmpty();
-    assertThat(fixture.attempts.wantsSlot(fixture.now)).isTrue();
+    assertThat(fixture.wantsSlot()).isTrue();
     assertThat(fixture.attempts.mayStartAt(new KnownWorker(peer(1)), fixture.now))
         .as("it has the job")
         .isFalse();
@@ -55,7 +55,7 @@ class HedgingTest {
   void otherAttemptContinuesWhenOneIsLost() {
     JobFixture fixture = hedged().workFailed(1, true);
     assertThat(fixture.lines()).containsExactly("ended #1 WORK_FAILED");
-    assertThat(fixture.attempts.wantsSlot(fixture.now)).as("once is enough").isFalse();
+    assertThat(fixture.wantsSlot()).as("once is enough").isFalse();
     assertThat(fixture.result(2, 2).outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
   }
 
@@ -90,7 +90,7 @@ class HedgingTest {
     JobFixture fixture = hedged();
     for (int beat = 0; beat < 20; beat++) {
       fixture.heartbeat(1).heartbeat(2).after(Duration.ofSeconds(1));
-      assertThat(fixture.attempts.wantsSlot(fixture.now)).isFalse();
+      assertThat(fixture.wantsSlot()).isFalse();
     }
   }
 

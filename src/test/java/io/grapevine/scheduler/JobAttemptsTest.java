@@ -415,7 +415,7 @@ class JobAttemptsTest {
     assertThat(fixture.cancel().lines()).isEmpty();
     assertThat(fixture.after(Duration.ofHours(1)).lines()).isEmpty();
     assertThat(fixture.attempts.nextDeadline()).isEmpty();
-    assertThat(fixture.attempts.wantsSlot(fixture.now)).isFalse();
+    assertThat(fixture.wantsSlot()).isFalse();
   }
 
   // Live jobs

@@ -29,7 +29,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +48,7 @@ final class JobFixture {
   private final List<String> story = new ArrayList<>();
   private final List<SchedulerEffect.Dial> dials = new ArrayList<>();
   private final Effects effects = new Effects(Integer.MAX_VALUE);
-  private final Offers offers;
+
   private int shown;
   private @Nullable Outcome outcome;
   private @Nullable Content result;
@@ -59,18 +58,21 @@ final class JobFixture {
     this.requester = requester;
     this.history = new ArrayList<>(history);
     this.config = Settings.scheduler(peer(requester));
-    this.offers = new Offers(config.self(), _ -> 0, _ -> true);
-    offers.ask(Kind.of(spec), 1, spec.id(), Set.of(), START);
-    Dispatcher dispatcher =
-        new Dispatcher(
-            new JobQueue(config.queue()),
-            offers,
-            new Matching(config.policy(), _ -> 0),
-            effects,
-            _ -> fail("tests make the awards"),
-            (_, _, _, _) -> {});
+
+    Dispatcher dispatcher = dispatcher(config, new JobQueue(config.queue()), effects);
     this.pool = dispatcher.pool(Kind.of(spec));
     this.attempts = new JobAttempts(spec, START, config, dispatcher, effects, () -> {});
+  }
+
+  static Dispatcher dispatcher(SchedulerConfig config, JobQueue queue, Effects effects) {
+    return new Dispatcher(
+        config.self(),
+        _ -> 0,
+        queue,
+        new Matching(config.policy(), _ -> 0),
+        effects,
+        _ -> fail("tests make the awards"),
+        (_, _, _, _) -> {});
   }
 
   static JobFixture of(JobSpec spec) {
@@ -110,7 +112,7 @@ final class JobFixture {
 
   /** This worker has a free slot, and gets the job. */
   JobFixture award(int worker) {
-    assertThat(attempts.wantsSlot(now)).as("the job wants a slot").isTrue();
+    assertThat(wantsSlot()).as("the job wants a slot").isTrue();
     assertThat(attempts.mayStartAt(new KnownWorker(peer(worker)), now))
         .as("worker %d may try", worker)
         .isTrue();
@@ -175,7 +177,7 @@ final class JobFixture {
   }
 
   JobFixture refused(int worker, RefusalReason reason) {
-    offers.refused(Kind.of(spec), new Refusal(1, peer(worker), reason, "no gpu"));
+    pool.offers().refused(new Refusal(1, peer(worker), reason, "no gpu"));
     return this;
   }
 
@@ -233,8 +235,13 @@ final class JobFixture {
     return dials.getLast();
   }
 
+  boolean wantsSlot() {
+    effects.begin(now);
+    return attempts.slotsWanted() > 0;
+  }
+
   boolean isWaiting() {
-    return attempts.wantsSlot(now) && !attempts.hasWorker();
+    return wantsSlot() && !attempts.hasWorker();
   }
 
   Outcome outcome() {
@@ -286,7 +293,7 @@ final class JobFixture {
         } else {
           record(write.event());
         }
-        attempts.stored(write.write());
+        attempts.outbox.stored(write.write());
       }
       case SchedulerEffect.Dial award -> dial(award);
       case SchedulerEffect.SendPayload(var id, var _) -> story.add("payload #" + id.number());

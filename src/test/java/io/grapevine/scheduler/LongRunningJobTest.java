@@ -38,7 +38,7 @@ class LongRunningJobTest {
     fixture.confirmed(1);
 
     assertThat(fixture.story()).doesNotContain("abandon #1");
-    assertThat(fixture.attempts.wantsSlot(fixture.now)).isFalse();
+    assertThat(fixture.wantsSlot()).isFalse();
     assertThat(fixture.result(1, 1).outcome().attempts()).isEqualTo(1);
   }
 
@@ -60,7 +60,7 @@ class LongRunningJobTest {
   void jobAsksAgainIfTheOtherWorkerCannotBeReached() {
     JobFixture fixture = overdue().award(2).dialFailed(2);
 
-    assertThat(fixture.attempts.wantsSlot(fixture.now)).isTrue();
+    assertThat(fixture.wantsSlot()).isTrue();
   }
 
   @Test
@@ -101,7 +101,7 @@ class LongRunningJobTest {
   }
 
   private static void untilAnotherIsWanted(JobFixture fixture) {
-    while (!fixture.attempts.wantsSlot(fixture.now) && !fixture.attempts.isOver()) {
+    while (!fixture.wantsSlot() && !fixture.attempts.isOver()) {
       fixture.whenDue();
     }
   }

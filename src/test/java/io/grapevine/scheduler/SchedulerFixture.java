@@ -261,8 +261,8 @@ final class SchedulerFixture {
       case SchedulerEffect.Dial dial -> dialled(dial);
       case SchedulerEffect.SendPayload payload -> later(LATENCY, () -> work(payload.attempt()));
       case SchedulerEffect.AbandonAttempt(AttemptId attempt, AttemptEnd _) -> free(attempt);
-      case SchedulerEffect.ReadShare(JobId share, BatchPlan plan) ->
-          later(LATENCY, () -> readShare(share, plan));
+      case SchedulerEffect.ReadShares request when request.share() != null ->
+          later(LATENCY, () -> readShare(request));
       default -> {}
     }
   }
@@ -349,10 +349,11 @@ final class SchedulerFixture {
   }
 
   /** Each item of a share that succeeded has a result. */
-  private void readShare(JobId id, BatchPlan plan) {
+  private void readShare(SchedulerEffect.ReadShares request) {
+    JobId id = Objects.requireNonNull(request.share());
     List<JobEvent> history = journal.getOrDefault(id, List.of());
     if (history.isEmpty() || !(history.getLast() instanceof JobEvent.Concluded end)) {
-      handle(new SchedulerEvent.ShareUnfinished(id));
+      handle(new SchedulerEvent.ReadFailed(request));
       return;
     }
     Outcome outcome = end.outcome();
@@ -374,7 +375,9 @@ final class SchedulerFixture {
                 : null,
             end.at(),
             null);
-    handle(new SchedulerEvent.ShareRead(result, new FoundItems(plan)));
+    handle(
+        new SchedulerEvent.SharesRead(
+            request, List.of(result), List.of(), new FoundItems(request.plan())));
   }
 
   // Questions

@@ -139,7 +139,8 @@ final class SimulatedRequester {
                     return isOfJob;
                   });
       case SchedulerEffect.ReadHistories read -> store.read(peer, read);
-      case SchedulerEffect.ReadShare request -> store.readShare(peer, request);
+      case SchedulerEffect.ReadShares request when request.share() != null ->
+          store.readShare(peer, request);
       case SchedulerEffect.ReadShares request -> store.readShares(peer, request);
       case SchedulerEffect.Faulted(JobId job, String on, RuntimeException defect) ->
           throw new AssertionError(job + " failed on " + on, defect);

@@ -169,7 +169,7 @@ final class SimulatedStore {
                     works
                         ? new SchedulerEvent.HistoriesRead(
                             effect.jobs(), histories(requester, effect.jobs()))
-                        : new SchedulerEvent.HistoriesUnreadable()));
+                        : new SchedulerEvent.ReadFailed(effect)));
   }
 
   private Map<JobId, List<JobEvent>> histories(SimulatedPeer requester, Set<JobId> jobs) {
@@ -187,7 +187,7 @@ final class SimulatedStore {
     return found;
   }
 
-  void readShare(SimulatedPeer requester, SchedulerEffect.ReadShare request) {
+  void readShare(SimulatedPeer requester, SchedulerEffect.ReadShares request) {
     afterFreeze(
         world.upTo(20),
         () -> requester.requester().handle(new ShareResultReader(kept).answer(request)));
@@ -203,7 +203,7 @@ final class SimulatedStore {
                 .handle(
                     works
                         ? new ShareResultReader(kept).answer(request)
-                        : new SchedulerEvent.SharesUnreadable(request.batch())));
+                        : new SchedulerEvent.ReadFailed(request)));
   }
 
   private void afterFreeze(Duration wait, Runnable action) {

@@ -270,7 +270,7 @@ final class SpreadWorld {
           worker.tell(
               new WorkerEvent.CancelReceived(requireNonNull(worker.assignments.remove(attempt))));
         }
-        case SchedulerEffect.ReadShare request ->
+        case SchedulerEffect.ReadShares request ->
             after(COMMIT, () -> handle(new ShareResultReader(journal).answer(request)));
         case SchedulerEffect.Faulted(JobId job, String on, RuntimeException defect) ->
             throw new AssertionError(job + " failed on " + on, defect);

@@ -61,23 +61,18 @@ public final class ShareResultReader {
             outcome.receipt() == null ? null : outcome.receipt().usage().runTime()));
   }
 
-  /** The answer to {@link SchedulerEffect.ReadShare}. */
-  public SchedulerEvent answer(SchedulerEffect.ReadShare request) {
-    FoundItems found = new FoundItems(request.plan());
-    return read(request.share(), found)
-        .<SchedulerEvent>map(result -> new SchedulerEvent.ShareRead(result, found))
-        .orElseGet(() -> new SchedulerEvent.ShareUnfinished(request.share()));
-  }
-
   /** The answer to {@link SchedulerEffect.ReadShares}. */
   public SchedulerEvent answer(SchedulerEffect.ReadShares request) {
     FoundItems found = new FoundItems(request.plan());
     List<ShareResult> ended = new ArrayList<>();
     List<JobSpec> open = new ArrayList<>();
-    for (JobId share : sharesOf(request.batch())) {
+    JobId only = request.share();
+    for (JobId share : only == null ? sharesOf(request.batch()) : List.of(only)) {
       read(share, found).ifPresentOrElse(ended::add, () -> spec(share).ifPresent(open::add));
     }
-    return new SchedulerEvent.SharesRead(request.batch(), ended, open, found);
+    return only != null && ended.isEmpty()
+        ? new SchedulerEvent.ReadFailed(request)
+        : new SchedulerEvent.SharesRead(request, ended, open, found);
   }
 
   /**

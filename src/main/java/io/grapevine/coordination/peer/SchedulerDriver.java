@@ -297,12 +297,8 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
         LOG.error("job {} ends, because a defect was found on {}", job, on, defect);
         listeners.invariantBroken("job " + job + " failed: " + defect);
       }
-      case SchedulerEffect.ReadHistories(Set<JobId> jobs) ->
-          read(() -> histories(jobs), new SchedulerEvent.HistoriesUnreadable());
-      case SchedulerEffect.ReadShare request ->
-          read(() -> shares.answer(request), new SchedulerEvent.ShareUnfinished(request.share()));
-      case SchedulerEffect.ReadShares request ->
-          read(() -> shares.answer(request), new SchedulerEvent.SharesUnreadable(request.batch()));
+      case SchedulerEffect.ReadHistories request -> read(request, () -> histories(request));
+      case SchedulerEffect.ReadShares request -> read(request, () -> shares.answer(request));
       case SchedulerEffect.BatchProgressed(JobId batch, var progress) ->
           batches.progressed(batch, progress);
       case SchedulerEffect.ShareFinished(JobId batch, JobId share, boolean again) ->
@@ -338,12 +334,12 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   }
 
   /** Reads from the journal on a separate thread, which may wait. */
-  private void read(Supplier<SchedulerEvent> reading, SchedulerEvent unreadable) {
+  private void read(SchedulerEffect request, Supplier<SchedulerEvent> reading) {
     Thread.ofVirtual()
         .name("grapevine-journal-reader")
         .start(
             () -> {
-              SchedulerEvent answer = unreadable;
+              SchedulerEvent answer = new SchedulerEvent.ReadFailed(request);
               try {
                 answer = reading.get();
               } catch (RuntimeException | VirtualMachineError failure) {
@@ -353,9 +349,10 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
             });
   }
 
-  private SchedulerEvent histories(Set<JobId> jobs) {
+  private SchedulerEvent histories(SchedulerEffect.ReadHistories request) {
+    Set<JobId> jobs = request.jobs();
     if (!journal.health().works()) {
-      return new SchedulerEvent.HistoriesUnreadable();
+      return new SchedulerEvent.ReadFailed(request);
     }
     Map<JobId, List<JobEvent>> found = new LinkedHashMap<>();
     for (List<JobEvent> history : journal.unfinished(jobs::contains)) {

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
 
 /**
  * The waiting items of a batch, and the size of the next share. A share has as many items as take
@@ -74,11 +75,7 @@ public final class ItemQueue {
   private int sizeMin = 1;
   private int sizeMax = 1;
 
-  private record Pause(int item, Instant end) {
-    Pause later(Pause other) {
-      return end.isAfter(other.end) ? this : other;
-    }
-  }
+  private record Pause(int item, Instant end) {}
 
   /**
    * @param payloads of all items; after this list has grown, call {@link #addNew}
@@ -105,6 +102,9 @@ public final class ItemQueue {
   }
 
   private void add(int item) {
+    if (tally.isSettled(item)) {
+      return;
+    }
     if (tally.isSuspect(item)) {
       suspects.add(item);
     } else if (ready.computeIfAbsent(group(item), _ -> new TreeSet<>()).add(item)) {
@@ -201,19 +201,22 @@ public final class ItemQueue {
     return share;
   }
 
-  /** Removes items that are in an open share. */
+  /** Removes the items of a share from before a restart. */
   public void remove(List<BatchItem> share) {
-    for (BatchItem item : share) {
-      remove(item.number());
-      pauses.removeIf(pause -> pause.item() == item.number());
+    Set<Integer> items = share.stream().map(BatchItem::number).collect(Collectors.toSet());
+    for (int item : items) {
+      remove(item);
+      waiting.getOrDefault(group(item), new TreeSet<>()).remove(item);
     }
+    pauses.stream()
+        .filter(pause -> items.contains(pause.item()))
+        .forEach(pause -> pausing.remove(group(pause.item())));
+    pauses.removeIf(pause -> items.contains(pause.item()));
   }
 
   /** Returns the items of a share that are not settled. */
   public void giveBack(List<BatchItem> share) {
-    share.stream()
-        .filter(item -> !tally.isSettled(item.number()))
-        .forEach(item -> add(item.number()));
+    share.forEach(item -> add(item.number()));
   }
 
   /** Returns an item that has failed, for an attempt at this instant or later. */
@@ -266,21 +269,6 @@ public final class ItemQueue {
   /** When to call {@link #endPauses}; empty if no item pauses. */
   public Optional<Instant> nextPauseEnd() {
     return Optional.ofNullable(pauses.peek()).map(Pause::end);
-  }
-
-  /** Fills the queue after a restart: with every item that is not settled, pauses included. */
-  public void restore() {
-    Map<Integer, Pause> latest = new LinkedHashMap<>();
-    pauses.forEach(pause -> latest.merge(pause.item(), pause, Pause::later));
-    clear();
-    for (int item = 1; item <= payloads.size(); item++) {
-      Pause pause = latest.get(item);
-      if (!tally.isSettled(item) && pause == null) {
-        add(item);
-      } else if (!tally.isSettled(item)) {
-        pauses.add(pause);
-      }
-    }
   }
 
   /**

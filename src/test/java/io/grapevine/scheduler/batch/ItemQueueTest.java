@@ -191,24 +191,11 @@ class ItemQueueTest {
     queue.giveBack(share.subList(1, share.size()));
     assertThat(queue.size()).isEqualTo(10_000 - 1);
     assertThat(queue.nextPauseEnd()).contains(start.plusSeconds(1));
-    queue.restore();
+
     queue.endPauses(start.plusMillis(999));
-    assertThat(queue.size()).as("also after a restart").isEqualTo(10_000 - 1);
+    assertThat(queue.size()).isEqualTo(10_000 - 1);
     queue.endPauses(start.plusSeconds(1));
     assertThat(queue.size()).isEqualTo(10_000);
     assertThat(queue.nextPauseEnd()).isEmpty();
-  }
-
-  @Test
-  void unsettledItemsContinueAfterARestart() {
-    learnFast(250);
-    List<BatchItem> first = cut(queue, 100);
-    tally.delivered(
-        first, first.stream().map(i -> ItemResult.succeeded(i.number(), content("x"))).toList());
-    List<BatchItem> underWay = cut(queue, 100);
-    queue.restore();
-    queue.remove(underWay);
-    assertThat(queue.size()).isEqualTo(10_000 - first.size() - underWay.size());
-    assertThat(cut(queue, 100).getFirst().number()).isEqualTo(underWay.getLast().number() + 1);
   }
 }

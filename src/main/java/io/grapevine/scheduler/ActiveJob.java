@@ -1,0 +1,65 @@
+package io.grapevine.scheduler;
+
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.Refusal;
+import io.grapevine.libp2p.peer.PeerId;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** An unfinished job or batch, as the {@link Scheduler} drives it. */
+abstract sealed class ActiveJob implements WaitingJob permits JobAttempts, ActiveBatch {
+  final JobSpec spec;
+  final Dispatcher dispatcher;
+  final Effects effects;
+  final Outbox outbox;
+
+  /**
+   * @param finished runs when the outcome is durable
+   */
+  ActiveJob(JobSpec spec, Dispatcher dispatcher, Effects effects, Runnable finished) {
+    this.spec = spec;
+    this.dispatcher = dispatcher;
+    this.effects = effects;
+    this.outbox = new Outbox(spec, effects, finished);
+  }
+
+  @Override
+  public JobSpec spec() {
+    return spec;
+  }
+
+  boolean isOver() {
+    return outbox.isConcluded();
+  }
+
+  /** Whether a worker may have the job. Workers get only the shares of a batch. */
+  boolean hasWorker() {
+    return false;
+  }
+
+  /** The number of slots that it could use now. */
+  abstract int slotsWanted();
+
+  /** The workers that must not have it now. */
+  abstract Set<PeerId> pausing();
+
+  /** The limit for which it pauses. */
+  abstract Optional<Refusal> limit(Instant at);
+
+  /** When to call {@link #deadlineReached}; empty if no timer is set. */
+  abstract Optional<Instant> nextDeadline();
+
+  /** The time named by {@link #nextDeadline} has come, or a little more. */
+  abstract void deadlineReached();
+
+  /** Continues after a restart or a take-over. */
+  abstract void resume(List<JobEvent> history);
+
+  abstract void cancel(String reason);
+
+  /** It leaves this scheduler. Workers that have it continue. */
+  abstract void detach();
+}
