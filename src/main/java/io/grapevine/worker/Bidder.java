@@ -497,16 +497,22 @@ final class Bidder {
     return true;
   }
 
+  /** The slot of an attempt is free. Returns the demand that had it. */
+  Demand freed(Reservation bid) {
+    forgetSilent();
+    Demand demand = demandOf(bid);
+    demand.running--;
+    capacity.free(demand.type());
+    return demand;
+  }
+
   /**
-   * The slot of an attempt is free. The requester keeps it for its next job, unless it is the turn
-   * of other jobs.
+   * Keeps a slot that was just freed for the next job of its requester, unless it is the turn of
+   * other jobs.
    *
    * @return how long the slot is held; zero if it is not
    */
-  Duration freed(Reservation bid) {
-    forgetSilent();
-    stopped(bid);
-    Demand demand = demandOf(bid);
+  Duration keep(Demand demand, Reservation bid) {
     if (demand.isRefused
         || room(demand) == 0
         || firstRival(demand) != demand
@@ -516,13 +522,6 @@ final class Bidder {
     hold(demand);
     context.bids.used(bid, context.now());
     return config.reservation();
-  }
-
-  /** The slot of an attempt is free and not kept, since no message would tell the requester. */
-  void stopped(Reservation bid) {
-    Demand demand = demandOf(bid);
-    demand.running--;
-    capacity.free(demand.type());
   }
 
   private Demand demandOf(Reservation attempt) {
@@ -586,7 +585,8 @@ final class Bidder {
   }
 
   /** Frees all slots that are held, because the worker accepts no more awards. */
-  void releaseAll() {
+  void drain() {
+    context.isDraining = true;
     for (Demand demand : demands.values()) {
       demand.isRefused = true;
       release(demand);
@@ -605,10 +605,8 @@ final class Bidder {
         .min(Instant::compareTo);
   }
 
-  /** Adds the slots that are held, by type. */
-  void addTo(Map<WorkType, Integer> uses) {
-    demands.values().stream()
-        .filter(each -> each.held > 0)
-        .forEach(each -> uses.merge(each.type(), each.held, Integer::sum));
+  /** The number of slots of a type that wait for an award. */
+  int held(WorkType type) {
+    return sum(each -> each.type().equals(type), each -> each.held);
   }
 }

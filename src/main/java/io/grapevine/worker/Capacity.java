@@ -95,19 +95,6 @@ final class Capacity {
     }
   }
 
-  /**
-   * Compares the counts with the reservations and attempts themselves.
-   *
-   * @throws IllegalStateException if they differ
-   */
-  void verify(Map<WorkType, Integer> actual) {
-    SortedMap<WorkType, Integer> counted = new TreeMap<>(used);
-    counted.values().removeIf(count -> count == 0);
-    if (!counted.equals(actual)) {
-      throw new IllegalStateException(this + ", but the slots in use are " + actual);
-    }
-  }
-
   @Override
   public String toString() {
     return "slots in use are %s of fixed limits %s and found limits %s"

@@ -1,83 +1,93 @@
 package io.grapevine.worker;
 
+import static io.grapevine.limits.Comparables.max;
 import static io.grapevine.limits.Comparables.min;
 
+import io.grapevine.job.Client;
 import io.grapevine.job.Progress;
+import io.grapevine.job.WorkType;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** An attempt that uses a slot. */
-sealed interface LiveAttempt {
-  Award award();
+/** An attempt that uses a slot: it waits for its payload, or its handler runs. */
+final class LiveAttempt {
+  /** A shorter lease would need too many heartbeats. */
+  static final Duration LEASE_MIN = Duration.ofMillis(100);
 
-  /** Whether the requester is connected. */
-  boolean isConnected();
+  /** With a longer lease, a payload that never comes would hold a slot for too long. */
+  static final Duration LEASE_MAX = Duration.ofMinutes(1);
 
-  /** When the worker acts on this attempt without an event. */
-  Instant nextDeadline();
+  /** Longer jobs are stopped after this time. */
+  static final Duration TIME_LEFT_MAX = Duration.ofDays(365);
 
-  /**
-   * The award is confirmed, and the payload has not come yet.
-   *
-   * @param until when the slot is freed if it has not come
-   */
-  record AwaitingPayload(Award award, Instant until) implements LiveAttempt {
-    @Override
-    public boolean isConnected() {
-      return true;
-    }
+  /** Shortest time between two heartbeats because of progress; a shorter run reports none. */
+  private static final Duration PROGRESS_PAUSE = Duration.ofMillis(500);
 
-    @Override
-    public Instant nextDeadline() {
-      return until;
-    }
+  private static final int HEARTBEATS_PER_LEASE = 3;
+
+  final Assignment assignment;
+  final Reservation bid;
+
+  /** The job's deadline. */
+  final Instant endsAt;
+
+  /** Absent if the requester names none. */
+  final @Nullable Client submitter;
+
+  /** The award whose payload has not come yet; absent once the handler runs. */
+  WorkerEvent.@Nullable AwardReceived awaited;
+
+  Instant startedAt = Instant.MAX;
+
+  /** The number of items, if it is a share of a batch; else 0. */
+  int items;
+
+  /** Whether it is one of the {@link StalledShares}. */
+  boolean isStalled;
+
+  /** Whether the requester is connected; if not, there are no heartbeats. */
+  boolean isConnected;
+
+  /** The progress that the requester does not know yet. */
+  @Nullable Progress progress;
+
+  /** How long the requester waits for a sign of life, and when it had the latest one. */
+  private Duration lease = LEASE_MAX;
+
+  private Instant heardAt = Instant.EPOCH;
+
+  LiveAttempt(Assignment assignment, Reservation bid, Instant endsAt, @Nullable Client submitter) {
+    this.assignment = assignment;
+    this.bid = bid;
+    this.endsAt = endsAt;
+    this.submitter = submitter;
   }
 
-  /**
-   * The handler runs.
-   *
-   * @param items number of jobs in it; more than one for a share of a batch
-   * @param isConnected whether the requester is connected; if not, there are no heartbeats
-   * @param heartbeatAt when the next heartbeat is due
-   * @param progressAt earliest time of a heartbeat that is only about progress
-   * @param progress that the requester does not know yet
-   */
-  record Running(
-      Award award,
-      Instant startedAt,
-      int items,
-      boolean isConnected,
-      Instant heartbeatAt,
-      Instant progressAt,
-      @Nullable Progress progress)
-      implements LiveAttempt {
-    /** Shortest time between two heartbeats because of progress; a shorter run reports none. */
-    static final Duration PROGRESS_PAUSE = Duration.ofMillis(500);
+  WorkType type() {
+    return bid.purpose().kind().type();
+  }
 
-    @Override
-    public Instant nextDeadline() {
-      Instant next = progress == null ? heartbeatAt : min(progressAt, heartbeatAt);
-      return isConnected ? min(next, award.endsAt()) : award.endsAt();
-    }
+  boolean isRunning() {
+    return awaited == null;
+  }
 
-    Running with(@Nullable Progress latest) {
-      return new Running(award, startedAt, items, isConnected, heartbeatAt, progressAt, latest);
-    }
+  /** The requester has presented the award. */
+  void connected(Duration asked, Instant now) {
+    isConnected = true;
+    lease = max(LEASE_MIN, min(asked, LEASE_MAX));
+    heard(now);
+  }
 
-    Running withLease(Duration lease) {
-      return new Running(
-          award.withLease(lease), startedAt, items, isConnected, heartbeatAt, progressAt, progress);
-    }
+  /** The requester has had a sign of life. */
+  void heard(Instant now) {
+    heardAt = now;
+  }
 
-    Running disconnected() {
-      return new Running(award, startedAt, items, false, heartbeatAt, progressAt, progress);
-    }
-
-    /** The requester is connected, and has heard of this attempt now. */
-    Running heardAt(Instant now) {
-      Instant next = now.plus(award.heartbeatInterval());
-      return new Running(award, startedAt, items, true, next, now.plus(PROGRESS_PAUSE), progress);
-    }
+  /** When the wait for the payload ends, a heartbeat is due, or the job's time is over. */
+  Instant nextDeadline() {
+    Duration silence = isRunning() ? lease.dividedBy(HEARTBEATS_PER_LEASE) : lease;
+    Instant next = heardAt.plus(progress == null ? silence : min(silence, PROGRESS_PAUSE));
+    return isConnected ? min(next, endsAt) : endsAt;
   }
 }

@@ -2,11 +2,9 @@ package io.grapevine.worker;
 
 import static io.grapevine.limits.Comparables.max;
 
-import io.grapevine.job.WorkType;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.Collection;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -28,22 +26,13 @@ final class StalledShares {
   private static final Duration PROBE_PAUSE = Duration.ofSeconds(15);
 
   private final Capacity capacity;
-  private final Map<Assignment, Share> running = new LinkedHashMap<>();
-  private final Map<Assignment, WorkType> stalled = new LinkedHashMap<>();
   private Instant nextProbeAt = Instant.MIN;
 
   /** Start of the latest run that succeeded quickly. */
   private Instant quickRunAt = Instant.MIN;
 
-  private record Share(Reservation bid, Instant startedAt) {}
-
   StalledShares(Capacity capacity) {
     this.capacity = capacity;
-  }
-
-  /** A share with one item begins. Larger ones end by themselves if an item hangs. */
-  void started(Assignment assignment, Reservation bid, Instant now) {
-    running.put(assignment, new Share(bid, now));
   }
 
   /** Any run has succeeded. */
@@ -53,35 +42,24 @@ final class StalledShares {
     }
   }
 
-  /** Any attempt is about to free its slot. */
-  void ended(Assignment assignment) {
-    running.remove(assignment);
-    WorkType type = stalled.remove(assignment);
-    if (type != null) {
-      capacity.stalled(type, -1);
-    }
-  }
-
   /**
-   * Makes room beside the shares that have stalled.
+   * Makes room beside the shares of one item that have stalled. Larger ones end by themselves.
    *
    * @param usual run time of an item; absent if it is not known
    */
-  void check(Function<Reservation, @Nullable Duration> usual, Instant now) {
-    running.forEach(
-        (assignment, share) -> {
-          Duration each = usual.apply(share.bid());
-          WorkType type = share.bid().purpose().kind().type();
-          boolean isOvertaken = quickRunAt.isAfter(share.startedAt());
-          Instant probeAt = max(nextProbeAt, share.startedAt().plus(PROBE_PAUSE));
-          if (each != null
-              && (isOvertaken || !now.isBefore(probeAt))
-              && stalled.size() < STALLED_MAX
-              && now.isAfter(share.startedAt().plus(max(TIME_MIN, each.multipliedBy(USUAL_TIMES))))
-              && stalled.putIfAbsent(assignment, type) == null) {
-            capacity.stalled(type, 1);
-            nextProbeAt = now.plus(PROBE_PAUSE);
-          }
-        });
+  void check(
+      Collection<LiveAttempt> live, Function<Reservation, @Nullable Duration> usual, Instant now) {
+    for (LiveAttempt share : live) {
+      Duration each = share.items == 1 && !share.isStalled ? usual.apply(share.bid) : null;
+      if (each != null
+          && now.isAfter(share.startedAt.plus(max(TIME_MIN, each.multipliedBy(USUAL_TIMES))))
+          && (quickRunAt.isAfter(share.startedAt)
+              || !now.isBefore(max(nextProbeAt, share.startedAt.plus(PROBE_PAUSE))))
+          && live.stream().filter(other -> other.isStalled).count() < STALLED_MAX) {
+        share.isStalled = true;
+        capacity.stalled(share.type(), 1);
+        nextProbeAt = now.plus(PROBE_PAUSE);
+      }
+    }
   }
 }

@@ -4,9 +4,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.JobId;
 import io.grapevine.job.Usage;
-import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -16,7 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
-import java.util.Set;
+import java.util.SequencedSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,31 +34,31 @@ final class UnacknowledgedResults {
   private final SequencedMap<Assignment, Kept> results = new LinkedHashMap<>();
 
   /** Results that may have to be copied to disk, the oldest first. */
-  private final Set<Assignment> unwritten = new LinkedHashSet<>();
+  private final SequencedSet<Kept> unwritten = new LinkedHashSet<>();
 
   private long diskBytes;
 
-  private enum DiskCopy {
-    NONE,
-    /** Also if the disk did not take it. */
-    WRITING,
-    WRITTEN
-  }
+  private static final class Kept {
+    private final StoredResult about;
 
-  /**
-   * A result.
-   *
-   * @param content absent if only the disk has it
-   * @param isAwaited whether a connected requester is about to acknowledge it
-   */
-  private record Kept(
-      StoredResult about, @Nullable Content content, boolean isAwaited, DiskCopy copy) {
-    Kept awaited(boolean awaited) {
-      return new Kept(about, content, awaited, copy);
+    /** Absent if only the disk has it. */
+    private @Nullable Content content;
+
+    /** Whether a connected requester is about to acknowledge it. */
+    private boolean isAwaited;
+
+    /** Whether it was given to the disk, also if that did not take it. */
+    private boolean isCopied;
+
+    Kept(StoredResult about, @Nullable Content content, boolean isAwaited) {
+      this.about = about;
+      this.content = content;
+      this.isAwaited = isAwaited;
+      this.isCopied = content == null;
     }
 
-    long size() {
-      return about.size();
+    long sizeOnDisk() {
+      return content == null ? about.size() : 0;
     }
   }
 
@@ -79,17 +78,16 @@ final class UnacknowledgedResults {
       Assignment assignment, Content result, Usage usage, boolean isConnected, Duration slotFor) {
     StoredResult about =
         new StoredResult(assignment, result.digest(), result.size(), usage, context.now());
-    results.put(assignment, new Kept(about, result, isConnected, DiskCopy.NONE));
+    Kept kept = new Kept(about, result, isConnected);
+    results.put(assignment, kept);
     long room = config.resultsDiskMax();
     if (room > 0 && result.size() <= room) {
-      unwritten.add(assignment);
+      unwritten.add(kept);
     }
     if (!isConnected) {
-      write(assignment);
+      write(kept);
     }
-    while (results.size() > config.resultsMax()) {
-      expire(results.firstEntry().getKey());
-    }
+    makeRoom();
     if (isConnected) {
       context.emit(new WorkerEffect.SendResult(assignment, result, usage, slotFor));
     }
@@ -104,12 +102,12 @@ final class UnacknowledgedResults {
   boolean answerAgain(Assignment assignment) {
     Kept kept = results.get(assignment);
     if (kept != null) {
-      results.put(assignment, kept.awaited(true));
+      kept.isAwaited = true;
       context.emit(new WorkerEffect.ConfirmAward(assignment, false));
-      if (kept.content() == null) {
+      if (kept.content == null) {
         context.emit(new WorkerEffect.LoadResult(assignment));
       } else {
-        send(kept.about(), kept.content());
+        send(kept.about, kept.content);
       }
       return true;
     }
@@ -128,16 +126,19 @@ final class UnacknowledgedResults {
   }
 
   void requesterLost(Assignment assignment) {
-    results.computeIfPresent(assignment, (_, kept) -> kept.awaited(false));
-    write(assignment);
+    Kept kept = results.get(assignment);
+    if (kept != null) {
+      kept.isAwaited = false;
+      write(kept);
+    }
   }
 
   /** The job is over, so no requester will ask for results that are not awaited. */
-  void jobClosed(PeerId requester, JobId job) {
-    results.entrySet().stream()
-        .filter(entry -> !entry.getValue().isAwaited())
-        .map(Map.Entry::getKey)
-        .filter(each -> each.requester().equals(requester) && each.attempt().job().equals(job))
+  void jobClosed(Predicate<Assignment> isOfJob) {
+    results.values().stream()
+        .filter(kept -> !kept.isAwaited)
+        .map(kept -> kept.about.assignment())
+        .filter(isOfJob)
         .toList()
         .forEach(this::acknowledged);
   }
@@ -151,11 +152,11 @@ final class UnacknowledgedResults {
   }
 
   boolean areAllAwaited() {
-    return results.values().stream().allMatch(Kept::isAwaited);
+    return results.values().stream().allMatch(kept -> kept.isAwaited);
   }
 
   boolean isAnyAwaited() {
-    return results.values().stream().anyMatch(Kept::isAwaited);
+    return results.values().stream().anyMatch(kept -> kept.isAwaited);
   }
 
   // Disk
@@ -167,17 +168,15 @@ final class UnacknowledgedResults {
   void found(List<StoredResult> stored) {
     Map<Assignment, Kept> newer = new LinkedHashMap<>(results);
     results.clear();
-    stored.stream()
-        .sorted(Comparator.comparing(StoredResult::since))
-        .filter(one -> !newer.containsKey(one.assignment()))
-        .map(one -> new Kept(one.notAfter(context.now()), null, false, DiskCopy.WRITTEN))
-        .filter(kept -> results.putIfAbsent(kept.about().assignment(), kept) == null)
-        .forEach(kept -> diskBytes += kept.size());
-    results.putAll(newer);
-    while (results.size() > config.resultsMax()) {
-      expire(results.firstEntry().getKey());
+    for (StoredResult one :
+        stored.stream().sorted(Comparator.comparing(StoredResult::since)).toList()) {
+      if (!newer.containsKey(one.assignment()) && !has(one.assignment())) {
+        results.put(one.assignment(), new Kept(one.notAfter(context.now()), null, false));
+        diskBytes += one.size();
+      }
     }
-    makeRoomOnDisk();
+    results.putAll(newer);
+    makeRoom();
     expire();
   }
 
@@ -186,44 +185,41 @@ final class UnacknowledgedResults {
     List.copyOf(unwritten).forEach(this::write);
   }
 
-  private void write(Assignment assignment) {
-    Kept kept = results.get(assignment);
-    if (unwritten.remove(assignment) && kept != null && kept.content() != null) {
-      results.put(
-          assignment, new Kept(kept.about(), kept.content(), kept.isAwaited(), DiskCopy.WRITING));
-      context.emit(new WorkerEffect.StoreResult(kept.about(), kept.content()));
+  private void write(Kept kept) {
+    if (unwritten.remove(kept) && kept.content != null) {
+      kept.isCopied = true;
+      context.emit(new WorkerEffect.StoreResult(kept.about, kept.content));
     }
   }
 
   /** The result was written to disk. */
   void stored(Assignment assignment) {
     Kept kept = results.get(assignment);
-    if (kept == null || kept.copy() != DiskCopy.WRITING) {
-      return;
+    if (kept != null && kept.isCopied && kept.content != null) {
+      kept.content = null;
+      diskBytes += kept.sizeOnDisk();
+      makeRoom();
     }
-    results.put(assignment, new Kept(kept.about(), null, kept.isAwaited(), DiskCopy.WRITTEN));
-    diskBytes += kept.size();
-    makeRoomOnDisk();
   }
 
-  private void makeRoomOnDisk() {
+  private void makeRoom() {
+    while (results.size() > config.resultsMax()) {
+      expire(results.firstEntry().getKey());
+    }
     while (diskBytes > config.resultsDiskMax()) {
       Kept oldest =
-          results.values().stream()
-              .filter(kept -> kept.copy() == DiskCopy.WRITTEN && kept.size() > 0)
-              .findFirst()
-              .orElseThrow();
-      expire(oldest.about().assignment());
+          results.values().stream().filter(kept -> kept.sizeOnDisk() > 0).findFirst().orElseThrow();
+      expire(oldest.about.assignment());
     }
   }
 
   /** Sends a result that was read from disk, unless it is damaged. */
   void loaded(Assignment assignment, Content result) {
     Kept kept = results.get(assignment);
-    if (kept != null && !kept.about().digest().equals(result.digest())) {
+    if (kept != null && !kept.about.digest().equals(result.digest())) {
       unreadable(assignment);
-    } else if (kept != null && kept.isAwaited()) {
-      send(kept.about(), result);
+    } else if (kept != null && kept.isAwaited) {
+      send(kept.about, result);
     }
   }
 
@@ -231,7 +227,7 @@ final class UnacknowledgedResults {
   void unreadable(Assignment assignment) {
     Kept kept = results.get(assignment);
     expire(assignment);
-    if (kept != null && kept.isAwaited()) {
+    if (kept != null && kept.isAwaited) {
       Failure failure =
           Failure.transientFailure(
               FailureCode.WORK_FAILED, "the result cannot be read from this worker's disk");
@@ -244,7 +240,7 @@ final class UnacknowledgedResults {
   /** Copies to disk what is not acknowledged in time, and removes what is too old. */
   void expire() {
     while (nextWrite().filter(context::isPast).isPresent()) {
-      write(unwritten.iterator().next());
+      write(unwritten.getFirst());
     }
     // All are kept for the same time, so the oldest expires first.
     while (nextExpiry().filter(context::isPast).isPresent()) {
@@ -259,14 +255,13 @@ final class UnacknowledgedResults {
   private Optional<Instant> nextExpiry() {
     return results.values().stream()
         .findFirst()
-        .map(oldest -> oldest.about().since().plus(config.resultRetention()));
+        .map(oldest -> oldest.about.since().plus(config.resultRetention()));
   }
 
   private Optional<Instant> nextWrite() {
     return unwritten.stream()
         .findFirst()
-        .flatMap(first -> Optional.ofNullable(results.get(first)))
-        .map(oldest -> oldest.about().since().plus(ACKNOWLEDGEMENT_WAIT));
+        .map(oldest -> oldest.about.since().plus(ACKNOWLEDGEMENT_WAIT));
   }
 
   /** Removes a result that was not acknowledged. */
@@ -282,11 +277,9 @@ final class UnacknowledgedResults {
     if (kept == null) {
       return false;
     }
-    unwritten.remove(assignment);
-    if (kept.copy() == DiskCopy.WRITTEN) {
-      diskBytes -= kept.size();
-    }
-    if (kept.copy() != DiskCopy.NONE) {
+    unwritten.remove(kept);
+    diskBytes -= kept.sizeOnDisk();
+    if (kept.isCopied) {
       context.emit(new WorkerEffect.DeleteResult(assignment));
     }
     return true;

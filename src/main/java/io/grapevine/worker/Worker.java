@@ -2,6 +2,7 @@ package io.grapevine.worker;
 
 import static io.grapevine.limits.Comparables.min;
 
+import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Failure;
@@ -16,19 +17,15 @@ import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.worker.LiveAttempt.AwaitingPayload;
-import io.grapevine.worker.LiveAttempt.Running;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The worker of a peer: gives slots to requesters, accepts awards, starts handlers, and keeps
@@ -76,11 +73,13 @@ public final class Worker {
     context.begin(now);
     if (nextDeadline.filter(context::isPast).isPresent()) {
       bidder.expire();
-      expire();
+      all(attempt -> context.isPast(attempt.nextDeadline())).forEach(this::timeUp);
+      results.expire();
     }
     dispatch(event);
     bidder.grantFree();
-    assert isCapacityRight();
+    assert context.config.concurrency().keySet().stream().allMatch(this::isCountedRight)
+        : context.capacity;
     nextDeadline =
         Stream.concat(
                 live.values().stream().map(LiveAttempt::nextDeadline),
@@ -89,12 +88,9 @@ public final class Worker {
     return context.effects();
   }
 
-  private boolean isCapacityRight() {
-    SortedMap<WorkType, Integer> uses = new TreeMap<>();
-    bidder.addTo(uses);
-    live.values().forEach(each -> uses.merge(each.award().type(), 1, Integer::sum));
-    context.capacity.verify(uses);
-    return true;
+  private boolean isCountedRight(WorkType type) {
+    long running = live.values().stream().filter(each -> each.type().equals(type)).count();
+    return context.capacity.used(type) == running + bidder.held(type);
   }
 
   /** When to send {@link WorkerEvent.DeadlineReached}; empty if no timer is set. */
@@ -114,7 +110,7 @@ public final class Worker {
 
   /** Whether an attempt or a result has lost its requester. Only then do outcomes matter here. */
   public boolean hasLostRequester() {
-    return !live.values().stream().allMatch(LiveAttempt::isConnected) || !results.areAllAwaited();
+    return !live.values().stream().allMatch(each -> each.isConnected) || !results.areAllAwaited();
   }
 
   /** Whether no attempt is live and no result is kept for its requester. */
@@ -133,25 +129,32 @@ public final class Worker {
   }
 
   private boolean isStored(LiveAttempt attempt) {
-    return attempt instanceof Running
-        && context.config.longRunning().contains(attempt.award().type());
+    return attempt.isRunning() && context.config.longRunning().contains(attempt.type());
   }
 
   private void dispatch(WorkerEvent event) {
     switch (event) {
       case WorkerEvent.OfferReceived offer -> {
-        stalls.check(bidder::runTime, context.now());
+        stalls.check(live.values(), bidder::runTime, context.now());
         bidder.offerReceived(offer);
       }
       case WorkerEvent.JobClosed(PeerId requester, JobId job) -> jobClosed(requester, job);
       case WorkerEvent.AwardReceived award -> awardReceived(award);
-      case WorkerEvent.PayloadArriving it -> payloadArriving(it.assignment());
-      case WorkerEvent.PayloadReceived it -> payloadReceived(it.assignment(), it.payload());
-      case WorkerEvent.ProgressMade it -> progressMade(it.assignment(), it.progress());
-      case WorkerEvent.RunCompleted it -> runCompleted(it.assignment(), it.result(), it.usage());
-      case WorkerEvent.RunFailed it -> runFailed(it.assignment(), it.failure());
-      case WorkerEvent.CancelReceived it -> cancelled(it.assignment());
-      case WorkerEvent.RequesterLost it -> requesterLost(it.assignment());
+      // A large payload takes longer than a lease on a slow connection.
+      case WorkerEvent.PayloadArriving(Assignment id) ->
+          find(id).filter(one -> !one.isRunning()).ifPresent(this::sendHeartbeat);
+      case WorkerEvent.PayloadReceived(Assignment id, Content payload) ->
+          find(id).ifPresent(one -> payloadReceived(one, payload));
+      case WorkerEvent.ProgressMade(Assignment id, Progress progress) ->
+          running(id).ifPresent(one -> progressMade(one, progress));
+      case WorkerEvent.RunCompleted(Assignment id, Content result, Usage usage) ->
+          running(id).ifPresent(one -> runCompleted(one, result, usage));
+      case WorkerEvent.RunFailed(Assignment id, Failure failure) ->
+          running(id).ifPresent(one -> runFailed(one, failure));
+      case WorkerEvent.CancelReceived(Assignment id) ->
+          find(id).ifPresentOrElse(this::stop, () -> results.expire(id));
+      case WorkerEvent.RequesterLost(Assignment id) ->
+          find(id).ifPresentOrElse(this::requesterLost, () -> results.requesterLost(id));
       case WorkerEvent.ResultAcknowledged it -> results.acknowledged(it.assignment());
       case WorkerEvent.RunTimesFound(WorkType type, List<Duration> took) ->
           bidder.remember(type, took);
@@ -160,23 +163,37 @@ public final class Worker {
       case WorkerEvent.ResultStored it -> results.stored(it.assignment());
       case WorkerEvent.ResultLoaded it -> results.loaded(it.assignment(), it.result());
       case WorkerEvent.ResultUnreadable it -> results.unreadable(it.assignment());
-      case WorkerEvent.DrainRequested() -> {
-        context.isDraining = true;
-        bidder.releaseAll();
-      }
+      case WorkerEvent.DrainRequested() -> bidder.drain();
       case WorkerEvent.StopRequested() -> {
-        context.isDraining = true;
-        bidder.releaseAll();
-        handBackAll();
+        bidder.drain();
+        all(attempt -> !isStored(attempt)).forEach(this::handBack);
         results.writeAll();
       }
       case WorkerEvent.DeadlineReached() -> {}
     }
   }
 
+  private Optional<LiveAttempt> find(Assignment assignment) {
+    return Optional.ofNullable(live.get(assignment));
+  }
+
+  private Optional<LiveAttempt> running(Assignment assignment) {
+    return find(assignment).filter(LiveAttempt::isRunning);
+  }
+
+  private List<LiveAttempt> all(Predicate<LiveAttempt> wanted) {
+    return live.values().stream().filter(wanted).toList();
+  }
+
+  // Award and start
+
   private void awardReceived(WorkerEvent.AwardReceived event) {
     Assignment assignment = event.assignment();
-    if (answerAgain(assignment, event.lease())) {
+    if (results.answerAgain(assignment)) {
+      return;
+    }
+    if (live.containsKey(assignment)) {
+      confirm(live.get(assignment), event);
       return;
     }
     if (context.isDraining) {
@@ -194,7 +211,7 @@ public final class Worker {
       context.decline(
           assignment, DeclineReason.NOT_ALLOWED, "this client is not allowed to send work here");
     } else if (bidder.award(bid.get(), event.waiting())) {
-      accept(assignment, Award.of(event, bid.get(), context.now()));
+      accept(event, bid.get());
     } else {
       // For good, because the requester turns to other workers.
       context.decline(assignment, DeclineReason.NO_CAPACITY, "every slot is taken");
@@ -202,77 +219,53 @@ public final class Worker {
     }
   }
 
-  // Award and start
-
   /** Accepts an award that has a slot. */
-  private void accept(Assignment assignment, Award award) {
-    awaitPayload(assignment, award);
-    context.emit(new WorkerEffect.ConfirmAward(assignment, true));
+  private void accept(WorkerEvent.AwardReceived award, Reservation bid) {
+    Assignment assignment = award.assignment();
+    Instant endsAt = context.now().plus(min(award.timeLeft(), LiveAttempt.TIME_LEFT_MAX));
+    String name = award.submitter();
+    Client submitter = name == null ? null : new Client(name, assignment.requester());
+    LiveAttempt attempt = new LiveAttempt(assignment, bid, endsAt, submitter);
+    attempt.awaited = award;
+    live.put(assignment, attempt);
+    confirm(attempt, award);
   }
 
-  private void awaitPayload(Assignment assignment, Award award) {
-    Instant until = min(context.in(award.lease()), award.endsAt());
-    live.put(assignment, new AwaitingPayload(award, until));
+  private void confirm(LiveAttempt attempt, WorkerEvent.AwardReceived award) {
+    attempt.connected(award.lease(), context.now());
+    context.emit(new WorkerEffect.ConfirmAward(attempt.assignment, !attempt.isRunning()));
   }
 
-  /** A large payload takes longer than a lease on a slow connection. */
-  private void payloadArriving(Assignment assignment) {
-    if (live.get(assignment) instanceof AwaitingPayload(Award award, Instant _)) {
-      awaitPayload(assignment, award);
-      context.emit(new WorkerEffect.SendHeartbeat(assignment, null));
-    }
-  }
-
-  /** Answers an award that is repeated; false if it is new. */
-  private boolean answerAgain(Assignment assignment, Duration lease) {
-    if (results.answerAgain(assignment)) {
-      return true;
-    }
-    switch (live.get(assignment)) {
-      case null -> {
-        return false;
-      }
-      case AwaitingPayload waiting -> accept(assignment, waiting.award());
-      case Running running -> {
-        live.put(assignment, running.withLease(lease).heardAt(context.now()));
-        context.emit(new WorkerEffect.ConfirmAward(assignment, false));
-      }
-    }
-    return true;
-  }
-
-  /** Starts the handler. */
-  private void payloadReceived(Assignment assignment, Content payload) {
-    if (!(live.get(assignment) instanceof AwaitingPayload(Award award, Instant _))) {
+  /** Starts the handler, unless it runs. */
+  private void payloadReceived(LiveAttempt attempt, Content payload) {
+    WorkerEvent.AwardReceived award = attempt.awaited;
+    if (award == null) {
       return;
     }
-    if (!award.isFor(payload)) {
-      free(assignment);
+    if (payload.size() != award.payloadSize() || !payload.digest().equals(award.payloadDigest())) {
+      free(attempt);
       context.decline(
-          assignment, DeclineReason.INVALID, "the payload is not the one that was awarded");
+          attempt.assignment, DeclineReason.INVALID, "the payload is not the one that was awarded");
       return;
     }
-    Instant now = context.now();
-    Instant heartbeatAt = now.plus(award.heartbeatInterval());
-    Instant progressAt = now.plus(Running.PROGRESS_PAUSE);
-    int items = ShareFormat.isShare(payload) ? ShareFormat.count(payload) : 1;
-    Running running = new Running(award, now, items, true, heartbeatAt, progressAt, null);
-    live.put(assignment, running);
-    if (isStored(running)) {
-      Kind kind = award.bid().purpose().kind();
+    attempt.awaited = null;
+    attempt.items = ShareFormat.isShare(payload) ? ShareFormat.count(payload) : 0;
+    if (isStored(attempt)) {
+      Kind kind = attempt.bid.purpose().kind();
       context.emit(
           new WorkerEffect.StoreAttempt(
-              new StoredAttempt(assignment, kind, payload, award.endsAt(), award.submitter())));
+              new StoredAttempt(
+                  attempt.assignment, kind, payload, attempt.endsAt, attempt.submitter)));
     }
-    if (items == 1 && ShareFormat.isShare(payload)) {
-      stalls.started(assignment, award.bid(), now);
-    }
-    context.emit(run(assignment, award, payload));
+    context.emit(start(attempt, payload));
   }
 
-  private WorkerEffect.StartRun run(Assignment assignment, Award award, Content payload) {
-    Duration limit = Duration.between(context.now(), award.endsAt());
-    return new WorkerEffect.StartRun(assignment, award.type(), payload, limit, award.submitter());
+  private WorkerEffect.StartRun start(LiveAttempt attempt, Content payload) {
+    attempt.startedAt = context.now();
+    attempt.heard(context.now());
+    Duration limit = Duration.between(context.now(), attempt.endsAt);
+    return new WorkerEffect.StartRun(
+        attempt.assignment, attempt.type(), payload, limit, attempt.submitter);
   }
 
   /** Continues an attempt from before a restart, until its requester presents the award again. */
@@ -286,10 +279,9 @@ public final class Worker {
         && !context.isPast(stored.endsAt())
         && !results.has(assignment)
         && bidder.resume(bid, readiness)) {
-      Instant now = context.now();
-      Award award = Award.of(stored, bid);
-      live.put(assignment, new Running(award, now, 1, false, now, now, null));
-      context.emit(new WorkerEffect.ResumeRun(run(assignment, award, stored.payload())));
+      LiveAttempt attempt = new LiveAttempt(assignment, bid, stored.endsAt(), stored.submitter());
+      live.put(assignment, attempt);
+      context.emit(new WorkerEffect.ResumeRun(start(attempt, stored.payload())));
     } else {
       context.emit(new WorkerEffect.DeleteAttempt(assignment));
     }
@@ -298,63 +290,49 @@ public final class Worker {
   // Handler
 
   /** Sends the progress, or keeps it for a moment if some was sent just before. */
-  private void progressMade(Assignment assignment, Progress progress) {
-    if (live.get(assignment) instanceof Running running) {
-      Running informed = running.with(progress);
-      if (context.isPast(informed.nextDeadline())) {
-        sendHeartbeat(assignment, informed);
-      } else {
-        live.put(assignment, informed);
-      }
+  private void progressMade(LiveAttempt attempt, Progress progress) {
+    attempt.progress = progress;
+    if (context.isPast(attempt.nextDeadline())) {
+      sendHeartbeat(attempt);
     }
   }
 
-  private void sendHeartbeat(Assignment assignment, Running running) {
-    context.emit(new WorkerEffect.SendHeartbeat(assignment, running.progress()));
-    live.put(assignment, running.with(null).heardAt(context.now()));
+  private void sendHeartbeat(LiveAttempt attempt) {
+    context.emit(new WorkerEffect.SendHeartbeat(attempt.assignment, attempt.progress));
+    attempt.progress = null;
+    attempt.heard(context.now());
   }
 
-  private void runCompleted(Assignment assignment, Content result, Usage usage) {
-    if (live.get(assignment) instanceof Running running) {
-      // A refusal is quick, and says nothing of the run time.
-      if (!result.mediaType().equals(ShareFormat.RESULT_MEDIA_TYPE)
-          || ItemResult.throttling(result).isEmpty()) {
-        bidder.succeeded(running.award().bid(), running.startedAt(), running.items());
-        stalls.succeeded(running.startedAt(), running.items(), context.now());
-      }
-      Duration slotFor = free(assignment);
-      context.report(new WorkerReport.RunEnded(assignment, true));
-      results.completed(assignment, result, usage, running.isConnected(), slotFor);
+  private void runCompleted(LiveAttempt attempt, Content result, Usage usage) {
+    // A refusal is quick, and says nothing of the run time.
+    if (!result.mediaType().equals(ShareFormat.RESULT_MEDIA_TYPE)
+        || ItemResult.throttling(result).isEmpty()) {
+      int items = Math.max(1, attempt.items);
+      bidder.succeeded(attempt.bid, attempt.startedAt, items);
+      stalls.succeeded(attempt.startedAt, items, context.now());
     }
+    Duration slotFor = free(attempt);
+    context.report(new WorkerReport.RunEnded(attempt.assignment, true));
+    results.completed(attempt.assignment, result, usage, attempt.isConnected, slotFor);
   }
 
-  private void runFailed(Assignment assignment, Failure failure) {
-    if (live.get(assignment) instanceof Running running) {
-      if (failure.retryable() && !failure.code().isLimit()) {
-        context.capacity.adapt(running.award().type(), limit -> limit.failed(context.now()));
-      }
-      Duration slotFor = end(assignment);
-      context.report(new WorkerReport.RunEnded(assignment, false));
-      sendFailure(assignment, running, failure, slotFor);
+  private void runFailed(LiveAttempt attempt, Failure failure) {
+    if (failure.retryable() && !failure.code().isLimit()) {
+      context.capacity.adapt(attempt.type(), limit -> limit.failed(context.now()));
     }
+    Duration slotFor = free(attempt);
+    context.bids.end(attempt.assignment);
+    context.report(new WorkerReport.RunEnded(attempt.assignment, false));
+    sendFailure(attempt, failure, slotFor);
   }
 
   // Requester
 
-  /** The requester cancels the attempt. */
-  private void cancelled(Assignment assignment) {
-    switch (live.get(assignment)) {
-      case null -> results.expire(assignment);
-      case LiveAttempt attempt -> stop(assignment, attempt);
-    }
-  }
-
   /** The requester cannot be reached. A running attempt continues. */
-  private void requesterLost(Assignment assignment) {
-    switch (live.get(assignment)) {
-      case null -> results.requesterLost(assignment);
-      case AwaitingPayload _ -> free(assignment);
-      case Running running -> live.put(assignment, running.disconnected());
+  private void requesterLost(LiveAttempt attempt) {
+    attempt.isConnected = false;
+    if (!attempt.isRunning()) {
+      free(attempt);
     }
   }
 
@@ -363,103 +341,71 @@ public final class Worker {
    * requester cancels its attempts itself.
    */
   private void jobClosed(PeerId requester, JobId job) {
-    results.jobClosed(requester, job);
-    for (Map.Entry<Assignment, LiveAttempt> entry : List.copyOf(live.entrySet())) {
-      Assignment assignment = entry.getKey();
-      if (assignment.requester().equals(requester)
-          && assignment.attempt().job().equals(job)
-          && !entry.getValue().isConnected()) {
-        stop(assignment, entry.getValue());
-      }
-    }
+    Predicate<Assignment> isOfJob =
+        each -> each.requester().equals(requester) && each.attempt().job().equals(job);
+    results.jobClosed(isOfJob);
+    all(attempt -> !attempt.isConnected && isOfJob.test(attempt.assignment)).forEach(this::stop);
   }
 
-  /** Gives all attempts back that are not stored, and stops their handlers. */
-  private void handBackAll() {
-    for (Map.Entry<Assignment, LiveAttempt> entry : List.copyOf(live.entrySet())) {
-      LiveAttempt attempt = entry.getValue();
-      if (isStored(attempt)) {
-        continue;
-      }
-      String state = attempt instanceof Running ? "was not done yet" : "had not begun";
-      Failure failure =
-          Failure.transientFailure(
-              FailureCode.WORKER_STOPPING, "this worker is about to stop, and the job " + state);
-      sendFailure(entry.getKey(), attempt, failure, Duration.ZERO);
-      stop(entry.getKey(), attempt);
-    }
-  }
-
-  // Timers
-
-  /** Sends heartbeats that are due, and ends attempts whose time is over. */
-  private void expire() {
-    for (Map.Entry<Assignment, LiveAttempt> entry : List.copyOf(live.entrySet())) {
-      if (context.isPast(entry.getValue().nextDeadline())) {
-        timeUp(entry.getKey(), entry.getValue());
-      }
-    }
-    results.expire();
-  }
-
-  private void timeUp(Assignment assignment, LiveAttempt attempt) {
-    switch (attempt) {
-      case AwaitingPayload _ -> {
-        free(assignment);
-        context.decline(
-            assignment, DeclineReason.NO_CAPACITY, "the payload did not come within the lease");
-      }
-      case LiveAttempt _ when context.isPast(attempt.award().endsAt()) -> {
-        stop(assignment, attempt);
-        sendFailure(
-            assignment,
-            attempt,
-            Failure.transientFailure(FailureCode.DEADLINE_EXCEEDED, "the job's time is over"),
-            Duration.ZERO);
-      }
-      case Running running -> sendHeartbeat(assignment, running);
-    }
+  private void handBack(LiveAttempt attempt) {
+    String state = attempt.isRunning() ? "was not done yet" : "had not begun";
+    Failure failure =
+        Failure.transientFailure(
+            FailureCode.WORKER_STOPPING, "this worker is about to stop, and the job " + state);
+    sendFailure(attempt, failure, Duration.ZERO);
+    stop(attempt);
   }
 
   // End
 
-  private void sendFailure(
-      Assignment assignment, LiveAttempt attempt, Failure failure, Duration slotFor) {
-    if (attempt.isConnected()) {
-      boolean started = attempt instanceof Running;
-      context.emit(new WorkerEffect.SendFailure(assignment, failure, started, slotFor));
+  /** Sends a heartbeat that is due, or ends an attempt whose time is over. */
+  private void timeUp(LiveAttempt attempt) {
+    if (!attempt.isRunning()) {
+      free(attempt);
+      context.decline(
+          attempt.assignment,
+          DeclineReason.NO_CAPACITY,
+          "the payload did not come within the lease");
+    } else if (context.isPast(attempt.endsAt)) {
+      stop(attempt);
+      Failure late =
+          Failure.transientFailure(FailureCode.DEADLINE_EXCEEDED, "the job's time is over");
+      sendFailure(attempt, late, Duration.ZERO);
+    } else {
+      sendHeartbeat(attempt);
     }
   }
 
-  private void stop(Assignment assignment, LiveAttempt attempt) {
-    remove(assignment);
-    bidder.stopped(attempt.award().bid());
-    context.bids.end(assignment);
-    if (attempt instanceof Running) {
-      context.emit(new WorkerEffect.StopRun(assignment));
-      context.report(new WorkerReport.RunEnded(assignment, false));
+  private void sendFailure(LiveAttempt attempt, Failure failure, Duration slotFor) {
+    if (attempt.isConnected) {
+      context.emit(
+          new WorkerEffect.SendFailure(attempt.assignment, failure, attempt.isRunning(), slotFor));
     }
   }
 
-  /** Frees the slot, and makes sure that the attempt never starts again. */
-  private Duration end(Assignment assignment) {
-    Duration slotFor = free(assignment);
-    context.bids.end(assignment);
-    return slotFor;
+  /** Ends an attempt for good. Its slot is not kept, since no message would tell the requester. */
+  private void stop(LiveAttempt attempt) {
+    remove(attempt);
+    context.bids.end(attempt.assignment);
+    if (attempt.isRunning()) {
+      context.emit(new WorkerEffect.StopRun(attempt.assignment));
+      context.report(new WorkerReport.RunEnded(attempt.assignment, false));
+    }
   }
 
   /** Returns how long the slot is held for the next job of the requester. */
-  private Duration free(Assignment assignment) {
-    LiveAttempt attempt = remove(assignment);
-    return attempt == null ? Duration.ZERO : bidder.freed(attempt.award().bid());
+  private Duration free(LiveAttempt attempt) {
+    return bidder.keep(remove(attempt), attempt.bid);
   }
 
-  private @Nullable LiveAttempt remove(Assignment assignment) {
-    LiveAttempt attempt = live.remove(assignment);
-    stalls.ended(assignment);
-    if (attempt != null && isStored(attempt)) {
-      context.emit(new WorkerEffect.DeleteAttempt(assignment));
+  private Demand remove(LiveAttempt attempt) {
+    live.remove(attempt.assignment);
+    if (attempt.isStalled) {
+      context.capacity.stalled(attempt.type(), -1);
     }
-    return attempt;
+    if (isStored(attempt)) {
+      context.emit(new WorkerEffect.DeleteAttempt(attempt.assignment));
+    }
+    return bidder.freed(attempt.bid);
   }
 }

@@ -2,7 +2,6 @@ package io.grapevine.worker;
 
 import io.grapevine.job.DeclineReason;
 import io.grapevine.libp2p.peer.PeerId;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,11 +36,6 @@ final class WorkerContext {
 
   Instant now() {
     return now;
-  }
-
-  /** The instant after this delay. */
-  Instant in(Duration delay) {
-    return now.plus(delay);
   }
 
   boolean isPast(Instant instant) {

@@ -74,15 +74,6 @@ class CapacityTest {
   }
 
   @Test
-  void verificationFindsWrongCounts() {
-    Capacity capacity = new Capacity(PROCESSORS, Map.of(ECHO, 3, SCRAPE, 1));
-    take(capacity, ECHO, 1);
-    capacity.verify(Map.of(ECHO, 1));
-    assertThatIllegalStateException().isThrownBy(() -> capacity.verify(Map.of()));
-    assertThatIllegalStateException().isThrownBy(() -> capacity.verify(Map.of(SCRAPE, 1)));
-  }
-
-  @Test
   void unknownTypeHasNoSlots() {
     Capacity capacity = new Capacity(PROCESSORS, Map.of(ECHO, 0));
     assertThat(capacity.room(new WorkType("other"))).isZero();

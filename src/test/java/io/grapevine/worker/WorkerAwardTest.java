@@ -229,10 +229,11 @@ class WorkerAwardTest {
   void durationsOfAnAwardAreLimited() {
     Duration absurd = Duration.ofSeconds(Long.MAX_VALUE);
     WorkerFixture fixture = WorkerFixture.withSlots(1).offer(1).award(1, absurd, absurd);
-    assertThat(fixture.worker.nextDeadline()).contains(fixture.now.plus(Award.LEASE_MAX));
+    assertThat(fixture.worker.nextDeadline()).contains(fixture.now.plus(LiveAttempt.LEASE_MAX));
     fixture.payload(1, 1);
-    assertThat(fixture.only(WorkerEffect.StartRun.class).limit()).isEqualTo(Award.TIME_LEFT_MAX);
+    assertThat(fixture.only(WorkerEffect.StartRun.class).limit())
+        .isEqualTo(LiveAttempt.TIME_LEFT_MAX);
     fixture = WorkerFixture.withSlots(1).offer(1).award(1, TIME_LEFT, Duration.ofNanos(1));
-    assertThat(fixture.worker.nextDeadline()).contains(fixture.now.plus(Award.LEASE_MIN));
+    assertThat(fixture.worker.nextDeadline()).contains(fixture.now.plus(LiveAttempt.LEASE_MIN));
   }
 }
