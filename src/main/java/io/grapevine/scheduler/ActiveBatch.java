@@ -282,14 +282,12 @@ final class ActiveBatch extends ActiveJob {
     }
   }
 
-  boolean hasShare(JobId share) {
-    return open.containsKey(share);
-  }
-
-  /** A share was not stored: its items wait again. */
-  void shareRejected(JobId share) {
-    queue.giveBack(Objects.requireNonNull(open.remove(share)).items());
-    pausedUntil = effects.now().plus(RETRY);
+  /** These jobs were not stored. The items of those that are shares of this batch wait again. */
+  void sharesRejected(Set<JobId> jobs) {
+    for (JobId share : open.keySet().stream().filter(jobs::contains).toList()) {
+      queue.giveBack(Objects.requireNonNull(open.remove(share)).items());
+      pausedUntil = effects.now().plus(RETRY);
+    }
     advance();
   }
 

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -107,8 +108,8 @@ public final class Scheduler {
       case SchedulerEvent.StoreFailed(var job, var write) -> storeFailed(job, write);
       case SchedulerEvent.Duplicate(var job) -> {
         effects.answered();
-        withdraw(job);
-        shareRejected(job);
+        JobId batch = withdraw(job).map(JobSpec::batch).orElse(null);
+        stepBatch(batch, whole -> whole.sharesRejected(Set.of(job)));
       }
       case AttemptEvent news ->
           step(
@@ -323,9 +324,10 @@ public final class Scheduler {
   }
 
   /** Removes a job whose submission is not in the journal, and frees its slot. */
-  private void withdraw(JobId id) {
-    if (admissions.remove(id) == null) {
-      return;
+  private Optional<JobSpec> withdraw(JobId id) {
+    Admission admission = admissions.remove(id);
+    if (admission == null) {
+      return Optional.empty();
     }
     if (jobs.get(id) instanceof JobAttempts job) {
       job.outbox.withdraw();
@@ -333,6 +335,7 @@ public final class Scheduler {
     }
     remove(id);
     leaveQueue(id);
+    return Optional.of(admission.entry().spec());
   }
 
   private void cancel(JobId id, String reason) {
@@ -460,6 +463,7 @@ public final class Scheduler {
   }
 
   private void recover(Set<JobId> read, Map<JobId, List<JobEvent>> histories) {
+    Set<JobId> missing = new LinkedHashSet<>();
     for (JobId id : read) {
       JobRecovery.Wait wait = recovery.remove(id).orElse(null);
       List<JobEvent> history = histories.getOrDefault(id, List.of());
@@ -468,7 +472,7 @@ public final class Scheduler {
       }
       if (history.isEmpty()) {
         leaveQueue(id);
-        shareRejected(id);
+        missing.add(id);
       } else if (wait.reason() == JobRecovery.Reason.FAULTED && !isOver(history)) {
         Job job = Job.of(history);
         addJob(job.spec(), job.submittedAt()).faulted(job);
@@ -480,6 +484,7 @@ public final class Scheduler {
         cancel(id, wait.cancellation());
       }
     }
+    List.copyOf(jobs.keySet()).forEach(id -> stepBatch(id, batch -> batch.sharesRejected(missing)));
     recovery.retry(effects.now());
   }
 
@@ -544,13 +549,5 @@ public final class Scheduler {
     admissions.put(share.id(), new Admission(entry, effects.write(entry, null)));
     addJob(share, entry.at()).shareOf(batch.spec());
     return share.id();
-  }
-
-  /** A job is not in the journal. If it is a share, its items wait again. */
-  private void shareRejected(JobId id) {
-    jobs.values().stream()
-        .filter(job -> job instanceof ActiveBatch batch && batch.hasShare(id))
-        .findFirst()
-        .ifPresent(whole -> stepBatch(whole.spec.id(), batch -> batch.shareRejected(id)));
   }
 }

@@ -32,8 +32,6 @@ class SizeTest {
   /** Long files, each with its reason. */
   private static final Map<String, String> LONG_FILES =
       Map.of(
-          "Scheduler.java",
-          "all events of a requester, and nothing but their order",
           "Bidder.java",
           "one decision: which requester gets which slot",
           "JobAttempts.java",

@@ -29,6 +29,7 @@ import io.grapevine.testing.Settings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -146,7 +147,7 @@ class ActiveBatchTest {
   void shareThatWasNotStoredDelaysItsItemsByASecond() {
     ActiveBatch batch = batch("1");
     batch.start();
-    batch.shareRejected(batch.cut(job(shares++), peer(1), 1, 100).id());
+    batch.sharesRejected(Set.of(batch.cut(job(shares++), peer(1), 1, 100).id()));
     assertThat(batch.slotsWanted()).isZero();
     assertThat(batch.nextDeadline()).contains(START.plusSeconds(1));
     effects.begin(START.plusSeconds(1));
