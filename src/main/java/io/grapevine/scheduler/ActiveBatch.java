@@ -14,7 +14,6 @@ import io.grapevine.job.ItemResult;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.job.JobStatus;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
@@ -65,7 +64,7 @@ final class ActiveBatch extends ActiveJob {
   private final ItemQueue queue;
 
   /** Shares that are not settled. */
-  private final Map<JobId, OpenShare> open = new LinkedHashMap<>();
+  private final Map<JobId, List<BatchItem>> open = new LinkedHashMap<>();
 
   /** Reads that had no answer, and are repeated at {@link #checkAt}. */
   private final Set<SchedulerEffect.ReadShares> unread = new LinkedHashSet<>();
@@ -89,13 +88,8 @@ final class ActiveBatch extends ActiveJob {
   private boolean restoring;
   private boolean started;
 
-  private Instant pausedUntil = Instant.MIN;
   private Instant checkAt = Instant.MAX;
   private @Nullable Failure ending;
-  private JobStatus endStatus = JobStatus.FAILED;
-  private @Nullable BatchProgress reported;
-
-  private record OpenShare(List<BatchItem> items, Instant since) {}
 
   /**
    * A batch that waits for {@link #start} or {@link #resume}.
@@ -127,12 +121,8 @@ final class ActiveBatch extends ActiveJob {
   @Override
   int slotsWanted() {
     boolean mayRun =
-        started
-            && !restoring
-            && !isOver()
-            && ending == null
-            && !effects.now().isBefore(pausedUntil)
-            && effects.now().isBefore(deadline);
+        started && !restoring && !isOver() && ending == null && effects.now().isBefore(deadline);
+
     if (!mayRun) {
       return 0;
     }
@@ -140,9 +130,7 @@ final class ActiveBatch extends ActiveJob {
       return Math.max(queue.size(), queue.hasSuspects() ? 1 : 0);
     }
     // A suspect's share is the only open one.
-    return tally.isSuspect(open.values().iterator().next().items().getFirst().number())
-        ? 0
-        : queue.size();
+    return tally.isSuspect(open.values().iterator().next().getFirst().number()) ? 0 : queue.size();
   }
 
   @Override
@@ -214,7 +202,7 @@ final class ActiveBatch extends ActiveJob {
                 .build(),
             spec.id(),
             spec.client());
-    open.put(share.id(), new OpenShare(items, now));
+    open.put(share.id(), items);
     report();
     return share;
   }
@@ -263,7 +251,7 @@ final class ActiveBatch extends ActiveJob {
     for (JobSpec share : running) {
       List<BatchItem> cut = ShareFormat.decode(share.payload());
       queue.remove(cut);
-      open.put(share.id(), new OpenShare(cut, effects.now()));
+      open.put(share.id(), cut);
       // The share may have ended since, or belong to another requester.
       readShare(share.id());
       if (ending != null) {
@@ -285,8 +273,8 @@ final class ActiveBatch extends ActiveJob {
   /** These jobs were not stored. The items of those that are shares of this batch wait again. */
   void sharesRejected(Set<JobId> jobs) {
     for (JobId share : open.keySet().stream().filter(jobs::contains).toList()) {
-      queue.giveBack(Objects.requireNonNull(open.remove(share)).items());
-      pausedUntil = effects.now().plus(RETRY);
+      Objects.requireNonNull(open.remove(share))
+          .forEach(item -> queue.giveBack(item, effects.now().plus(RETRY)));
     }
     advance();
   }
@@ -315,7 +303,7 @@ final class ActiveBatch extends ActiveJob {
 
   @Override
   void cancel(String reason) {
-    end(JobStatus.CANCELLED, Failure.permanent(FailureCode.CANCELLED, reason));
+    end(Failure.permanent(FailureCode.CANCELLED, reason));
     open.keySet().forEach(share -> cancelShare.accept(share, reason));
     start();
   }
@@ -333,7 +321,6 @@ final class ActiveBatch extends ActiveJob {
     if (!now.isBefore(deadline) && !restoring) {
       // The shares end by themselves, since their time is that of the batch.
       end(
-          JobStatus.EXPIRED,
           Failure.transientFailure(
               FailureCode.DEADLINE_EXCEEDED,
               "The time of the batch ran out."
@@ -351,7 +338,6 @@ final class ActiveBatch extends ActiveJob {
     return Stream.of(
             queue.nextPauseEnd(),
             Optional.of(checkAt).filter(Instant.MAX::isAfter),
-            Optional.of(pausedUntil).filter(effects.now()::isBefore),
             Optional.of(deadline).filter(_ -> ending == null && !restoring))
         .flatMap(Optional::stream)
         .min(Instant::compareTo);
@@ -362,17 +348,13 @@ final class ActiveBatch extends ActiveJob {
     effects.add(new SchedulerEffect.BatchClosed(spec.id()));
   }
 
-  /** Reports the progress to clients if it has changed. */
+  /** Reports the progress to clients. */
   private void report() {
-    BatchProgress progress = progress();
-    if (!progress.equals(reported)) {
-      reported = progress;
-      effects.add(new SchedulerEffect.BatchProgressed(spec.id(), progress));
-    }
+    effects.add(new SchedulerEffect.BatchProgressed(spec.id(), progress()));
   }
 
   private BatchProgress progress() {
-    int running = open.values().stream().mapToInt(share -> share.items().size()).sum();
+    int running = open.values().stream().mapToInt(List::size).sum();
     return new BatchProgress(
         tally.items(),
         running,
@@ -401,12 +383,11 @@ final class ActiveBatch extends ActiveJob {
 
   /** Counts the results of a share. */
   private void settle(ShareResult result) {
-    OpenShare share = open.remove(result.share());
+    open.remove(result.share());
     result.settle(tally);
-    if (result.failure() == null && share != null && result.done() > 0) {
+    if (result.runTime() != null && result.done() > 0) {
       // Not the time on the way, which does not depend on the number of items.
-      Duration took = Duration.between(share.since(), result.endedAt());
-      queue.learn(result.done(), Objects.requireNonNullElse(result.runTime(), took));
+      queue.learn(result.done(), result.runTime());
     }
     if (result.worker() != null) {
       workers.add(result.worker());
@@ -473,10 +454,9 @@ final class ActiveBatch extends ActiveJob {
   }
 
   /** Starts no further share, and waits for the open ones. The first reason counts. */
-  private void end(JobStatus status, @Nullable Failure why) {
-    if (ending == null && why != null) {
+  private void end(Failure why) {
+    if (ending == null) {
       ending = why;
-      endStatus = status;
       queue.clear();
     }
   }
@@ -497,10 +477,8 @@ final class ActiveBatch extends ActiveJob {
     }
     BatchProgress progress = progress();
     Content result = progress.toContent();
-    JobStatus status = succeeded ? JobStatus.SUCCEEDED : endStatus;
     outbox.conclude(
-        OutcomeFactory.ofBatch(
-            spec, self, status, succeeded ? null : failure, progress.shares(), result),
+        OutcomeFactory.ofBatch(spec, self, succeeded ? null : failure, progress.shares(), result),
         result);
   }
 }

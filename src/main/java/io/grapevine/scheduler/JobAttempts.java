@@ -294,8 +294,8 @@ final class JobAttempts extends ActiveJob {
   private void endTooLate(Instant retryAt) {
     Outcome outcome =
         retryAt.equals(RetryBackoff.NEVER)
-            ? outcomes.noWorkerLeft(attempts.last())
-            : outcomes.retryTooLate(attempts.last(), Duration.between(now(), retryAt), timeLeft());
+            ? outcomes.noWorkerLeft()
+            : outcomes.retryTooLate(Duration.between(now(), retryAt), timeLeft());
     end(outcome, null);
   }
 
@@ -716,17 +716,17 @@ final class JobAttempts extends ActiveJob {
     } else if (mayHaveStarted && spec.options().delivery() == Delivery.AT_MOST_ONCE) {
       end(outcomes.possiblyStarted(attempt), null);
     } else if (!hasWorker()) {
-      waitForNext(Optional.of(attempt));
+      waitForNext();
     }
   }
 
-  private void waitForNext(Optional<Attempt> last) {
+  private void waitForNext() {
     Instant retryAt = backoff.end(now()).orElse(now());
     // An invalid result can be the reason, and results are accepted after the deadline.
     if (!isTimeLeft()) {
-      end(outcomes.expired(last), null);
+      end(outcomes.expired(attempts.last()), null);
     } else if (attempts.isUsedUp()) {
-      end(outcomes.usedUp(last), null);
+      end(outcomes.usedUp(), null);
     } else if (backoff.isPausing(now()) && !retryAt.isBefore(deadline)) {
       endTooLate(retryAt);
     } else if (!retryAt.isBefore(deadline)) {
@@ -810,7 +810,8 @@ final class JobAttempts extends ActiveJob {
           }
         }
         case JobEvent.AttemptStarted start -> attempts.get(start.attempt()).startedAt = start.at();
-        case JobEvent.AttemptEnded ended when mayGoOn(ended.end()) ->
+        // Its worker still keeps the result, since no outcome follows.
+        case JobEvent.AttemptEnded ended when ended.end() == AttemptEnd.SUCCEEDED ->
             attempts.get(ended.attempt()).phase = Phase.LOST;
         case JobEvent.AttemptEnded ended -> endedLast = Optional.of(restore(ended));
         default -> {}
@@ -835,11 +836,6 @@ final class JobAttempts extends ActiveJob {
     } else {
       continueWithoutWorkers(endedLast);
     }
-  }
-
-  /** An attempt that succeeded without an outcome has a result that its worker still keeps. */
-  static boolean mayGoOn(@Nullable AttemptEnd recorded) {
-    return recorded == null || recorded == AttemptEnd.SUCCEEDED;
   }
 
   /** Continues the pause after a failure. A clock that was set back makes it no longer. */
@@ -899,7 +895,7 @@ final class JobAttempts extends ActiveJob {
     } else if (!isTimeLeft()) {
       expire();
     } else if (endedLast.isPresent()) {
-      waitForNext(attempts.last());
+      waitForNext();
     }
   }
 }

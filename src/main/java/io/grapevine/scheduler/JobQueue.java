@@ -15,6 +15,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The unfinished jobs of a requester, within limits for their number and size. A job enters before
@@ -38,17 +39,15 @@ final class JobQueue {
   private final Deque<Instant> ends = new ArrayDeque<>();
 
   private final Room unfinished = new Room();
-  private final Room entering = new Room();
+
   private final Room active = new Room();
   private final Room batches = new Room();
   private final Map<Priority, Room> waiting = new EnumMap<>(Priority.class);
 
-  /** One job, and the counter that includes it. */
-  private record Entry(JobSpec job, FairQueue.Place place, String client, Room room) {
-    int size() {
-      return job.payload().bytes().heapSize();
-    }
-  }
+  /**
+   * One job, and its place. It counts as active, as waiting, or else as one that can start at once.
+   */
+  private record Entry(JobSpec job, FairQueue.Place place, String client, @Nullable Room room) {}
 
   JobQueue(JobQueueLimits limits) {
     this.limits = limits;
@@ -61,40 +60,28 @@ final class JobQueue {
    * @return false if there is no room
    */
   boolean enter(JobSpec job, String client) {
-    int size = job.payload().bytes().heapSize();
-    Room queue = waiting(job);
-    Room room = queue;
-    if (job.isBatch()) {
-      room = batches;
-      if (!batches.hasRoom(size, limits.activeMax(), limits.activeBytesMax() / 2)) {
-        return false;
-      }
-    } else if (unfinished.hasRoom(size, limits.activeMax(), limits.activeBytesMax())) {
-      room = entering;
-    } else if (!queue.fits(size, limits.queueMax(), limits.queueBytesMax())) {
-      return false;
+    Room all = job.isBatch() ? batches : unfinished;
+    if (all.hasRoom(
+        size(job), limits.activeMax(), limits.activeBytesMax() / (job.isBatch() ? 2 : 1))) {
+      put(new Entry(job, newPlace(job, client), client, null));
+    } else if (!job.isBatch()
+        && waiting(job).fits(size(job), limits.queueMax(), limits.queueBytesMax())) {
+      put(new Entry(job, newPlace(job, client), client, waiting(job)));
     }
-    put(job, client, room);
-    return true;
+    return has(job.id());
   }
 
   /**
    * Adds a job that was accepted before a restart, or by another requester. No limit applies,
    * because its client has the answer already.
-   *
-   * @param hasWorker whether a worker may have it; then it is active at once
    */
-  void resume(JobSpec job, boolean hasWorker) {
-    put(job, RESUMED, job.isBatch() ? batches : hasWorker ? active : waiting(job));
+  void resume(JobSpec job) {
+    put(new Entry(job, newPlace(job, RESUMED), RESUMED, job.isBatch() ? null : waiting(job)));
   }
 
   /** Adds a share, which is active at once. If it has to wait again, it does so at the front. */
   void addShare(JobSpec share) {
-    put(share, queue.presentPlace(share.options().priority()), RESUMED, active);
-  }
-
-  private void put(JobSpec job, String client, Room room) {
-    put(job, newPlace(job, client), client, room);
+    put(new Entry(share, queue.presentPlace(share.options().priority()), RESUMED, active));
   }
 
   /** Turns count for each kind, so jobs that no worker can do hold up no others of their client. */
@@ -102,14 +89,23 @@ final class JobQueue {
     return queue.newPlace(job.options().priority(), client + "\n" + Kind.of(job));
   }
 
-  private void put(JobSpec job, FairQueue.Place place, String client, Room room) {
-    if (entries.putIfAbsent(job.id(), new Entry(job, place, client, room)) != null) {
-      throw new IllegalStateException("job " + job.id() + " is here already");
+  /** Adds an entry, in place of an earlier one of its job. */
+  private void put(Entry entry) {
+    count(entries.put(entry.job().id(), entry), -1);
+    count(entry, 1);
+  }
+
+  private void count(@Nullable Entry entry, int change) {
+    if (entry != null) {
+      (entry.job().isBatch() ? batches : unfinished).add(change, size(entry.job()));
+      if (entry.room() != null) {
+        entry.room().add(change, size(entry.job()));
+      }
     }
-    room.enter(job.payload().bytes().heapSize());
-    if (!job.isBatch()) {
-      unfinished.enter(job.payload().bytes().heapSize());
-    }
+  }
+
+  private static int size(JobSpec job) {
+    return job.payload().bytes().heapSize();
   }
 
   /**
@@ -135,7 +131,7 @@ final class JobQueue {
     return entry != null
         && (entry.room() == active
             || active.hasRoom(
-                entry.room() == batches ? 0 : entry.size(),
+                entry.job().isBatch() ? 0 : size(entry.job()),
                 limits.activeMax(),
                 limits.activeBytesMax()));
   }
@@ -147,14 +143,10 @@ final class JobQueue {
       return;
     }
     queue.start(job);
-    if (entry.room() == batches) {
-      FairQueue.Place next = newPlace(entry.job(), entry.client());
-      entries.put(job, new Entry(entry.job(), next, entry.client(), batches));
-    } else if (entry.room() != active) {
-      entry.room().leave(entry.size());
-      active.enter(entry.size());
-      entries.put(job, new Entry(entry.job(), entry.place(), entry.client(), active));
-    }
+    put(
+        entry.job().isBatch()
+            ? new Entry(entry.job(), newPlace(entry.job(), entry.client()), entry.client(), null)
+            : new Entry(entry.job(), entry.place(), entry.client(), active));
   }
 
   /**
@@ -168,10 +160,7 @@ final class JobQueue {
       return Optional.empty();
     }
     queue.remove(job);
-    entry.room().leave(entry.size());
-    if (entry.room() != batches) {
-      unfinished.leave(entry.size());
-    }
+    count(entry, -1);
     if (entry.room() == active) {
       ends.addLast(now);
       if (ends.size() > ENDS_MAX) {
@@ -234,14 +223,9 @@ final class JobQueue {
       return jobs == 0 || fits(size, jobsMax, bytesMax);
     }
 
-    void enter(int size) {
-      jobs++;
-      bytes += size;
-    }
-
-    void leave(int size) {
-      jobs--;
-      bytes -= size;
+    void add(int count, long size) {
+      jobs += count;
+      bytes += count * size;
     }
   }
 }

@@ -78,13 +78,8 @@ final class OutcomeFactory {
    * @param result the progress at the end
    */
   static Outcome ofBatch(
-      JobSpec batch,
-      PeerId self,
-      JobStatus status,
-      @Nullable Failure failure,
-      int shares,
-      Content result) {
-    boolean succeeded = status == JobStatus.SUCCEEDED;
+      JobSpec batch, PeerId self, @Nullable Failure failure, int shares, Content result) {
+    boolean succeeded = failure == null;
     @Nullable Receipt receipt =
         succeeded
             ? new Receipt(
@@ -96,35 +91,53 @@ final class OutcomeFactory {
                 Bytes.wrap(new byte[0]))
             : null;
     return new Outcome(
-        batch.id(), batch.type(), status, self, succeeded ? self : null, shares, failure, receipt);
+        batch.id(),
+        batch.type(),
+        status(failure),
+        self,
+        succeeded ? self : null,
+        shares,
+        failure,
+        receipt);
+  }
+
+  /** The status that follows from a failure that the requester has found itself. */
+  private static JobStatus status(@Nullable Failure failure) {
+    return failure == null
+        ? JobStatus.SUCCEEDED
+        : switch (failure.code()) {
+          case CANCELLED -> JobStatus.CANCELLED;
+          case DEADLINE_EXCEEDED -> JobStatus.EXPIRED;
+          case NO_WORKERS, ALL_REFUSED -> JobStatus.REFUSED;
+          default -> JobStatus.FAILED;
+        };
   }
 
   Outcome succeeded(Attempt attempt, Receipt receipt) {
-    return outcome(JobStatus.SUCCEEDED, attempt.worker, null, receipt);
+    return outcome(JobStatus.SUCCEEDED, Optional.of(attempt), null, receipt);
   }
 
   /** A handler failed, and no other worker may or need try. */
   Outcome workFailed(Attempt attempt, Failure failure) {
-    return failed(
+    boolean isRetryable = failure.retryable() && mayRunAgain();
+    return outcome(
+        JobStatus.FAILED,
         Optional.of(attempt),
-        failure.retryable()
-            ? retryable(failure.code(), failure.detail())
-            : permanent(failure.code(), failure.detail()));
+        new Failure(failure.code(), failure.detail(), isRetryable),
+        null);
   }
 
   /**
    * The same request may succeed when it is submitted again. A job that must run at most once and
    * may have run is not called retryable.
    */
-  private Failure retryable(FailureCode code, String detail) {
-    boolean mayRunAgain =
-        spec.options().delivery() == Delivery.AT_LEAST_ONCE || attempts.starts() == 0;
-    return new Failure(code, detail, mayRunAgain);
+  private boolean mayRunAgain() {
+    return spec.options().delivery() == Delivery.AT_LEAST_ONCE || attempts.starts() == 0;
   }
 
   /** No attempt is left. */
-  Outcome usedUp(Optional<Attempt> last) {
-    return failed(last, retryable(FailureCode.ATTEMPTS_EXHAUSTED, "The job " + tries()));
+  Outcome usedUp() {
+    return retryable(attempts.last(), FailureCode.ATTEMPTS_EXHAUSTED, "The job " + tries());
   }
 
   /**
@@ -132,18 +145,18 @@ final class OutcomeFactory {
    *
    * @param wait until a worker may try the job again
    */
-  Outcome retryTooLate(Optional<Attempt> last, Duration wait, Duration timeLeft) {
+  Outcome retryTooLate(Duration wait, Duration timeLeft) {
     String detail =
         ("The next retry may begin in %s, but the job has only %s left. Submit it with a longer"
                 + " timeout, or later. The job %s")
             .formatted(seconds(wait), seconds(timeLeft), tries());
-    return failed(last, retryable(FailureCode.ATTEMPTS_EXHAUSTED, detail));
+    return retryable(attempts.last(), FailureCode.ATTEMPTS_EXHAUSTED, detail);
   }
 
   /** Each worker has tried, and would fail again. */
-  Outcome noWorkerLeft(Optional<Attempt> last) {
+  Outcome noWorkerLeft() {
     String detail = "No worker can do the job. " + latestEnds();
-    return failed(last, retryable(FailureCode.ATTEMPTS_EXHAUSTED, detail));
+    return retryable(attempts.last(), FailureCode.ATTEMPTS_EXHAUSTED, detail);
   }
 
   private String tries() {
@@ -190,7 +203,7 @@ final class OutcomeFactory {
 
   Outcome cancelled(Optional<Attempt> last, String reason) {
     String detail = reason.isBlank() ? "The client cancelled the job." : reason;
-    return unsuccessful(JobStatus.CANCELLED, last, permanent(FailureCode.CANCELLED, detail));
+    return failed(last, permanent(FailureCode.CANCELLED, detail));
   }
 
   /**
@@ -203,27 +216,25 @@ final class OutcomeFactory {
     if (last.isEmpty()) {
       detail += " It " + tries();
     }
-    return expired(last, detail);
+    return retryable(last, FailureCode.DEADLINE_EXCEEDED, detail);
   }
 
   /** The deadline passed while all workers for the job were busy. */
   Outcome expiredWaiting() {
-    return expired(
+    return retryable(
         Optional.empty(),
+        FailureCode.DEADLINE_EXCEEDED,
         "All workers for this job were busy for its whole timeout of %s. Submit it with a longer timeout, or add a worker."
             .formatted(seconds(spec.timeout())));
   }
 
   /** The deadline passed while the job waited for a limit. */
   Outcome expiredAtLimit(String limit) {
-    return expired(
+    return retryable(
         Optional.empty(),
+        FailureCode.DEADLINE_EXCEEDED,
         "A limit held the job back for its whole timeout of %s. Submit it with a longer timeout, or later. The worker said: %s"
             .formatted(seconds(spec.timeout()), limit));
-  }
-
-  private Outcome expired(Optional<Attempt> last, String detail) {
-    return unsuccessful(JobStatus.EXPIRED, last, retryable(FailureCode.DEADLINE_EXCEEDED, detail));
   }
 
   /** A duration for people. */
@@ -237,11 +248,10 @@ final class OutcomeFactory {
    * @param recipients peers that got the latest offer
    */
   Outcome refused(Collection<Refusal> refusals, int recipients) {
-    Failure failure =
-        refusals.isEmpty()
-            ? retryable(FailureCode.NO_WORKERS, recipients > 0 ? silence() : emptiness())
-            : retryable(FailureCode.ALL_REFUSED, reasons(refusals));
-    return unsuccessful(JobStatus.REFUSED, Optional.empty(), failure);
+    return refusals.isEmpty()
+        ? retryable(
+            Optional.empty(), FailureCode.NO_WORKERS, recipients > 0 ? silence() : emptiness())
+        : retryable(Optional.empty(), FailureCode.ALL_REFUSED, reasons(refusals));
   }
 
   private String emptiness() {
@@ -277,19 +287,20 @@ final class OutcomeFactory {
     };
   }
 
-  private Outcome failed(Optional<Attempt> last, Failure failure) {
-    return unsuccessful(JobStatus.FAILED, last, failure);
+  private Outcome retryable(Optional<Attempt> last, FailureCode code, String detail) {
+    return failed(last, new Failure(code, detail, mayRunAgain()));
   }
 
-  private Outcome unsuccessful(JobStatus status, Optional<Attempt> last, Failure failure) {
-    return outcome(status, last.map(one -> one.worker).orElse(null), failure, null);
+  private Outcome failed(Optional<Attempt> last, Failure failure) {
+    return outcome(status(failure), last, failure, null);
   }
 
   private Outcome outcome(
       JobStatus status,
-      @Nullable PeerId worker,
+      Optional<Attempt> last,
       @Nullable Failure failure,
       @Nullable Receipt receipt) {
+    PeerId worker = last.map(one -> one.worker).orElse(null);
     return new Outcome(
         spec.id(), spec.type(), status, requester, worker, attempts.all().size(), failure, receipt);
   }

@@ -494,9 +494,7 @@ public final class Scheduler {
 
   /** Continues a job from its history, unless it is active already. */
   private void resume(List<JobEvent> history) {
-    if (!(history.getFirst() instanceof JobEvent.Submitted entry)) {
-      return;
-    }
+    JobEvent.Submitted entry = JobEvent.submission(history);
     JobSpec spec = entry.spec();
     if (!owned) {
       // Its history may change until this requester has a lease again.
@@ -506,12 +504,13 @@ public final class Scheduler {
     if (history.getLast() instanceof JobEvent.Concluded over) {
       republish(over);
     } else if (!queue.has(spec.id())) {
-      queue.resume(
-          spec,
-          Job.of(history).attempts().stream().anyMatch(one -> JobAttempts.mayGoOn(one.end())));
+      queue.resume(spec);
       effects.add(new SchedulerEffect.Resumed(history));
-      add(entry);
+      ActiveJob resumed = add(entry);
       step(spec.id(), ActiveJob.class, "its recovery", job -> job.resume(history));
+      if (resumed.hasWorker()) {
+        queue.start(spec.id());
+      }
     }
   }
 

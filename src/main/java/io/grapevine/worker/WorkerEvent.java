@@ -77,20 +77,10 @@ public sealed interface WorkerEvent {
   record ResultAcknowledged(Assignment assignment) implements WorkerEvent {}
 
   /** Run times of this worker's latest jobs of a type, the oldest first. */
-  record RunTimesFound(WorkType type, List<Duration> took) implements WorkerEvent {
-    /** Copies the list. */
-    public RunTimesFound {
-      took = List.copyOf(took);
-    }
-  }
+  record RunTimesFound(WorkType type, List<Duration> took) implements WorkerEvent {}
 
   /** The results on disk after a restart. This event comes before the first award. */
-  record ResultsFound(List<StoredResult> results) implements WorkerEvent {
-    /** Copies the list. */
-    public ResultsFound {
-      results = List.copyOf(results);
-    }
-  }
+  record ResultsFound(List<StoredResult> results) implements WorkerEvent {}
 
   /**
    * An attempt was running when the worker's process ended. This event comes before the first

@@ -36,10 +36,10 @@ class LineBudgetTest {
       network          700  trees of files move between peers, and workers trade their blocks
       observability   1400  meters, log lines, traces
       rest            8290  the front doors
-      scheduler       6700  all jobs and batches of a requester
+      scheduler       6100  all jobs and batches of a requester
       storage         3950  jobs, results and ledger in two databases
       work           10700  the interface of work types, its runner, four built-in types
-      worker          2550  bids, slots, kept results
+      worker          2300  bids, slots, kept results
       work            2550  commands of other machines run here, in a sandbox
       rest             150  the owner lends the machine, and commands need a right
       storage          150  secrets leave the database when their job is over

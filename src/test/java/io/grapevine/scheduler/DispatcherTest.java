@@ -57,7 +57,7 @@ class DispatcherTest {
 
   /** This job waits, in a network of thousands of workers. */
   private Dispatcher dispatcher(JobSpec waiting) {
-    queue.resume(waiting, false);
+    queue.resume(waiting);
     queue.await(waiting.id(), Line.of(waiting, Set.of()), 1);
     return new Dispatcher(
         config.self(),

@@ -89,7 +89,8 @@ class JobQueueTest {
     for (int share = 1; share <= 2; share++) {
       assertThat(queue.mayStart(batch.id())).isTrue();
       queue.start(batch.id());
-      queue.resume(spec(share, Priority.NORMAL, 1), true);
+      queue.resume(spec(share, Priority.NORMAL, 1));
+      queue.start(job(share));
       queue.await(batch.id(), Line.of(batch, Set.of()), 1_000);
     }
     assertThat(queue.mayStart(batch.id())).as("two jobs are active").isFalse();
@@ -121,9 +122,10 @@ class JobQueueTest {
   @Test
   void resumedJobsAreAcceptedAboveTheLimits() {
     for (int number = 1; number <= 3; number++) {
-      queue.resume(spec(number, Priority.NORMAL, 90), true);
+      queue.resume(spec(number, Priority.NORMAL, 90));
+      queue.start(job(number));
     }
-    queue.resume(spec(4, Priority.LOW, 90), false);
+    queue.resume(spec(4, Priority.LOW, 90));
     await(4, 90);
     assertThat(queue.active()).isEqualTo(3);
     assertThat(startAll()).isEmpty();

@@ -374,7 +374,7 @@ final class SchedulerFixture {
                 ? Job.of(history).attempts().getLast().end()
                 : null,
             end.at(),
-            null);
+            outcome.failure() == null ? Duration.between(history.getFirst().at(), end.at()) : null);
     handle(
         new SchedulerEvent.SharesRead(
             request, List.of(result), List.of(), new FoundItems(request.plan())));
