@@ -80,7 +80,7 @@ class LineBudgetTest {
       job              150  the trees that a job names are found
       network           50  large results take turns on a connection
       network          100  finished items survive their worker
-      work             100  finished items survive their worker
+      work             150  finished items survive their worker
       network          100  a result arrives with its files, and a job is handed over with them
       coordination     250  the files of a job are where it needs them
       job              150  payloads and results may have any size

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -58,6 +59,9 @@ final class ShareRunner {
   /** Whether the result is made. Later lines would be sent ahead, and not be in it. */
   private boolean isClosed;
 
+  /** Held while lines are sent ahead, and for good once the items are over. */
+  private final Semaphore sending = new Semaphore(1);
+
   /**
    * @param step runs the handler for one item, as if it were a job
    * @param stop interrupts the handler, and ends the run with this result
@@ -87,18 +91,17 @@ final class ShareRunner {
     if (items.size() > 1) {
       run.schedule(() -> stop.accept(() -> overdue(items)), OVERDUE);
       if (!namesFiles) {
-        sender.start();
+        run.schedule(sender::start, GATHER);
       }
     }
     try {
       runEach(items);
+      return close();
     } finally {
-      // No piece may follow the result, also if the run was stopped.
-      Thread.interrupted();
+      // No piece may follow the result. A join would wait for a processor for the sender.
       sender.interrupt();
-      sender.join();
+      sending.acquireUninterruptibly();
     }
-    return close();
   }
 
   private void runEach(List<BatchItem> items) throws InterruptedException, IOException {
@@ -144,20 +147,28 @@ final class ShareRunner {
   private void sendAhead() {
     try {
       long position = 0;
-      for (int sent = 0; !run.isCancelled(); Thread.sleep(GATHER)) {
-        List<ItemResult> next = linesFrom(sent);
-        sent += next.size();
-        Bytes bytes = joined(next);
-        InputStream in = bytes.stream();
-        for (long end = position + bytes.size(); position < end; ) {
-          byte[] piece = in.readNBytes(RunListener.PIECE_MAX);
-          run.send(ShareFormat.RESULT_MEDIA_TYPE, position, piece);
-          position += piece.length;
+      for (int sent = 0; !run.isCancelled() && sending.tryAcquire(); Thread.sleep(GATHER)) {
+        try {
+          List<ItemResult> next = linesFrom(sent);
+          sent += next.size();
+          position = send(joined(next), position);
+        } finally {
+          sending.release();
         }
       }
     } catch (IOException | InterruptedException _) {
       // The result has all lines.
     }
+  }
+
+  /** Returns the position after these bytes. */
+  private long send(Bytes bytes, long position) throws IOException, InterruptedException {
+    InputStream in = bytes.stream();
+    for (long done = 0; done < bytes.size(); done += RunListener.PIECE_MAX) {
+      run.send(
+          ShareFormat.RESULT_MEDIA_TYPE, position + done, in.readNBytes(RunListener.PIECE_MAX));
+    }
+    return position + bytes.size();
   }
 
   private synchronized List<ItemResult> linesFrom(int first) {
