@@ -17,6 +17,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param idempotencyKey chosen by the client: the same key with the same request gives the same
  *     job; 1 to 255 characters
  * @param isStrict whether the request is refused while a peer that may have its key is off
+ * @param defaultWorkers for options that name none. A repeated request may have others
  */
 public record JobRequest(
     WorkType type,
@@ -33,16 +35,22 @@ public record JobRequest(
     JobOptions options,
     String client,
     @Nullable String idempotencyKey,
-    boolean isStrict) {
+    boolean isStrict,
+    Set<PeerId> defaultWorkers) {
   /** A request that is not strict. */
   public JobRequest(
       WorkType type, Content payload, JobOptions options, String client, @Nullable String key) {
-    this(type, payload, options, client, key, false);
+    this(type, payload, options, client, key, false, Set.of());
   }
 
   /** The same request, but strict. */
   public JobRequest strict() {
-    return new JobRequest(type, payload, options, client, idempotencyKey, true);
+    return new JobRequest(type, payload, options, client, idempotencyKey, true, defaultWorkers);
+  }
+
+  /** The same request, for these workers unless it names some. */
+  public JobRequest withDefault(Set<PeerId> workers) {
+    return new JobRequest(type, payload, options, client, idempotencyKey, isStrict, workers);
   }
 
   /** Whether the request is for a batch: its payload has one item per line. */

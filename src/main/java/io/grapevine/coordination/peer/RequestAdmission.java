@@ -118,6 +118,7 @@ final class RequestAdmission {
                 isBatch && !isLongRunning
                     ? requireNonNullElse(asked.attemptTimeout(), ITEM_TIMEOUT)
                     : asked.attemptTimeout())
+            .workers(asked.workers().isEmpty() ? request.defaultWorkers() : asked.workers())
             .requirements(new Requirements(hard, asked.requirements().soft()))
             .build();
     return new JobSpec(id, request.type(), payload, options, isBatch ? id : null, request.client());

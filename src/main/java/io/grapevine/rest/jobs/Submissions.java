@@ -8,7 +8,6 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.libp2p.peer.PeerId;
@@ -31,7 +30,6 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -247,10 +245,7 @@ public final class Submissions {
             .map(worker -> worker.announcement().peer())
             .toList();
     try {
-      Set<PeerId> workers = lenders.workers(service.names().self(), lending);
-      JobOptions options = run.options().toBuilder().workers(workers).build();
-      return new JobRequest(
-          run.type(), run.payload(), options, run.client(), run.idempotencyKey(), run.isStrict());
+      return run.withDefault(lenders.workers(service.names().self(), lending));
     } catch (IOException unwritable) {
       throw new UncheckedIOException(unwritable);
     }

@@ -173,6 +173,22 @@ class LendingIT {
   }
 
   @Test
+  void runThatIsRepeatedAfterAChangeOfTrustIsTheSameJob() throws Exception {
+    String lender = "/api/v1/lenders/" + peer(box).peerId();
+    String run = JSON.writeValueAsString(Map.of("type", "run", "payload", sh("true")));
+    String[] headers = {"Authorization", bearer(laptop), "Idempotency-Key", "once"};
+    call(laptop, "DELETE", lender, null);
+    HttpResponse<String> first = send(laptop, "POST", "/api/v1/jobs", run, headers);
+    call(laptop, "PUT", lender, null);
+
+    HttpResponse<String> again = send(laptop, "POST", "/api/v1/jobs", run, headers);
+
+    call(laptop, "POST", first.headers().firstValue("Location").orElseThrow() + "/cancel", null);
+    assertThat(JSON.readTree(again.body()).path("id"))
+        .isEqualTo(JSON.readTree(first.body()).path("id"));
+  }
+
+  @Test
   void machineThatIsNotTrustedGetsOnlyCommandsThatNameIt() throws Exception {
     String id = peer(box).peerId().toString();
     assertThat(call(laptop, "DELETE", "/api/v1/lenders/" + id, null).statusCode()).isEqualTo(204);
