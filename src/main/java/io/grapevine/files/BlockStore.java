@@ -290,15 +290,8 @@ public final class BlockStore implements Blocks, Blocks.Sink {
 
   /**
    * Keeps the blocks of a tree until a time, also across restarts. The last call for a tree counts.
-   */
-  public void keep(BlobId tree, Instant until) throws IOException {
-    keep(tree, until, List.of());
-  }
-
-  /**
-   * Keeps a tree as above, and lets some peers fetch it meanwhile.
    *
-   * @param readers ids of peers
+   * @param readers ids of the peers that may fetch it meanwhile
    */
   public void keep(BlobId tree, Instant until, List<String> readers) throws IOException {
     prepare();

@@ -6,6 +6,7 @@ import io.grapevine.job.Content;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /**
  * Port: moves trees, and large payloads and results, between peers. Safe for use by many threads.
@@ -64,6 +65,16 @@ public interface FileExchange {
   @FunctionalInterface
   interface Listener {
     Listener NONE = (_, _) -> {};
+
+    /** Runs an action at each call, and ends the transfer when its attempt is over. */
+    static Listener until(BooleanSupplier isOver, Runnable onProgress) {
+      return (_, _) -> {
+        if (isOver.getAsBoolean()) {
+          throw new IOException("the attempt is over");
+        }
+        onProgress.run();
+      };
+    }
 
     /**
      * Called before the first block of the content, and then a few times a second.

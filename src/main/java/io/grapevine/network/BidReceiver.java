@@ -41,8 +41,9 @@ final class BidReceiver {
 
   /** Passes a message on. The identity of the sender is proven. */
   void receive(PeerId sender, BidMessage message) {
+    var allowed = context.config().allowedWorkers();
     switch (message) {
-      case BidMessage.Placed(Bid bid) when context.config().allowsWorker(sender) ->
+      case BidMessage.Placed(Bid bid) when allowed.isEmpty() || allowed.contains(sender) ->
           context.events().schedulerEvent(new SchedulerEvent.BidReceived(bid));
       case BidMessage.Placed _ -> context.observer().bidDropped();
       case BidMessage.Refused(Refusal refusal) ->

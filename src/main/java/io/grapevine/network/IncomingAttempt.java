@@ -1,5 +1,7 @@
 package io.grapevine.network;
 
+import static io.grapevine.files.FileExchange.Listener.until;
+
 import io.grapevine.coordination.Spool;
 import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileExchange;
@@ -133,7 +135,9 @@ final class IncomingAttempt {
       if (message instanceof WorkMessage.Award next) {
         return next;
       }
-      return message instanceof WorkMessage.Acknowledgement ? awaitAward() : end();
+      return message instanceof WorkMessage.Acknowledgement && slotFor.isPositive()
+          ? awaitAward()
+          : end();
     } catch (IOException lost) {
       if (channel.isFinishing()) {
         channel.awaitEnd(WorkChannel.END_LIMIT);
@@ -151,9 +155,7 @@ final class IncomingAttempt {
 
   /** A requester without another job lets the slot go, which is no fault. */
   private WorkMessage.@Nullable Award awaitAward() throws IOException {
-    if (slotFor.isZero()) {
-      return end();
-    }
+
     try {
       return channel.read(slotFor.plus(SLOT_GRACE)) instanceof WorkMessage.Award next
           ? next
@@ -202,14 +204,12 @@ final class IncomingAttempt {
         yield false;
       }
       case WorkMessage.Award _ when failed && slotFor.isPositive() -> false;
-      default ->
-          throw new MalformedException(
-              message.getClass().getSimpleName() + " is not what comes next on this stream");
+      default -> throw OutgoingAttempt.outOfTurn(message);
     };
   }
 
   private void fetch(WorkMessage.Payload payload, Bytes index) {
-    var listener = untilEnded(this::payloadArriving);
+    var listener = until(this::isOver, this::payloadArriving);
     try {
       received(payload, files.fetchContent(index, payload.size(), requester, true, listener));
     } catch (DiskFullException full) {
@@ -217,19 +217,14 @@ final class IncomingAttempt {
       reportRequesterLost(); // which frees the slot
       sendFailure(Failure.transientFailure(FailureCode.WORK_FAILED, detail), false, Duration.ZERO);
     } catch (IOException | InterruptedException broken) {
-      if (ended.getCount() > 0 && !channel.isFinishing()) {
+      if (!isOver()) {
         channel.reset(); // The requester presents the award again.
       }
     }
   }
 
-  private FileExchange.Listener untilEnded(Runnable onProgress) {
-    return (_, _) -> {
-      if (ended.getCount() == 0 || channel.isFinishing()) {
-        throw new IOException("the attempt is over");
-      }
-      onProgress.run();
-    };
+  private boolean isOver() {
+    return ended.getCount() == 0 || channel.isFinishing();
   }
 
   private void received(WorkMessage.Payload payload, Bytes bytes) throws IOException {
@@ -285,7 +280,7 @@ final class IncomingAttempt {
   }
 
   void decline(DeclineReason reason, String detail) {
-    channel.sendLast(new WorkMessage.Decline(reason, detail));
+    channel.send(new WorkChannel.Parcel(new WorkMessage.Decline(reason, detail), null, true));
   }
 
   /** Messages that still wait show that the attempt is running, too. */
@@ -356,7 +351,7 @@ final class IncomingAttempt {
     long pause = Math.clamp(award.lease().toMillis() / LEASE_PARTS, 25, 10_000);
     try {
       do {
-        if (ended.getCount() == 0) {
+        if (isOver()) {
           return;
         }
         sendHeartbeat(null);
@@ -382,7 +377,7 @@ final class IncomingAttempt {
       digest.add(result.bytes(), heartbeat);
       Bytes index =
           takesBlocks && award.takesBlocks() && NetworkContext.fitsBlocks(result.size())
-              ? files.shareContent(this, result, requester, untilEnded(heartbeat))
+              ? files.shareContent(this, result, requester, until(this::isOver, heartbeat))
               : null;
       channel.send(withReceipt(result, usage, slot, index));
     } catch (IOException unreadable) {

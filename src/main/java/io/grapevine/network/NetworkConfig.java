@@ -21,9 +21,4 @@ public record NetworkConfig(
   public NetworkConfig {
     allowedWorkers = Set.copyOf(allowedWorkers);
   }
-
-  /** Whether bids of this peer are accepted. */
-  boolean allowsWorker(PeerId worker) {
-    return allowedWorkers.isEmpty() || allowedWorkers.contains(worker);
-  }
 }

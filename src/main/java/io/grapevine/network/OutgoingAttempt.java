@@ -1,5 +1,6 @@
 package io.grapevine.network;
 
+import static io.grapevine.files.FileExchange.Listener.until;
 import static io.grapevine.network.wire.WireFields.require;
 
 import io.grapevine.coordination.LiveJob;
@@ -143,7 +144,8 @@ final class OutgoingAttempt {
   private void share(Content content, @Nullable TraceParent trace) {
     try {
       Bytes index =
-          files.shareContent(this, content, award.worker(), untilOver(this::sendHeartbeat));
+          files.shareContent(
+              this, content, award.worker(), until(this::isOver, this::sendHeartbeat));
       var message = new WorkMessage.Payload(content.mediaType(), content.size(), trace, true);
       send(new WorkChannel.Parcel(message, index, false));
       over.await();
@@ -159,15 +161,6 @@ final class OutgoingAttempt {
     if (channel != null && !channel.isBusy()) {
       send(new WorkChannel.Parcel(new WorkMessage.Heartbeat(null), null, false));
     }
-  }
-
-  private FileExchange.Listener untilOver(Runnable onProgress) {
-    return (_, _) -> {
-      if (isOver()) {
-        throw new IOException("the attempt is over");
-      }
-      onProgress.run();
-    };
   }
 
   private synchronized void send(WorkChannel.@Nullable Parcel parcel) {
@@ -303,6 +296,7 @@ final class OutgoingAttempt {
       require(
           !job.isLive() || digest.size() == 0 || result.size() == 0,
           "the output is followed by more bytes");
+      // The worker sends no heartbeats any more.
       Runnable onProgress = () -> renewLease(leasePart(), null);
       Bytes bytes = read(open, result, onProgress);
       Bytes whole = lines == null ? bytes : lines.finish().followedBy(bytes);
@@ -317,7 +311,11 @@ final class OutgoingAttempt {
       require(
           receipt.usage().resultSize() == digest.size() && receipt.result().equals(digest.finish()),
           "the result is not the one in the receipt");
-      fetchFiles(content, onProgress);
+      try {
+        context.events().fetchFiles(job, content, award.worker(), until(this::isOver, onProgress));
+      } catch (NoSuchFileException missing) {
+        throw new MalformedException("the worker does not have the files of its result", missing);
+      }
       synchronized (this) {
         delivered = true;
       }
@@ -338,17 +336,8 @@ final class OutgoingAttempt {
       return open.readContent(result.size(), context.config().spool(), onProgress);
     }
     Bytes index = context.readIndex(open, result.size(), takesBlocks);
-    return files.fetchContent(index, result.size(), award.worker(), false, untilOver(onProgress));
-  }
-
-  /** The worker sends no heartbeats any more. */
-  private void fetchFiles(Content result, Runnable renewLease)
-      throws IOException, InterruptedException {
-    try {
-      context.events().fetchFiles(job, result, award.worker(), untilOver(renewLease));
-    } catch (NoSuchFileException missing) {
-      throw new MalformedException("the worker does not have the files of its result", missing);
-    }
+    return files.fetchContent(
+        index, result.size(), award.worker(), false, until(this::isOver, onProgress));
   }
 
   /**
@@ -414,7 +403,7 @@ final class OutgoingAttempt {
     }
   }
 
-  private static MalformedException outOfTurn(WorkMessage message) {
+  static MalformedException outOfTurn(WorkMessage message) {
     return new MalformedException(
         message.getClass().getSimpleName() + " is not what comes next on this stream");
   }

@@ -36,11 +36,6 @@ interface WorkChannel {
     send(new Parcel(message, null, false));
   }
 
-  /** Sends a last message and ends the channel in order. */
-  default void sendLast(WorkMessage message) {
-    send(new Parcel(message, null, true));
-  }
-
   /** Sends a parcel that another thread makes. */
   void sendLater(Supplier<Parcel> parcel);
 

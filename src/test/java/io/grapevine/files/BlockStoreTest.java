@@ -122,7 +122,7 @@ class BlockStoreTest {
   @Test
   void keptTreeStaysAcrossARestartUntilItsTime() throws IOException {
     BlobId tree = tree(store(0));
-    store(0).keep(tree, now.plus(Duration.ofHours(3)));
+    store(0).keep(tree, now.plus(Duration.ofHours(3)), List.of());
     BlockStore restarted = store(0);
 
     writeLater(restarted, 2);

@@ -43,7 +43,7 @@ class LocalChannelTest {
   @Test
   void lastMessageArrivesAndEndsBothDirections() throws IOException {
     requester.send(new WorkMessage.Heartbeat(null));
-    worker.sendLast(new WorkMessage.Confirmation(false));
+    worker.send(new WorkChannel.Parcel(new WorkMessage.Confirmation(false), null, true));
     assertThat(worker.isFinishing()).isTrue();
     assertThat(requester.read(LIMIT)).isEqualTo(new WorkMessage.Confirmation(false));
     assertThatThrownBy(() -> requester.read(LIMIT)).isInstanceOf(EOFException.class);

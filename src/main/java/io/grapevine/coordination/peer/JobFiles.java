@@ -246,7 +246,7 @@ public final class JobFiles {
   private void keep(Set<BlobId> trees, Instant until) {
     try {
       for (BlobId tree : trees) {
-        exchange.store().keep(tree, until);
+        exchange.store().keep(tree, until, List.of());
       }
     } catch (IOException unwritable) {
       LOG.warn("the files of a result cannot be marked: {}", unwritable.toString());

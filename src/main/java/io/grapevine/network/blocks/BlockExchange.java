@@ -28,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Shares and fetches trees, payloads and results over libp2p. It ends with its host. */
 public final class BlockExchange implements FileExchange {
+  /** Time without a block after which a failure of a tree's source is final. */
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   /** Released trees whose fetched blocks are still served: partners may be a little behind. */
@@ -41,7 +42,6 @@ public final class BlockExchange implements FileExchange {
 
   private final Swarm host;
   private final BlockStore store;
-  private final Duration patience;
 
   // The store keeps each block for an hour. A row of large jobs would fill a small disk with that.
   private final BlockStore payloads;
@@ -57,16 +57,8 @@ public final class BlockExchange implements FileExchange {
 
   /** Serves the protocol from now on. */
   public BlockExchange(Swarm host, BlockStore store, NetworkObserver observer) {
-    this(host, store, observer, PATIENCE);
-  }
-
-  /**
-   * @param patience time without a block after which a failure of a source is final
-   */
-  BlockExchange(Swarm host, BlockStore store, NetworkObserver observer, Duration patience) {
     this.host = host;
     this.store = store;
-    this.patience = patience;
     this.payloads = store.cache("payloads", Long.MAX_VALUE);
     this.results = store.cache("results", 0);
     host.register(new BlockServer(store, this::find, observer).binding());
@@ -90,7 +82,7 @@ public final class BlockExchange implements FileExchange {
     List<PeerId> doubted = sources.contains(host.peerId()) || store.isKept(id) ? List.of() : others;
     tree.fetching.lockInterruptibly();
     try {
-      return new Download(host, store, tree, doubted, this::rounds, patience).run(others, listener);
+      return new Download(host, store, tree, doubted, this::rounds, PATIENCE).run(others, listener);
     } finally {
       tree.fetching.unlock();
     }

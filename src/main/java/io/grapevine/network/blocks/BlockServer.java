@@ -124,7 +124,7 @@ final class BlockServer {
         isSource
             ? tree.leastSent(manifest, wanted, bytesMax)
             : ServedTree.some(manifest, wanted, bytesMax);
-    chosen.removeIf(number -> !tree.has(manifest.block(number)));
+    chosen.removeIf(it -> !(tree instanceof ServedTree.OfContent || store.has(manifest.block(it))));
     WireFields.send(stream.output(), answer.addAllBlocks(chosen));
     byte[] buffer = new byte[chosen.isEmpty() ? 0 : 64 << 10];
     for (int number : chosen) {

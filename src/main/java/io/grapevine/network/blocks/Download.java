@@ -79,7 +79,7 @@ final class Download {
   private final BitSet missing = new BitSet();
   private final BitSet claimed = new BitSet();
   private Manifest manifest = Manifest.EMPTY;
-  private long missingBytes;
+  private volatile long missingBytes;
   private long receivedBytes;
   private long lastBlock = System.nanoTime();
   private int sourcesLeft;
@@ -142,7 +142,7 @@ final class Download {
     store.makeRoom(bytes);
     begin(level, absent, bytes, sources);
     while (!awaitLevel()) {
-      listener.progressed(total - missingBytes(), total);
+      listener.progressed(total - missingBytes, total);
     }
     listener.progressed(total, total);
   }
@@ -177,10 +177,6 @@ final class Download {
       throw failure;
     }
     return missing.isEmpty();
-  }
-
-  private synchronized long missingBytes() {
-    return missingBytes;
   }
 
   private synchronized void start(Link link) {

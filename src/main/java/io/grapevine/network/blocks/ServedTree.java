@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.stream.IntStream;
 
 /**
  * A tree that this peer shares or fetches, and what it gives to others of it. Safe for use by many
@@ -87,10 +86,6 @@ sealed class ServedTree {
     return (BitSet) received.clone();
   }
 
-  boolean has(BlobId block) {
-    return this instanceof OfContent || store.has(block);
-  }
-
   InputStream open(BlobId block) throws IOException {
     return store.open(block.digest());
   }
@@ -127,18 +122,12 @@ sealed class ServedTree {
 
   /** Blocks for one answer. They begin at a random one, so that peers seldom choose the same. */
   static List<Integer> some(Manifest blocks, BitSet among, long bytesMax) {
-    int start = ThreadLocalRandom.current().nextInt(among.length() + 1);
-    var numbers =
-        IntStream.concat(
-                among.stream().filter(number -> number >= start),
-                among.stream().filter(number -> number < start))
-            .limit(BLOCKS_MAX)
-            .toArray();
+    int count = Math.min(among.cardinality(), BLOCKS_MAX);
+    int number = ThreadLocalRandom.current().nextInt(among.length() + 1);
     List<Integer> chosen = new ArrayList<>();
-    long bytes = 0;
-    for (int i = 0; i < numbers.length && bytes < bytesMax; i++) {
-      chosen.add(numbers[i]);
-      bytes += blocks.size(numbers[i]);
+    for (long bytes = 0; chosen.size() < count && bytes < bytesMax; bytes += blocks.size(number)) {
+      number = among.nextSetBit(number + 1 < among.length() ? number + 1 : 0);
+      chosen.add(number);
     }
     return chosen;
   }

@@ -69,7 +69,7 @@ class JobFilesTest extends NoFiles implements WorkCatalog {
     Assignment attempt = Runs.assignment(1);
     files.offer(attempt, null, NAMING);
     assertThat(shared).isEmpty();
-    store().keep(TREE, Instant.now().plusSeconds(3600));
+    store().keep(TREE, Instant.now().plusSeconds(3600), List.of());
 
     files.offer(attempt, null, NAMING);
 

@@ -61,7 +61,6 @@ class BlockExchangeTest {
   private final List<Host> hosts = new ArrayList<>();
   private final Random random = new Random(1);
   private volatile long free = Long.MAX_VALUE / 4;
-  private Duration patience = Duration.ofMinutes(2);
 
   private record Peer(Host host, BlockExchange files, Path folder) {
     BlockStore store() {
@@ -239,8 +238,7 @@ class BlockExchangeTest {
 
   @Test
   void answerWithAnUnwantedBlockIsRefused() throws Exception {
-    patience = Duration.ZERO;
-    BlobId tree = share(peer(), bytes(10));
+    Peer worker = peer();
     Host hostile =
         scripted(
             stream -> {
@@ -249,7 +247,10 @@ class BlockExchangeTest {
               stream.output().write(LengthPrefixed.frame(answer.toByteArray()));
             });
 
-    assertThatThrownBy(() -> peer().fetch(tree, hostile)).hasMessageContaining("not wanted");
+    assertThatThrownBy(
+            () ->
+                worker.fetch(Bytes.wrap(bytes(64)), new Peer(hostile, worker.files, folder), true))
+        .hasMessageContaining("not wanted");
   }
 
   @Test
@@ -373,7 +374,7 @@ class BlockExchangeTest {
     Host host = host();
     Path own = folder.resolve("peer-" + hosts.size());
     BlockStore store = new BlockStore(own, 1L << 40, () -> free, InstantSource.system());
-    return new Peer(host, new BlockExchange(host, store, NetworkObserver.NONE, patience), own);
+    return new Peer(host, new BlockExchange(host, store, NetworkObserver.NONE), own);
   }
 
   private Host scripted(StreamHandler handler) throws IOException {

@@ -152,7 +152,7 @@ class LendingIT {
     assertThat(call(laptop, "GET", job + "/stdout", null).body()).isEqualTo("said\n");
 
     // As if the job had come finished, with a result that its sender has made up.
-    peer(laptop).files().store().keep(outputs, Instant.EPOCH);
+    peer(laptop).files().store().keep(outputs, Instant.EPOCH, List.of());
 
     assertThat(call(laptop, "GET", job + "/stdout", null).statusCode()).isEqualTo(404);
   }
