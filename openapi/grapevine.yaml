@@ -338,6 +338,29 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/jobs/{id}/obstacles:
+    get:
+      operationId: getJobObstacles
+      tags: [jobs]
+      summary: Ask why a run has no machine
+      description: For a job or batch of the type `run`. The command `grapevine` and the Python package show this.
+      security: [{key: [read]}]
+      parameters:
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200":
+          description: The state of each machine.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Obstacles"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/JobNotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/jobs/{id}/requester/{peerId}:
     put:
       operationId: handOverJob
@@ -2436,6 +2459,21 @@ components:
           description: Peer ids.
           items: {type: string}
       required: [open, trusted]
+
+    Obstacles:
+      type: object
+      description: Why a run has no machine.
+      properties:
+        text:
+          type: string
+          description: For people, such as "gpu-box is busy, attic is off, nas has no GPU". Empty if the job does not wait.
+        remedy:
+          type: string
+          description: What to do, if no machine will take the run until a person changes something. Otherwise empty.
+        lacksProgram:
+          type: boolean
+          description: Whether the remedy is to install the program.
+      required: [text, remedy, lacksProgram]
 
     Invitation:
       type: object

@@ -5,7 +5,6 @@ from __future__ import annotations
 import codecs
 import io
 import pickle
-import re
 import struct
 import sys
 import time
@@ -16,8 +15,7 @@ from ._files import OWN
 from ._peer import GrapevineError, Peer
 
 _OPEN = {"QUEUED", "SOLICITING", "DIALING", "RUNNING"}
-_NOT_LENT = "does not lend to you"
-_NOT_TRUSTED = "is not trusted"
+_OTHER_PYTHON = "Calls need the same version of Python there. Install it, or choose one with python= or image=."
 
 #: Machines have answered an offer by then.
 _ANSWER_SECONDS = 5
@@ -95,18 +93,11 @@ class Run:
         return None
 
     def _explain(self) -> str | None:
-        members = self._peer.json("GET", "network/members")["items"]
-        workers = {it["peerId"]: it for it in self._peer.json("GET", "workers?limit=1000")["items"]}
-        refusals = {it["worker"]: it for it in self._job.get("refusals", [])}
-        trusted = self._job.get("workers") or [it["peerId"] for it in members]
-        obstacles = [
-            _obstacle(it, workers.get(it["peerId"]), refusals.get(it["peerId"])) if it["peerId"] in trusted else _NOT_TRUSTED
-            for it in members
-        ]
-        is_hopeless = bool(members) and all(obstacles)
+        obstacles = self._peer.json("GET", self._path + "/obstacles")
+        is_hopeless = bool(obstacles["remedy"])
         if is_hopeless and self._was_hopeless:
-            reasons = ", ".join(f"{it.get('name') or it['peerId']} {why}" for it, why in zip(members, obstacles))
-            raise NoMachineError(f"No machine can run the calls: {reasons}. {_remedy(obstacles)}")
+            remedy = _OTHER_PYTHON if obstacles["lacksProgram"] else obstacles["remedy"]
+            raise NoMachineError(f"No machine can run the calls: {obstacles['text']}. {remedy}")
         self._was_hopeless = is_hopeless
         return None if is_hopeless else self._job.get("waitsFor")
 
@@ -152,30 +143,6 @@ def _read_outcomes(data: bytes):
         if size > len(data) - stream.tell():
             return
         yield Outcome(*pickle.loads(stream.read(size)))
-
-
-def _obstacle(member: dict, worker: dict | None, refusal: dict | None) -> str:
-    """What keeps a machine from the run until a person changes it; else empty."""
-    if not member["self"] and not member["connected"]:
-        return ""
-    if refusal is None:
-        # A worker answers for itself. The list of its work types may be older than its consent.
-        return _NOT_LENT if worker and not worker.get("load") else ""
-    detail = refusal.get("detail") or ""
-    if refusal["reason"] == "NOT_ALLOWED" or detail.startswith(_NOT_LENT):
-        return _NOT_LENT
-    if re.match("has no |has neither |lends only ", detail):
-        return detail
-    return f"is not suitable ({detail})" if refusal["reason"] == "UNSUITABLE" else ""
-
-
-def _remedy(obstacles: list[str]) -> str:
-    if all(it in (_NOT_LENT, _NOT_TRUSTED) for it in obstacles):
-        trust = ", and here: grapevine trust NAME" if _NOT_TRUSTED in obstacles else ""
-        return "On the machine that is to do the work, run: grapevine lend --to NAME" + trust
-    if any(it.startswith(("has no program", "lends only")) for it in obstacles):
-        return "Calls need the same version of Python there. Install it, or choose one with python= or image=."
-    return "Ask for less, or lend a machine that has it."
 
 
 class _Output:

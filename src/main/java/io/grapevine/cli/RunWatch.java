@@ -2,7 +2,6 @@ package io.grapevine.cli;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -174,19 +173,25 @@ final class RunWatch {
     return job.path("waitsFor").isString() && job.path("running").asInt(0) == 0;
   }
 
-  private Waiting explain() throws IOException {
-    List<String> wanted = List.of(String.join(",", run.arguments().all(Option.ON)).split(","));
-    Waiting waiting = Waiting.of(job, run.arguments().has(Option.ON) ? wanted : List.of(), peer);
-    isWaiting = true;
-    state = "waits: " + waiting.text();
-    return waiting;
+  private JsonNode explain() throws IOException {
+    JsonNode obstacles = job.path("none");
+    try {
+      obstacles = peer.call("GET", "/api/v1/jobs/" + run.id + "/obstacles");
+    } catch (PeerException older) {
+      // A peer of an earlier version says it in the job only.
+    }
+    String text = obstacles.path("text").asString(job.path("waitsFor").asString());
+    isWaiting = !text.isEmpty();
+    state = isWaiting ? "waits: " + text : "";
+    return obstacles;
   }
 
   private void explainWait() throws IOException {
-    Waiting waiting = explain();
+    JsonNode obstacles = explain();
+    String remedy = obstacles.path("remedy").asString("");
     // A run that has begun keeps its place, while the owner of a machine changes things.
     boolean hasBegun = !job.path("attempts").isEmpty() || job.path("shares").asInt(0) > 0;
-    if (waiting.remedy().isEmpty() || hasBegun) {
+    if (remedy.isEmpty() || hasBegun) {
       hopefulAt = System.nanoTime();
     } else if (System.nanoTime() - hopefulAt > HOPELESS_NANOS) {
       cancel();
@@ -196,8 +201,8 @@ final class RunWatch {
               .map("\nA machine must lend both to this one and to "::concat)
               .orElse("");
       run.finish(
-          waiting.exitCode(),
-          run + " cannot start: " + waiting.text() + "\n" + waiting.remedy() + home);
+          obstacles.path("lacksProgram").asBoolean() ? RunRecord.NOT_FOUND : RunRecord.FAILED,
+          run + " cannot start: " + obstacles.path("text").asString() + "\n" + remedy + home);
     } else {
       isWaiting = false;
     }

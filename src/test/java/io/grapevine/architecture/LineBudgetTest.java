@@ -90,7 +90,7 @@ class LineBudgetTest {
       rest             150  a job of any size is read as a stream
       rest              50  a peer serves the Python package that fits it
       work             250  a schema checks a large payload without loading it
-      cli             3050  run with files, sweeps, retry, lend, and files that come back by themselves
+      cli             2900  run with files, sweeps, retry, lend, and files that come back by themselves
       files             50  a peer knows from where each block came, so a digest alone gets no file
       rest             350  requests for models outlast restarts and silence; Anthropic's calls and audio
       work             350  a hung model server is left, and one model has many names
@@ -104,6 +104,7 @@ class LineBudgetTest {
       config            50  free memory is measured
       limits            50  slow downloads leave memory to other clients
       network           50  large payloads and results move in blocks, and a payload only once
+      rest             150  the peer says why a run has no machine, in place of each client
       files             50  caches for the blocks of payloads and results
       """;
 

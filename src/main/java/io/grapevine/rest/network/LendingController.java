@@ -1,5 +1,6 @@
 package io.grapevine.rest.network;
 
+import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Contract;
@@ -38,8 +39,13 @@ final class LendingController {
   private final JsonSchema schema = Contract.schema("LendingTerms");
   private final Lending lending;
   private final Lenders lenders;
+  private final CoordinationService service;
+  private final MemberController members;
 
-  LendingController(Lending lending, Lenders lenders) {
+  LendingController(
+      Lending lending, Lenders lenders, CoordinationService service, MemberController members) {
+    this.service = service;
+    this.members = members;
     this.lending = lending;
     this.lenders = lenders;
   }
@@ -99,6 +105,22 @@ final class LendingController {
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void trust(@PathVariable String peerId, HttpMethod method) throws IOException {
     lenders.set(Parameters.peerId(peerId), method.equals(HttpMethod.PUT));
+  }
+
+  @GetMapping("/jobs/{id}/obstacles")
+  Obstacles obstacles(@PathVariable String id) {
+    var job = service.journal().find(Parameters.jobId(id)).orElseThrow();
+    var workers = job.spec().options().workers();
+    // Unless the client has named them, these are the requester and the machines that it trusts.
+    boolean areTrusted =
+        workers.contains(job.requester())
+            && (!job.requester().equals(service.names().self())
+                || (!lenders.isOpen() && workers.containsAll(lenders.trusted())));
+    boolean isNamed = !areTrusted && !workers.isEmpty();
+    return service
+        .waitReason(job.id())
+        .map(reason -> Obstacles.of(job, isNamed, reason, members.list().items(), service))
+        .orElse(new Obstacles("", "", false));
   }
 
   private static Path existing(String path) {

@@ -173,6 +173,23 @@ class LendingIT {
   }
 
   @Test
+  void obstaclesOfARunAreThoseOfTheMachinesThatItNames() throws Exception {
+    List<String> named = List.of(peer(laptop).peerId().toString());
+    var run = Map.of("type", "run", "payload", sh("true"), "workers", named);
+    String job =
+        call(laptop, "POST", "/api/v1/jobs", run).headers().firstValue("Location").orElseThrow();
+
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThat(call(laptop, "GET", job + "/obstacles", null).body())
+                    .contains("\"laptop ", "lend --to laptop")
+                    .doesNotContain("box"));
+    call(laptop, "POST", job + "/cancel", null);
+  }
+
+  @Test
   void runThatIsRepeatedAfterAChangeOfTrustIsTheSameJob() throws Exception {
     String lender = "/api/v1/lenders/" + peer(box).peerId();
     String run = JSON.writeValueAsString(Map.of("type", "run", "payload", sh("true")));
