@@ -135,9 +135,14 @@ class PeerCoordinationWorkerTest {
     await()
         .atMost(Duration.ofSeconds(5))
         .until(
-            () ->
-                bench.peer.submit(CoordinationSamples.request("x"))
-                    instanceof Submission.NotAccepting);
+            () -> {
+              Submission late = bench.peer.submit(CoordinationSamples.request("x"));
+              if (late instanceof Submission.Accepted early) {
+                // It came before the stop, which would wait for it.
+                bench.peer.cancel(early.job().id(), "");
+              }
+              return late instanceof Submission.NotAccepting;
+            });
     assertThat(closed.getCount()).isEqualTo(1);
     run.complete(content("done"));
     bench.network.sent(WorkerEffect.SendResult.class);
