@@ -14,6 +14,7 @@ import io.grapevine.membership.NetworkMembers;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
+import io.grapevine.testing.Programs;
 import io.grapevine.work.run.Lending;
 import io.grapevine.work.run.Lendings;
 import java.io.IOException;
@@ -249,9 +250,7 @@ class RunCommandIT {
   }
 
   private Process launch(String machine, String... words) throws IOException {
-    List<String> command = new ArrayList<>();
-    command.addAll(List.of(Installer.java(), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
-    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+    List<String> command = Programs.java("-cp", System.getProperty("java.class.path"));
     command.add(GrapevineApplication.class.getName());
     command.addAll(List.of(words));
     ProcessBuilder process = new ProcessBuilder(command).directory(folder.toFile());

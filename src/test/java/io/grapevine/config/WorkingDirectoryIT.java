@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.GrapevineApplication;
+import io.grapevine.testing.Programs;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -103,9 +104,7 @@ class WorkingDirectoryIT {
         Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
             .map(entry -> Path.of(entry).toAbsolutePath().toString())
             .collect(Collectors.joining(File.pathSeparator));
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classes));
+    List<String> command = Programs.java("-cp", classes);
     // As in a container whose user has only a number.
     command.add("-Duser.name=?");
     command.add(GrapevineApplication.class.getName());

@@ -10,6 +10,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.ReceivedMessage;
+import io.grapevine.testing.Programs;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -62,14 +63,7 @@ final class OwnProgram {
             .map(it -> Path.of(URI.create(location(it))).toString())
             .distinct()
             .collect(joining(File.pathSeparator));
-    return List.of(
-        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-        "-XX:TieredStopAtLevel=1",
-        "-XX:+UseSerialGC",
-        "-Xmx128m",
-        "--class-path",
-        classPath,
-        OwnProgram.class.getName());
+    return Programs.java("-Xmx128m", "--class-path", classPath, OwnProgram.class.getName());
   }
 
   private static String location(Class<?> type) {

@@ -121,13 +121,11 @@ public final class DocumentedCode {
     Path complained = directory.resolve("complained");
     Process program =
         new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-Dslf4j.provider=" + NOP_FallbackServiceProvider.class.getName(),
-                "-classpath",
-                directory + File.pathSeparator + classPath(),
-                className)
+                Programs.java(
+                    "-Dslf4j.provider=" + NOP_FallbackServiceProvider.class.getName(),
+                    "-classpath",
+                    directory + File.pathSeparator + classPath(),
+                    className))
             .redirectOutput(printed.toFile())
             .redirectError(complained.toFile())
             .start();

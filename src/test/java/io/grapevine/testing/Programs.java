@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -17,6 +18,23 @@ public final class Programs {
   private static final int MINUTES_MAX = 15;
 
   private Programs() {}
+
+  /**
+   * A command for a JVM that needs little processor time: the second compiler costs more than it
+   * saves within a minute, and large pages make all code faster where Linux has them.
+   *
+   * @return a list that the caller may add to
+   */
+  public static List<String> java(String... arguments) {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xlog:pagesize=off"));
+    command.addAll(List.of("-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages"));
+    // Without these two, new classes and new code cause full collections.
+    command.addAll(List.of("-XX:MetaspaceSize=192m", "-XX:SweeperThreshold=100"));
+    command.addAll(List.of(arguments));
+    return command;
+  }
 
   /** The first program of this name on the path. */
   public static Optional<Path> onPath(String name) {

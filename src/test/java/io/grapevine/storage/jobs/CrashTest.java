@@ -7,6 +7,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.Programs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.URL;
@@ -75,14 +76,8 @@ class CrashTest {
       throws IOException, InterruptedException {
     Process victim =
         new ProcessBuilder(
-                ProcessHandle.current().info().command().orElse("java"),
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-cp",
-                classPath(),
-                CrashingWriter.class.getName(),
-                url,
-                String.valueOf(round))
+                Programs.java(
+                    "-cp", classPath(), CrashingWriter.class.getName(), url, String.valueOf(round)))
             .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
     List<String> lines = new ArrayList<>();
