@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.junit.CacheMode;
 import com.tngtech.archunit.lang.ArchRule;
 import io.grapevine.libp2p.DependentExample;
 import java.time.Clock;
@@ -23,7 +24,8 @@ import org.junit.jupiter.api.Test;
 /** The libp2p stack could be taken out of Grapevine and published on its own. */
 @AnalyzeClasses(
     packages = "io.grapevine.libp2p",
-    importOptions = ImportOption.DoNotIncludeTests.class)
+    importOptions = ImportOption.DoNotIncludeTests.class,
+    cacheMode = CacheMode.PER_CLASS)
 class StackArchTest {
 
   /** The wall clock numbers what must grow across restarts. */
