@@ -1,11 +1,7 @@
 package io.grapevine.chaos;
 
-import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.WRITE;
-
 import io.grapevine.testing.TcpRelay;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,10 +12,6 @@ import java.util.stream.Collectors;
 final class Cluster implements AutoCloseable {
   private final List<ClusterPeer> requesters = new ArrayList<>();
   private final List<ClusterPeer> workers = new ArrayList<>();
-
-  /** Several clusters on two processors starve each other, so tests in other processes wait. */
-  private final FileChannel turn =
-      FileChannel.open(Path.of("target", "cluster.lock"), CREATE, WRITE);
 
   private Cluster(Path root, int requesters, int workers, List<String> further) throws IOException {
     List<TcpRelay> fronts = new ArrayList<>();
@@ -50,7 +42,7 @@ final class Cluster implements AutoCloseable {
       throws IOException {
     Cluster cluster = new Cluster(root, requesters, workers, further);
     try {
-      cluster.turn.lock();
+
       PeerCommand.prepare();
       for (ClusterPeer member : cluster.members()) {
         member.start();
@@ -130,6 +122,5 @@ final class Cluster implements AutoCloseable {
       member.kill();
       member.relay().close();
     }
-    turn.close();
   }
 }

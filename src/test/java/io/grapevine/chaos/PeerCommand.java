@@ -1,13 +1,10 @@
 package io.grapevine.chaos;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
+import io.grapevine.testing.Programs;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -17,19 +14,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The command that starts a {@link ChaosPeer}. All peers share an archive of loaded classes, which
- * nearly halves the cost of each start. Java archives classes from jars only, so the classes of the
- * service are packed into one.
+ * The command that starts a {@link ChaosPeer}. All peers share an AOT cache, which halves the cost
+ * of each start. Java caches classes from jars only, so the classes of the service are packed into
+ * one.
  */
 final class PeerCommand {
   private static final Path FOLDER = Path.of("target", "chaos-peer").toAbsolutePath();
   private static final Path JAR = FOLDER.resolve("peer.jar");
-  private static final Path ARCHIVE = FOLDER.resolve("peer.jsa");
-  private static final Duration ARCHIVING_MAX = Duration.ofMinutes(3);
+  private static final Path CACHE = FOLDER.resolve("peer.aot");
 
   private PeerCommand() {}
 
-  /** Renews jar and archive if a class has changed. For one cluster at a time. */
+  /** Renews jar and cache if a class has changed. For one cluster at a time. */
   static void prepare() throws IOException {
     Files.createDirectories(FOLDER);
     Map<String, Path> entries = new TreeMap<>();
@@ -37,16 +33,16 @@ final class PeerCommand {
     collect(Path.of("target", "test-classes"), "io/grapevine/chaos", entries);
     // Bean definitions that the build has generated lack the work type of these tests.
     entries.keySet().removeIf(name -> name.isEmpty() || name.matches(".*__.*[.]class"));
-    long archived = ARCHIVE.toFile().lastModified();
-    if (entries.values().stream().anyMatch(file -> file.toFile().lastModified() > archived)) {
+    long cached = CACHE.toFile().lastModified();
+    if (entries.values().stream().anyMatch(file -> file.toFile().lastModified() > cached)) {
       pack(entries);
-      archive();
+      train();
     }
   }
 
   /** The command for one peer. It works after {@link #prepare}. */
   static ProcessBuilder of(Path directory, List<String> properties) {
-    return java(List.of("-XX:SharedArchiveFile=" + ARCHIVE), directory, properties);
+    return java(List.of("-XX:AOTCache=" + CACHE), directory, properties);
   }
 
   private static void collect(Path root, String folder, Map<String, Path> entries)
@@ -67,34 +63,26 @@ final class PeerCommand {
     }
   }
 
-  /** Runs a peer that exits as soon as it has its beans. */
-  private static void archive() throws IOException {
-    Files.deleteIfExists(ARCHIVE);
+  /** Runs a peer that does one job and exits. */
+  private static void train() throws IOException {
+    Files.deleteIfExists(CACHE);
     Path home = Files.createTempDirectory(FOLDER, "run-");
-    Path log = home.resolve("log");
+    // With recorded profiles, a peer spends twice the processor time on each of its first jobs.
     List<String> options =
-        List.of("-XX:ArchiveClassesAtExit=" + ARCHIVE, "-Dspring.context.exit=onRefresh");
-    Process peer =
-        java(options, home, List.of("--server.port=0", "--grapevine.network.mdns=false"))
-            .directory(home.toFile())
-            .redirectOutput(log.toFile())
-            .start();
-    try {
-      assertThat(peer.onExit()).as("see %s", log).succeedsWithin(ARCHIVING_MAX);
-      assertThat(peer.exitValue()).as("see %s", log).isZero();
-    } finally {
-      peer.destroyForcibly();
-    }
+        List.of(
+            "-XX:AOTCacheOutput=" + CACHE,
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:-AOTRecordTraining",
+            "-D" + ChaosPeer.TRAINING + "=true");
+    List<String> properties =
+        List.of(
+            "--server.port=0", "--grapevine.access.open=true", "--grapevine.network.mdns=false");
+    Programs.run(home, java(options, home, properties).command());
   }
 
   private static ProcessBuilder java(
       List<String> options, Path directory, List<String> properties) {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-Xms96m", "-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
-    // Without these two, new classes and new code cause full collections.
-    command.addAll(List.of("-XX:MetaspaceSize=192m", "-XX:SweeperThreshold=100"));
-    command.add("-Xlog:cds*=off");
+    List<String> command = Programs.java("-Xms96m", "-Xmx192m", "-Xlog:aot=off");
     command.addAll(options);
     command.addAll(List.of("--enable-native-access=ALL-UNNAMED", "-cp", classPath()));
     command.addAll(List.of(ChaosPeer.class.getName(), directory.toString()));

@@ -28,7 +28,7 @@ import tools.jackson.databind.JsonNode;
  * requester is killed, or stopped for longer than its lease, in the middle of its jobs.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class TakeOverIT {
+abstract class TakeOver {
   private static final Duration LEASE = Duration.ofSeconds(3);
 
   /** Three ticks of a third of a lease and then the jobs themselves, on a busy machine. */

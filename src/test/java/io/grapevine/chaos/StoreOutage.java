@@ -35,7 +35,7 @@ import tools.jackson.databind.json.JsonMapper;
  * which goes away in the middle of their jobs and comes back.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class StoreOutageIT {
+abstract class StoreOutage {
   private static final Duration LEASE = Duration.ofSeconds(3);
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 
