@@ -31,6 +31,12 @@ import org.openqa.selenium.logging.LogType;
 public final class Browser implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
+  /**
+   * The same engine without the browser around it needs half the processor time. Debian's script of
+   * this name on the path would leave it running when the driver quits.
+   */
+  private static final File SHELL = new File("/usr/lib/chromium/chromium-headless-shell");
+
   /** Fewer processes, and no frames that no test looks at. */
   private static final List<String> THRIFT =
       List.of(
@@ -59,7 +65,10 @@ public final class Browser implements AutoCloseable {
 
   /** Starts the browser with more arguments, for tests that use Selenium themselves. */
   public static ChromeDriver driver(String... arguments) {
-    Optional<File> program = program("chromium", "google-chrome", "chromium-browser");
+    Optional<File> program =
+        Optional.of(SHELL)
+            .filter(File::canExecute)
+            .or(() -> program("chromium", "google-chrome", "chromium-browser"));
     Optional<File> driver = program("chromedriver");
     assumeTrue(
         program.isPresent() && driver.isPresent(),
@@ -80,11 +89,9 @@ public final class Browser implements AutoCloseable {
   }
 
   private static Optional<File> program(String... names) {
-    List<String> folders =
-        List.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1));
+
     return Arrays.stream(names)
-        .flatMap(name -> folders.stream().map(folder -> Path.of(folder, name)))
-        .filter(Files::isExecutable)
+        .flatMap(name -> Programs.onPath(name).stream())
         .map(Path::toFile)
         .findFirst();
   }
