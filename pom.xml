@@ -15,12 +15,7 @@
   <version>0.1.0-SNAPSHOT</version>
   <name>Grapevine</name>
   <description>Coordinates work between peers by gossip: offers, bids, awards and outcomes over libp2p.</description>
-  <licenses>
-    <license>
-      <name>Apache-2.0</name>
-      <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
-    </license>
-  </licenses>
+  <licenses><license><name>Apache-2.0</name><url>https://www.apache.org/licenses/LICENSE-2.0.txt</url></license></licenses>
 
   <properties>
     <java.version>25</java.version>
@@ -30,6 +25,8 @@
     <tomcat.version>11.0.29</tomcat.version>
     <!-- Test classes that run at once, each in its own JVM. Many of them mostly wait for sockets. -->
     <forkCount>4</forkCount>
+    <!-- These halve the processor time of a JVM that lives for minutes at most. Only Linux knows the large pages. -->
+    <quickJvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</quickJvm>
     <!-- Older versions load the tests in Maven's own JVM to share them out, which fails if that Java is older than 25. -->
     <maven-surefire-plugin.version>3.6.1</maven-surefire-plugin.version>
   </properties>
@@ -81,9 +78,12 @@
       <exclusions><exclusion><groupId>commons-io</groupId><artifactId>commons-io</artifactId></exclusion></exclusions>
     </dependency>
 
-    <!-- Tests. The last three review the sources: see SourceReviewTest. -->
-    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc-test</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-junit-jupiter</artifactId><scope>test</scope></dependency>
+    <!-- Tests. None uses Mockito, whose agent slows each JVM. The last three review the sources: see SourceReviewTest. -->
+    <dependency>
+      <groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-test</artifactId><scope>test</scope>
+      <exclusions><exclusion><groupId>org.mockito</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><version>1.5.0</version><scope>test</scope></dependency>
     <dependency><groupId>com.google.googlejavaformat</groupId><artifactId>google-java-format</artifactId><version>1.37.0</version><scope>test</scope></dependency>
@@ -121,10 +121,8 @@
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <fork>true</fork>
-          <showWarnings>false</showWarnings>
-          <!-- These halve the processor time of a JVM that lives for seconds. -->
-          <compilerArgs><arg>-J-XX:TieredStopAtLevel=1</arg><arg>-J-XX:+UseSerialGC</arg></compilerArgs>
+          <fork>true</fork><showWarnings>false</showWarnings>
+          <compilerArgs>-J-XX:TieredStopAtLevel=1,-J-XX:+UseSerialGC,-J-Xms1g,-J-XX:+IgnoreUnrecognizedVMOptions,-J-XX:+UseTransparentHugePages</compilerArgs>
         </configuration>
         <executions>
           <execution>
@@ -152,7 +150,7 @@
           <runOrder>alphabetical</runOrder>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
           <!-- Tests measure the live heap, so a full collection must leave no garbage. -->
-          <argLine>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=200m -XX:+UseSerialGC -XX:MarkSweepDeadRatio=0 -XX:MetaspaceSize=256m --enable-native-access=ALL-UNNAMED</argLine>
+          <argLine>${quickJvm} -XX:ReservedCodeCacheSize=200m -XX:SweeperThreshold=100 -XX:MarkSweepDeadRatio=0 -XX:MetaspaceSize=256m --enable-native-access=ALL-UNNAMED</argLine>
         </configuration>
       </plugin>
       <plugin>
@@ -175,7 +173,7 @@
             <!-- Spring Boot's plugin would compile them with the JDK that runs Maven. -->
             <id>bean-definitions</id><phase>prepare-package</phase><goals><goal>exec</goal></goals>
             <configuration>
-              <commandlineArgs>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -classpath %classpath src/build/java/GenerateBeans.java
+              <commandlineArgs>${quickJvm} -classpath %classpath src/build/java/GenerateBeans.java
                 "${project.build.outputDirectory}" "${project.build.directory}/bean-definitions"</commandlineArgs>
             </configuration>
           </execution>
