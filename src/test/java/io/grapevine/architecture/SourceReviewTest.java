@@ -43,6 +43,18 @@ class SourceReviewTest {
               + " -XepOpt:NullAway:JSpecifyMode=true"
               + " -XepOpt:NullAway:HandleTestAssertionLibraries=true");
 
+  /** The second compiler saves more than it costs only if it takes little, and inlines little. */
+  private static final List<String> HOTTEST_CODE =
+      List.of(
+          "-XX:TieredStopAtLevel=4",
+          "-XX:Tier4InvocationThreshold=60000",
+          "-XX:Tier4MinInvocationThreshold=8000",
+          "-XX:Tier4CompileThreshold=120000",
+          "-XX:Tier4BackEdgeThreshold=200000",
+          "-XX:FreqInlineSize=100",
+          "-XX:InlineSmallCode=1000",
+          "-XX:MaxInlineLevel=6");
+
   private static final String FORMATTER = "com.google.googlejavaformat.java.Main";
   private static final List<String> FORMAT_CHECK =
       List.of(FORMATTER, "--dry-run", "--set-exit-if-changed");
@@ -64,7 +76,8 @@ class SourceReviewTest {
 
   @Test
   void sourcesHaveNoWarning() throws IOException {
-    run(REVIEW, Path.of("src/main/java"), Path.of("src/test/java"));
+    List<String> tool = Stream.concat(HOTTEST_CODE.stream(), REVIEW.stream()).toList();
+    run(tool, Path.of("src/main/java"), Path.of("src/test/java"));
   }
 
   @Test
@@ -78,15 +91,7 @@ class SourceReviewTest {
   }
 
   private void run(List<String> tool, Path... folders) throws IOException {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    // The second compiler would take more processor time than it saves.
-    command.addAll(
-        List.of(
-            "-XX:TieredStopAtLevel=1",
-            "-XX:ReservedCodeCacheSize=200m",
-            "-XX:+UseSerialGC",
-            "-Xms1g"));
+    List<String> command = Programs.java("-XX:ReservedCodeCacheSize=300m", "-Xms1g");
     for (String name : COMPILER_PACKAGES) {
       command.add("--add-opens=jdk.compiler/com.sun.tools.javac." + name + "=ALL-UNNAMED");
     }
