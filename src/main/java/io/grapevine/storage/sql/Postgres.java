@@ -2,7 +2,10 @@ package io.grapevine.storage.sql;
 
 import java.util.Arrays;
 import java.util.StringJoiner;
+import javax.sql.DataSource;
+import org.postgresql.PGProperty;
 import org.postgresql.ds.PGSimpleDataSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Connections to a PostgreSQL server. Every wait has a timeout. */
 final class Postgres {
@@ -48,11 +51,19 @@ final class Postgres {
   }
 
   /** For migrations, during which another connection waits in a transaction. */
-  static PGSimpleDataSource migrating(DatabaseConfig config) {
+  static DataSource migrating(DatabaseConfig config) {
     PGSimpleDataSource source = source(config);
     source.setSocketTimeout(MIGRATION_SECONDS);
     source.setOptions(LOCK_LIMIT);
-    return source;
+    // The URL names every default, and Flyway needs half a second to search that for a password.
+    String url = source.getUrl();
+    for (PGProperty property : PGProperty.values()) {
+      url = url.replace("&" + property.getName() + "=" + property.getDefaultValue() + "&", "&");
+    }
+    DriverManagerDataSource brief = new DriverManagerDataSource(url);
+    brief.setUsername(source.getUser());
+    brief.setPassword(source.getPassword());
+    return brief;
   }
 
   /** Servers and database for an operator, without user and password. */
