@@ -53,7 +53,7 @@ class Executor(concurrent.futures.Executor):
         local: For debugging: `submit` makes the call itself, in this thread. No peer is needed.
 
     Raises:
-        GrapevineError: The peer does not run, or the key lacks the right `run`.
+        GrapevineError: The peer is not running, or the key lacks the right `run`.
     """
 
     __module__ = "grapevine"

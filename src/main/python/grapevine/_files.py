@@ -70,7 +70,7 @@ class Project:
             elif path.is_dir() and enters(path) and not folder.resolve().is_relative_to(path.resolve()):
                 self._add(path, name, suffix, enters)
             if len(self.files) > _FILES_MAX:
-                raise GrapevineError("More than 50 000 files would go along. Name in .grapevineignore what may stay.")
+                raise GrapevineError("More than 50 000 files would go along. Leave some out in .grapevineignore.")
 
     def _is_left_out(self, path: str) -> bool:
         name = PurePosixPath(path).name

@@ -80,7 +80,7 @@ class Peer:
             return self._url, self._key
         url = _address(self._key_file)
         if not url:
-            raise PeerError("Your peer does not run. Start it: grapevine start")
+            raise PeerError("Your peer is not running. Start it: grapevine start")
         return url, self._key_file.read_text() if self._key_file.exists() else None
 
 

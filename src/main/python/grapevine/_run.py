@@ -108,7 +108,7 @@ class Run:
                 self._peer.request("POST", self._path + "/cancel", patience=0)
             except GrapevineError as failed:
                 if getattr(failed, "status", 0) != 409:
-                    print(f"grapevine: job {self._job['id']} may go on. {failed}", file=sys.stderr)
+                    print(f"grapevine: job {self._job['id']} may still be running. {failed}", file=sys.stderr)
 
     def collect(self) -> tuple[list[Outcome], GrapevineError | None]:
         """The outcomes of the first calls, and the error of the next one if its process ended."""

@@ -150,7 +150,7 @@ function summary(job) {
       job.status !== 'CANCELLED' && h('span', { class: 'advice' },
         job.failure.retryable ? 'The same job may succeed later.' : 'The same job would fail again.')),
     job.outcomeOnly && h('p', { class: 'note warn' }, machine(job.requester, job.requesterName),
-      ' accepted the job. It cannot be reached, or the job is that of another client. The outcome told all machines this much.'),
+      ' accepted the job. It cannot be reached, or the job is that of another client. Only its outcome is known here.'),
   ];
 }
 

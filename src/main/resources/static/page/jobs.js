@@ -25,7 +25,7 @@ export function jobRow(job) {
   return h('a', { class: 'row job', href: link('jobs/' + job.id) },
     status(job.status, job.type),
     h('span', { class: 'type' }, jobName(job)),
-    h('span', { class: 'where' }, worker, tries > 1 && h('span', { class: 'tries' }, `${tries} tries`)),
+    h('span', { class: 'where' }, worker, tries > 1 && h('span', { class: 'tries' }, `${tries} attempts`)),
     h('span', { class: 'labels' }, Object.entries(job.labels ?? {}).map(([name, value]) =>
       h('span', { class: 'label' }, `${name}=${value}`))),
     h('span', { class: 'took' }, job.finishedAt || job.status === 'RUNNING' ? duration(job.submittedAt, job.finishedAt) : ''),

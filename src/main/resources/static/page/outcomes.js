@@ -75,7 +75,7 @@ function row(outcome) {
     status(outcome.status, outcome.type),
     h('span', { class: 'type' }, outcome.type),
     h('span', { class: 'where' }, peerName(outcome.workerName, outcome.worker),
-      outcome.attempts > 1 && h('span', { class: 'tries' }, `${outcome.attempts} tries`)),
+      outcome.attempts > 1 && h('span', { class: 'tries' }, `${outcome.attempts} attempts`)),
     h('span', { class: 'labels quiet' }, outcome.failure ? words(outcome.failure.code) : `for ${peerName(outcome.requesterName, outcome.requester)}`),
     h('span', { class: 'took' }, outcome.usage ? span(milliseconds(outcome.usage.runTime)) : ''),
     age(outcome.heardAt));

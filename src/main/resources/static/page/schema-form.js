@@ -56,7 +56,7 @@ function field(name, schema, value, isRequired) {
     name,
     read,
     element: h('div', { class: input.type === 'checkbox' ? 'field check' : 'field' },
-      h('label', { for: id }, name || 'More', isRequired && h('span', { class: 'quiet' }, ' (needed)')),
+      h('label', { for: id }, name || 'More', isRequired && h('span', { class: 'quiet' }, ' (required)')),
       input,
       h('span', { class: 'hint', id: id + '-hint' }, schema.description),
       fault),

@@ -55,7 +55,7 @@ public final class CommandLine {
       try {
         new Collector(terminal, new PeerClient(new Settings(settings, System.getenv()))).ensure();
       } catch (IOException unreadable) {
-        terminal.say("The files of open runs come with grapevine fetch: " + explain(unreadable));
+        terminal.say("Use grapevine fetch for the files of open runs. " + explain(unreadable));
       }
     }
     return settings.toArray(String[]::new);
@@ -115,7 +115,7 @@ public final class CommandLine {
     List<String> operands = arguments.operands();
     if (command.operands().isEmpty() && !operands.isEmpty() && command != Command.JOIN) {
       throw new UsageException(
-          "%s takes no further words. See: grapevine help %<s".formatted(command.word()));
+          "%s takes no arguments. See: grapevine help %<s".formatted(command.word()));
     }
     Settings settings = new Settings(arguments.settings(), terminal.environment());
     PeerClient peer = terminal.peer(arguments.settings());

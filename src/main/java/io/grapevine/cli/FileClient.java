@@ -214,7 +214,7 @@ final class FileClient {
     private static byte[] next(InputStream in, BlobId id) throws IOException {
       byte[] block = new byte[(int) id.size()];
       if (in.readNBytes(block, 0, block.length) < block.length) {
-        throw new PeerException(PeerException.NO_ANSWER, "The peer broke off. Look at its log.");
+        throw new PeerException(PeerException.NO_ANSWER, "The transfer broke. Look at its log.");
       }
       if (!Digest.of(block).equals(id.digest())) {
         throw new CommandException("A file is damaged on the disk of the peer. Check that disk.");

@@ -34,7 +34,7 @@ final class Joining {
     if (!arguments.isEmpty()) {
       throw new CommandException(
           "An invitation is secret, and other users of this machine can see arguments. Run this"
-              + " instead: echo LINE | java -jar grapevine.jar join");
+              + " instead: echo LINE | grapevine join");
     }
     if (new PeerClient(settings).isRunning()) {
       throw new CommandException("A peer runs in this directory. Stop it first, and join again.");

@@ -110,7 +110,7 @@ final class PeerClient {
   private String service() throws CommandException {
     if (url().isPresent()) {
       if (!url().get().matches("https?://[\\w.:\\[\\]-]+(/[\\w./-]*)?")) {
-        throw new CommandException(URL + " is no URL. Write it as http://nas:8080");
+        throw new CommandException(URL + " is not a URL. Write it as http://nas:8080");
       }
       return url().get();
     }
@@ -121,7 +121,7 @@ final class PeerClient {
             () ->
                 new PeerException(
                     PeerException.NO_ANSWER,
-                    "Your peer does not run%s. Start it: grapevine start"
+                    "Your peer is not running%s. Start it: grapevine start"
                         .formatted(port.map(number -> " at port " + number).orElse(""))));
   }
 

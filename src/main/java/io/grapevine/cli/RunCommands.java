@@ -155,7 +155,7 @@ final class RunCommands {
         status.say(run + " is being cancelled in the background. See: grapevine jobs");
       }
     } catch (IOException | InterruptedException failed) {
-      terminal.say(run + " may go on. End it: grapevine cancel " + run.number);
+      terminal.say(run + " may still be running. End it: grapevine cancel " + run.number);
     }
   }
 

@@ -147,7 +147,7 @@ final class RunFiles {
             top -> terminal.say("%8s  %s".formatted(Words.size(top.getValue()), top.getKey())));
     if (!terminal.agrees("Send all this?")) {
       throw new CommandException(
-          "Nothing was sent. Name in %s what may stay here, or add --yes.".formatted(Ignore.FILE));
+          "Nothing was sent. List in %s what to leave out, or add --yes.".formatted(Ignore.FILE));
     }
   }
 

@@ -149,8 +149,8 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     } catch (PeerException failed) {
       run.requestCancel();
       throw new CommandException(
-          "%s has not taken %s, so it is cancelled. %s".formatted(name, run, failed.getMessage()));
+          "%s did not accept %s. It is cancelled. %s".formatted(name, run, failed.getMessage()));
     }
-    status.say(run + " is in the care of " + name + "; you can switch this machine off");
+    status.say(run + " is handed over to " + name + "; you can switch this machine off");
   }
 }

@@ -79,7 +79,7 @@ final class RunWatch {
           throw failed;
         } else if (!run.isOver()) {
           String next =
-              (isFinal() ? "The results wait: grapevine fetch " : "To try again: grapevine retry ")
+              (isFinal() ? "For the files: grapevine fetch " : "To try again: grapevine retry ")
                   + run.number;
           run.finish(
               RunRecord.FAILED, run + " failed: " + CommandLine.explain(failed) + "\n" + next);
@@ -88,7 +88,7 @@ final class RunWatch {
     }
   }
 
-  /** A run in the care of another machine is unknown while that one cannot be reached. */
+  /** A run that was handed over to a machine is unknown while that one cannot be reached. */
   private boolean mayPass(PeerException lost) throws UsageException {
     return lost.isTemporary()
         || (lost.status() == 404 && job.isMissingNode() && run.arguments().has(Option.HOME));
@@ -99,7 +99,7 @@ final class RunWatch {
     if (run.isCancelRequested()) {
       run.finish(RunRecord.CANCELLED, run + " is cancelled");
     } else if (after.isEmpty() || run.variables.isEmpty()) {
-      throw new CommandException("Its command ended before the run was submitted.");
+      throw new CommandException("The run was never submitted. Start it again.");
     } else {
       if (earlier == null) {
         earlier = new RunWatch(terminal, peer, new Runs(terminal).find(after.get()), status);

@@ -116,7 +116,7 @@ class HandlerConfiguration {
                   all.add(new HttpForwardHandler(endpoint(name, endpoint), client)));
       return new HandlerCatalog(all);
     } catch (IllegalArgumentException wrong) {
-      throw new StartupException("The work types do not fit: " + wrong.getMessage(), wrong);
+      throw new StartupException("The work types are invalid: " + wrong.getMessage(), wrong);
     }
   }
 

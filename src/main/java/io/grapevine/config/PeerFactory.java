@@ -322,7 +322,7 @@ final class PeerFactory {
       return new DiscoveryConfig(bootstrap, mdns, HostConfig.DEFAULT.trimming().downTo());
     } catch (IllegalArgumentException wrong) {
       throw new StartupException(
-          "grapevine.network.bootstrap does not fit: " + wrong.getMessage(), wrong);
+          "grapevine.network.bootstrap is invalid: " + wrong.getMessage(), wrong);
     }
   }
 }

@@ -217,7 +217,7 @@ final class SettingsCheck
         mistakes.add("There is no setting %s. %s".formatted(name, advice(name)));
       } else if (known.stream().noneMatch(one -> letters(one).equals(letters(name)))) {
         // Clients and Kubernetes have variables with the same first word.
-        LOG.warn("{} in the environment is no setting and is ignored", name);
+        LOG.warn("{} in the environment is not a setting and is ignored", name);
       }
     }
   }

@@ -115,7 +115,7 @@ public record WorkerProperties(
       return LocalMachine.attributes(attributes, name, used);
     } catch (IllegalArgumentException wrong) {
       throw new StartupException(
-          "grapevine.worker.attributes do not fit: " + wrong.getMessage(), wrong);
+          "grapevine.worker.attributes are invalid: " + wrong.getMessage(), wrong);
     }
   }
 }

@@ -221,7 +221,7 @@ public record NetworkCheck(
     }
     return Checkups.port(host, peer)
         .filter(port -> membership.isPrivate() && Knock.at(port) != Knock.OPEN)
-        .map(port -> about(peer, Severity.OK, "Jobs pass all the same.", blocked(peer, port)));
+        .map(port -> about(peer, Severity.OK, "Jobs still reach it.", blocked(peer, port)));
   }
 
   private Diagnosis blocked(PeerId peer, Multiaddr port) {

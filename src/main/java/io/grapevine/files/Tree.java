@@ -72,7 +72,7 @@ public final class Tree {
      */
     public Entry {
       String[] names = path.split("/", -1);
-      require(names.length <= DEPTH_MAX && areNames(path, names, 0), "is no relative path", path);
+      require(names.length <= DEPTH_MAX && areNames(path, names, 0), "is not relative", path);
       boolean isFile = type == Type.FILE || type == Type.EXECUTABLE;
       require(isFile == (content != null), "has the wrong content", path);
       require((type == Type.LINK) == (target != null), "has the wrong target", path);
@@ -227,9 +227,9 @@ public final class Tree {
       }
       return new Tree(entries, encoded).checked();
     } catch (BufferUnderflowException | IndexOutOfBoundsException malformed) {
-      throw new IOException("This is no tree of files.", malformed);
+      throw new IOException("The tree is malformed.", malformed);
     } catch (IllegalArgumentException invalid) {
-      throw new IOException("This is no tree of files: " + invalid.getMessage() + ".", invalid);
+      throw new IOException("The tree is malformed: " + invalid.getMessage() + ".", invalid);
     }
   }
 
@@ -285,7 +285,7 @@ public final class Tree {
    */
   public static Tree read(Blocks blocks, BlobId id) throws IOException {
     if (id.size() > ENCODED_SIZE_MAX) {
-      throw new IOException("This is no tree of files: it has more than 32 MiB.");
+      throw new IOException("The tree is malformed: it has more than 32 MiB.");
     }
     try (InputStream in = Blobs.read(blocks, id)) {
       return parse(in.readAllBytes());

@@ -89,7 +89,7 @@ public record Invitation(
     String text = line.replaceAll("\\s", "");
     if (!text.startsWith(PREFIX)) {
       throw new MalformedException(
-          "This is no invitation: an invitation begins with %s.".formatted(PREFIX));
+          "This is not an invitation: an invitation begins with %s.".formatted(PREFIX));
     }
     try {
       byte[] all = Base64.getUrlDecoder().decode(text.substring(PREFIX.length()));
@@ -106,7 +106,7 @@ public record Invitation(
 
   private static MalformedException broken() {
     return new MalformedException(
-        "The invitation is cut or changed. Copy the whole line again, from %s to its end."
+        "The invitation is incomplete or damaged. Copy the whole line again, from %s to its end."
             .formatted(PREFIX));
   }
 

@@ -190,7 +190,7 @@ public final class MemberList {
       throws MembershipException {
     Statement term = administrators.get(author.peerId());
     if (term == null) {
-      throw new MembershipException("This machine is no administrator. Ask one.");
+      throw new MembershipException("This machine is not an administrator. Use one that is.");
     }
     List<Statement> earlier = signedIn(term).toList();
     List<Digest> ids = seen.map(statement -> statement.id).toList();

@@ -108,7 +108,7 @@ class CommandLineTest {
   void invitationIsRefusedAsAnArgument() {
     assertThat(commands.run("join", invitation().toLine())).isEqualTo(CommandLine.FAILED);
 
-    assertThat(errors.toString(UTF_8)).contains("echo LINE | java -jar grapevine.jar join");
+    assertThat(errors.toString(UTF_8)).contains("echo LINE | grapevine join");
   }
 
   private static Invitation invitation() {

@@ -62,10 +62,10 @@ class PeerClientTest {
     }
     // The peer is off, and then at another port. Another program has the old one.
     assertThatThrownBy(() -> new PeerClient(withPort).call("GET", "/"))
-        .hasMessageContaining("does not run");
+        .hasMessageContaining("is not running");
     try (var _ = AddressFile.publish(file, "http://127.0.0.1:1")) {
       assertThatThrownBy(() -> new PeerClient(withPort).call("GET", "/"))
-          .hasMessageContaining("does not run");
+          .hasMessageContaining("is not running");
     }
 
     assertThat(seen).containsExactly("Bearer secret", "Bearer secret");
@@ -78,7 +78,7 @@ class PeerClientTest {
         new Settings(settings().options(), Map.of("SERVER_PORT", String.valueOf(port())));
 
     assertThatThrownBy(() -> new PeerClient(elsewhere).call("POST", "/api/v1/network/invitations"))
-        .hasMessageContaining("does not run");
+        .hasMessageContaining("is not running");
   }
 
   @Test

@@ -83,7 +83,7 @@ class TreeTest {
         Tree tree = Tree.parse(Arrays.copyOf(bytes, bytes.length - random.nextInt(2) * (i % 90)));
         assertThat(Tree.of(tree.entries()).entries()).isEqualTo(tree.entries());
       } catch (IOException refused) {
-        assertThat(refused).hasMessageStartingWith("This is no tree");
+        assertThat(refused).hasMessageStartingWith("The tree is malformed");
       }
     }
   }

@@ -283,7 +283,7 @@ final class Connector implements ConnectionListener {
       host.refusals().failed(HostRefusal.GATED);
       link.release();
       connection.abort();
-      throw new DialException(Reason.LIMIT, peer + " is no member of this network");
+      throw new DialException(Reason.LIMIT, peer + " is not a member of this network");
     }
     if (!host.table().add(link)) {
       link.release();

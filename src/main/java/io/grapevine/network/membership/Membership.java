@@ -289,8 +289,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
           "The first machine cannot be removed. If it was stolen, begin a new network.");
     }
     if (rank > 0) {
-      requireAmong(
-          administrators.subList(0, rank), "Only a more senior administrator can do this.");
+      requireAmong(administrators.subList(0, rank), "Only an earlier administrator can do this.");
     }
     requireAmong(administrators, "Only an administrator can remove a machine.");
     // The removed machine may have a further invitation.

@@ -180,7 +180,7 @@ final class Inheritance {
       if (!context.contacts().of(sender).isReplica) {
         // Further than parcels, so that a sender whose parcel was too much learns its verdict.
         if (dailyRoom() < -DAILY_BYTES_MAX) {
-          throw new IOException("too many verdicts today");
+          throw new IOException("too many hand-overs today");
         }
         usedBytes += ROW_BYTES;
       }

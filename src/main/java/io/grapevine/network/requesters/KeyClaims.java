@@ -168,7 +168,7 @@ final class KeyClaims {
         pause();
       } while (context.clock().instant().isBefore(end));
       return new Submission.NotAccepting(
-          "Another request with this key is being accepted. Send this one again.",
+          "Another request with this Idempotency-Key is being accepted. Retry.",
           Duration.ofSeconds(1));
     } catch (JournalException unreadable) {
       return new Submission.StorageUnavailable(Duration.ofSeconds(1));

@@ -335,7 +335,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
   /** Tries one heir after another, and returns the one that took the last jobs. */
   private PeerId handOverAll(List<PeerId> heirs, Instant end) throws HandOverException {
     HandOverException last =
-        new HandOverException("No machine is on that may have them. Start one.");
+        new HandOverException("No machine that may accept them is on. Start one.");
     for (PeerId heir : heirs) {
       try {
         handOver(heir, null, end);
@@ -435,7 +435,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
         .orElseThrow(
             () ->
                 new HandOverException(
-                    "No administrator is on that can remove this machine. Start %s, and leave again."
+                    "No administrator that can remove this machine is on. Start %s, and leave again."
                         .formatted(names)));
   }
 

@@ -131,7 +131,7 @@ final class ConsoleController {
         if (intake == Consoles.Intake.ACCEPTED) {
           return attempt.id().number();
         } else if (intake == Consoles.Intake.CLOSED) {
-          throw closed("The job takes no input at this offset, or none any more.");
+          throw closed("The job takes no input at this offset, or its input is closed.");
         }
       }
       watch.pause();

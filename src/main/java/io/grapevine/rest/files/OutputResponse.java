@@ -183,7 +183,7 @@ final class OutputResponse {
     if (position > Console.KEPT_BYTES) {
       throw ProblemException.of(
           ProblemType.NOT_FOUND,
-          "Of output beyond 1 GiB only the end is kept. Read it from the offset 1073741824.");
+          "Beyond 1 GiB, only the end of the output is kept. Read it from the offset 1073741824.");
     }
     if (!trees.isResultOf(job, outputs)) {
       throw Trees.notFound();

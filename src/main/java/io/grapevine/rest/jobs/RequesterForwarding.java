@@ -96,7 +96,7 @@ final class RequesterForwarding implements UnknownKeys {
     if (origins(id).size() > 1) {
       throw ProblemException.temporary(
           ProblemType.REQUESTER_UNREACHABLE,
-          "The id fits several machines: %s. Ask the one that accepted the job."
+          "The id matches several machines: %s. Ask the one that accepted the job."
               .formatted(origins(id)));
     }
     if (!permits.tryAcquire()) {
@@ -310,7 +310,7 @@ final class RequesterForwarding implements UnknownKeys {
         origins(id).stream()
             .findFirst()
             .map(service.names()::label)
-            .orElse("The heir of this peer");
+            .orElse("The machine that took over from this peer");
     return ProblemException.temporary(
         ProblemType.REQUESTER_UNREACHABLE,
         JobController.broadcastOutcome(service, id)

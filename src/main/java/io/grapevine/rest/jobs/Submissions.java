@@ -142,7 +142,7 @@ public final class Submissions {
 
   private static String unasked(Submission.KeyUnchecked unchecked) {
     List<String> peers = unchecked.peers();
-    return "%s%s could not be asked for this key."
+    return "%s%s could not be asked about this Idempotency-Key."
         .formatted(
             String.join(", ", peers.subList(0, Math.min(peers.size(), NAMES_MAX))),
             peers.size() > NAMES_MAX ? " and others" : "");
@@ -199,8 +199,8 @@ public final class Submissions {
   private static ProblemException unreachable(JobId id) {
     return ProblemException.temporary(
         ProblemType.REQUESTER_UNREACHABLE,
-        ("This key belongs to job %s, whose peer cannot be reached. Send the same request again"
-                + " when it is back. A new key may run the work twice.")
+        ("This Idempotency-Key belongs to job %s, whose peer cannot be reached. Send the same"
+                + " request again when it is back. A new key may run the work twice.")
             .formatted(id));
   }
 
@@ -268,7 +268,7 @@ public final class Submissions {
       case Submission.KeyConflict conflict ->
           throw ProblemException.of(
               ProblemType.IDEMPOTENCY_CONFLICT,
-              "Job %s has this key and was a different request. Use a new key."
+              "Job %s used this Idempotency-Key for another request. Use a new one."
                   .formatted(conflict.existing()));
       case Submission.InvalidPayload(List<PayloadError> errors) ->
           throw CrawlPlan.isCrawl(request.payload())

@@ -171,7 +171,7 @@ public record OptionsView(
       try {
         fitting.add(all.get(i).toRequirement());
       } catch (IllegalArgumentException unfit) {
-        errors.add(new PayloadError(pointer + i, "does not fit: " + unfit.getMessage()));
+        errors.add(new PayloadError(pointer + i, "is invalid: " + unfit.getMessage()));
       }
     }
     return fitting;

@@ -74,7 +74,7 @@ final class LendingController {
     List<PayloadError> errors = schema.check(terms);
     if (!errors.isEmpty()) {
       PayloadError first = errors.getFirst();
-      throw invalid("The body does not fit: %s %s".formatted(first.pointer(), first.detail()));
+      throw invalid("The body is invalid: %s %s".formatted(first.pointer(), first.detail()));
     }
     Optional<String> refusal =
         lending.set(

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
  * @param remedy what to do, if no machine will ever take the run as things are; else empty
  */
 record Obstacles(String text, String remedy, boolean lacksProgram) {
-  private static final String NO_WORKER = "is no worker";
+  private static final String NO_WORKER = "is not a worker";
   static final String NOT_TRUSTED = "is not trusted";
   private static final String NOT_LENT = "does not lend to you";
   private static final String TRUST = "To trust it with your files, run here: grapevine trust ";

@@ -73,7 +73,7 @@ public enum ProblemType {
   MEMBERS_FIXED(
       409,
       "Members cannot be changed here",
-      "This peer is no administrator, or its network has no list of members. The detail says what"
+      "This peer is not an administrator, or its network has no member list. The detail says what"
           + " to do."),
   CANNOT_LEND(
       409,

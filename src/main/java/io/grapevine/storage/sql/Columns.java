@@ -29,7 +29,7 @@ public final class Columns {
   public static PeerId peer(String text) {
     return PeerId.ofText(text)
         .orElseThrow(
-            () -> new StoreException("the store holds '" + text + "', which is no peer id"));
+            () -> new StoreException("the store holds '" + text + "', which is not a peer id"));
   }
 
   /** Nanoseconds since 1970; the ends of the range, some 290 years away, for what is beyond. */

@@ -147,7 +147,7 @@ public final class Database implements AutoCloseable {
           other);
     } catch (FlywayException failed) {
       String advice =
-          " Check that the server runs, and grapevine.storage.url, grapevine.storage.user and"
+          " Check that the server runs, and check grapevine.storage.url, grapevine.storage.user and"
               + " grapevine.storage.password.";
       throw new StoreException(
           "The store %s cannot be opened: %s%s"

@@ -289,7 +289,7 @@ final class Execution {
       endProcesses(Objects.requireNonNullElse(grace, machine.times().grace()));
       stopSaving();
       checkpoint.run();
-      throw WorkException.retryable(grace == null ? TAKEN_BACK : "This machine shuts down.");
+      throw WorkException.retryable(grace == null ? TAKEN_BACK : "This machine is shutting down.");
     }
   }
 

@@ -182,7 +182,7 @@ class MembershipTest {
     assertThat(bert.host.isConnected(anna.id())).isTrue();
     assertThatThrownBy(() -> dora.connect(anna)).hasMessageContaining("needs an invitation");
     assertThat(dora.membership.isRemoved()).isTrue();
-    assertThatThrownBy(() -> anna.connect(carl)).hasMessageContaining("no member");
+    assertThatThrownBy(() -> anna.connect(carl)).hasMessageContaining("not a member");
   }
 
   @Test
@@ -212,7 +212,7 @@ class MembershipTest {
     assertThatThrownBy(() -> second.connect(anna)).hasMessageContaining("needs an invitation");
     assertThatThrownBy(() -> anna.connect(second)).isInstanceOf(IOException.class);
     assertThatThrownBy(() -> anna.host.connect(address(silent), SOON))
-        .hasMessageContaining("no member");
+        .hasMessageContaining("not a member");
     assertThatThrownBy(
             () -> {
               silent.connect(anna.address(), SOON);

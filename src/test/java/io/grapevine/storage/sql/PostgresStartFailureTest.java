@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 /** What an operator reads when the database in the settings is not to be had. */
 class PostgresStartFailureTest {
   private static final String ADVICE =
-      " Check that the server runs, and grapevine.storage.url, grapevine.storage.user and"
+      " Check that the server runs, and check grapevine.storage.url, grapevine.storage.user and"
           + " grapevine.storage.password.";
 
   private final PostgresServer server = TestPostgres.server();

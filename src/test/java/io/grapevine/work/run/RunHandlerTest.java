@@ -318,7 +318,7 @@ class RunHandlerTest {
 
     handler.drain(true);
 
-    assertThatThrownBy(first::get).hasMessageContaining("shuts down");
+    assertThatThrownBy(first::get).hasMessageContaining("is shutting down");
     assertThat(outputs(start(job).get()))
         .isEqualTo(Map.of("stdout", "7\n", "files/saved/step", "7\n"));
   }
