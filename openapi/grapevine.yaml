@@ -368,7 +368,7 @@ paths:
       summary: Hand a job or batch over to another machine
       description: >-
         That machine continues it under the same id, so this one can be switched off. It sees the payload, and gives up
-        attempts that run already. Send the call to the peer that has the job. Readers of the job may not.
+        attempts that run already. Send the call to the peer that has the job. Readers may not call it.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -578,9 +578,9 @@ paths:
       tags: [batches]
       summary: Read the results of the items
       description: >-
-        One line for each item that is over, in the order in which workers returned their shares: {"item":7,"result":…},
+        One line for each item that is over, in the order in which the items ended: {"item":7,"result":…},
         {"item":7,"mediaType":"…","base64":"…"} if the result is not JSON, or {"item":7,"failure":{…}}. Items are
-        counted from 1. A page of a crawl without a result has its url too.
+        counted from 1.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -738,9 +738,7 @@ paths:
       tags: [crawls]
       summary: Read the results of the items
       description: >-
-        One line for each item that is over, in the order in which workers returned their shares: {"item":7,"result":…},
-        {"item":7,"mediaType":"…","base64":"…"} if the result is not JSON, or {"item":7,"failure":{…}}. Items are
-        counted from 1. A page of a crawl without a result has its url too.
+        As for a batch. A page without a result has its url too.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -1143,7 +1141,7 @@ paths:
       summary: Find out what is wrong with this peer
       description: >-
         Dials known peers, compares clocks and names, and checks the store, the disk and the servers of work types. It
-        looks anew at each call, which takes up to 15 seconds. A machine that is off is no fault.
+        looks anew at each call, which takes up to 15 seconds. A machine that is off is not a fault.
       security: [{key: [read]}]
       responses:
         "200":
@@ -1210,7 +1208,7 @@ paths:
       security: [{key: [admin]}]
       responses:
         "200":
-          description: It is no member any more.
+          description: It has left the network.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Departure"}
@@ -1249,7 +1247,7 @@ paths:
       summary: Remove a machine from the network
       description: >-
         The other members disconnect the machine; those that are off do so when they are back. This peer has to be an
-        administrator, and senior to the machine if that is one, too.
+        administrator, appointed before the machine if that is one, too.
       security: [{key: [admin]}]
       parameters:
         - name: peerId
@@ -1380,7 +1378,7 @@ paths:
       operationId: trustLender
       tags: [network]
       summary: Let a machine get this peer's commands
-      description: If 63 are trusted, it replaces another one. The call ends the first day.
+      description: If 63 are trusted, it replaces another one. This ends trust on first use.
       security: [{key: [admin]}]
       parameters:
         - name: peerId
@@ -1401,7 +1399,7 @@ paths:
       operationId: distrustLender
       tags: [network]
       summary: Send a machine no more commands
-      description: Jobs that were accepted before keep their workers. The call ends the first day.
+      description: Jobs that were accepted before keep their workers. This ends trust on first use.
       security: [{key: [admin]}]
       parameters:
         - name: peerId
@@ -1689,7 +1687,7 @@ components:
     BatchTimeout:
       name: timeout
       in: query
-      description: "Time for all items. Default: the longest that the peer allows."
+      description: "Time for all items. Default: 7 days, for runs a year, and at most the limit of the peer."
       schema:
         type: string
         pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$
@@ -1815,7 +1813,7 @@ components:
             type: /problems/unauthenticated
             title: Key needed
             status: 401
-            detail: "Other machines can reach this peer, so calls need a key: Authorization: Bearer KEY."
+            detail: "This call needs a key. Send the header Authorization: Bearer KEY."
     Forbidden:
       description: "The call is not allowed: `right-missing`, `foreign-request`."
       content:
@@ -2688,7 +2686,7 @@ components:
             sent.
         timeout:
           type: [string, "null"]
-          description: "Time for the whole job, from submission to outcome. Default: that of the peer."
+          description: "Time for the whole job, from submission to outcome. Default: that of the peer; a year for a run."
           examples: [30s, PT30S]
           pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$
           x-errorMessage:
@@ -2708,7 +2706,7 @@ components:
         maxAttempts:
           type: [integer, "null"]
           format: int32
-          description: "How often the job may be started. Default: that of the peer."
+          description: "How often the job may be started. Default: 3, or the peer's limit if that is lower."
           examples: [3]
           maximum: 2147483647
           minimum: 1
@@ -3109,7 +3107,7 @@ components:
       properties:
         path:
           type: string
-          description: With slashes. A byte that is no UTF-8 is shown as U+FFFD; the archive has it as it is.
+          description: With slashes. A byte that is not UTF-8 is shown as U+FFFD; the archive has it as it is.
         type: {type: string, enum: [FILE, EXECUTABLE, FOLDER, LINK]}
         size: {type: integer, format: int64}
         modifiedAt:
