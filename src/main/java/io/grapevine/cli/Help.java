@@ -32,7 +32,7 @@ final class Help {
         """
 
         Begin on one machine with: grapevine lend --to NAME
-        Then, on the machine NAME: grapevine run -- python train.py
+        Then, on the machine NAME: grapevine run -- python3 train.py
 
         java -jar grapevine.jar takes the same commands; without one, it starts a peer here.
         start and join take settings: --grapevine.name=gpu-box, --spring.config.import=FILE

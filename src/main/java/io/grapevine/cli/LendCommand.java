@@ -92,7 +92,13 @@ record LendCommand(Terminal terminal, PeerClient peer) {
             ? "in containers (--image)"
             : "as user " + lending.path("user").asString());
     if (isNew) {
-      out.println("If its first run is over a day ago, run there: grapevine trust THIS-MACHINE");
+      for (JsonNode member : MemberCommands.members(peer)) {
+        if (member.path("self").asBoolean()) {
+          String name = Terminal.printable(MemberCommands.name(member));
+          out.println(
+              "A machine whose first run was over a day ago needs: grapevine trust " + name);
+        }
+      }
     }
     if (!lending.path("read").isEmpty()) {
       out.println("They may also read " + String.join(", ", Json.strings(lending.path("read"))));

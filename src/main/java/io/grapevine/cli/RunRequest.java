@@ -27,7 +27,7 @@ final class RunRequest {
     this.items = items;
     this.folder = folder;
     if (arguments.operands().isEmpty()) {
-      throw new UsageException("Name a command, as in: grapevine run -- python train.py");
+      throw new UsageException("Name a command, as in: grapevine run -- python3 train.py");
     }
     if (!arguments.value(Option.TIMEOUT).orElse("1s").matches("[1-9][0-9]{0,8}[smhd]")) {
       throw new UsageException("--timeout needs a time with its unit: 90s, 5m, 2h or 3d");

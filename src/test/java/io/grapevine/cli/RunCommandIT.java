@@ -90,7 +90,8 @@ class RunCommandIT {
     assertThat(refused.errors()).contains("box does not lend to you", "grapevine lend --to laptop");
 
     assertThat(end(launch("box", "lend", "--to", "laptop")).out())
-        .startsWith("laptop may now run commands here as user ");
+        .startsWith("laptop may now run commands here as user ")
+        .contains("grapevine trust box");
   }
 
   @Test

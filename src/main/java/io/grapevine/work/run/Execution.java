@@ -324,6 +324,8 @@ final class Execution {
       supervisor.note("the command was ended for lack of memory. Ask for more with --memory.");
     } else if (status == 127 && space.beginning(program, 256).matches("(?s)#![^\n]*\r\n.*")) {
       supervisor.note("the first line of the script ends with \\r. Save it with Unix line ends.");
+    } else if (status == 126 && space.isPlainFile(program)) {
+      supervisor.note("the script is not executable. Use chmod +x, or name its interpreter.");
     }
   }
 

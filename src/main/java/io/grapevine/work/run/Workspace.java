@@ -72,6 +72,11 @@ final class Workspace {
         : new String(Blobs.read(store, content.get()).readNBytes(most), UTF_8);
   }
 
+  /** Whether a file was sent without the executable bit. */
+  boolean isPlainFile(String path) {
+    return sent.find(path).filter(entry -> entry.type() == Tree.Type.FILE).isPresent();
+  }
+
   Path work() {
     return folders.content(names.getFirst());
   }

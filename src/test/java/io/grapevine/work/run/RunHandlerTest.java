@@ -413,6 +413,16 @@ class RunHandlerTest {
   }
 
   @Test
+  void scriptThatIsNotExecutableIsExplained() throws Exception {
+    BlobId script = Blobs.write(store, new ByteArrayInputStream("true\n".getBytes(UTF_8)));
+    BlobId files = Tree.of(List.of(Tree.Entry.file("go", script, 0))).write(store);
+
+    JsonNode result = run(command("./go").put("files", files.toString()));
+
+    assertThat(outputs(result).get("stderr")).contains("chmod +x");
+  }
+
+  @Test
   void peerWithoutConsentGetsNothingToRun() {
     Context direct = new Context(sh("true"));
     direct.requester = STRANGER;
