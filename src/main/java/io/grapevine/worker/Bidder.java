@@ -473,7 +473,7 @@ final class Bidder {
 
   /**
    * Gives a slot to an attempt from before a restart. Its requester gets further ones only by an
-   * offer.
+   * offer. The bid stays out of the log, which no longer knows the attempts that ran on it.
    *
    * @return false if the work type has no free slot
    */
@@ -493,7 +493,6 @@ final class Bidder {
     hold(demand);
     demand.held--;
     demand.running++;
-    context.bids.used(bid, context.now());
     return true;
   }
 

@@ -41,6 +41,12 @@ class SimulationTest {
     Simulation.run(-2466778905345952100L);
   }
 
+  /** In this world a late award met the bid of an attempt that was resumed after a restart. */
+  @Test
+  void lateAwardRunsNoAttemptAgainAfterARestart() {
+    Simulation.run(-21873243924622844L);
+  }
+
   @Test
   void worldsSeeEveryOutcomeEventAndEffect() {
     Set<JobStatus> outcomes = EnumSet.noneOf(JobStatus.class);
