@@ -75,6 +75,7 @@ final class IncomingAttempt {
   private volatile boolean failed;
 
   private boolean payloadReceived;
+  private @Nullable Thread fetcher;
 
   /** How long the slot is held after this attempt; set when it is over. */
   private volatile Duration slotFor = Duration.ZERO;
@@ -107,6 +108,10 @@ final class IncomingAttempt {
       return serveAward();
     } finally {
       ended.countDown();
+      if (fetcher != null) {
+        // One repeated block makes a payload whose digest takes minutes.
+        fetcher.interrupt();
+      }
     }
   }
 
@@ -183,7 +188,8 @@ final class IncomingAttempt {
           Bytes index = context.readIndex(channel, payload.size(), takesBlocks);
           if (needsPayload) {
             // This thread reads on, so that a cancel or a break ends the fetch.
-            Thread.ofVirtual().name("grapevine-payload").start(() -> fetch(payload, index));
+            fetcher =
+                Thread.ofVirtual().name("grapevine-payload").start(() -> fetch(payload, index));
           }
         } else {
           Spool spool = context.config().spool();

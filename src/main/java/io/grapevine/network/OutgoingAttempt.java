@@ -24,6 +24,7 @@ import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -300,14 +301,14 @@ final class OutgoingAttempt {
       Runnable onProgress = () -> renewLease(leasePart(), null);
       Bytes bytes = read(open, result, onProgress);
       Bytes whole = lines == null ? bytes : lines.finish().followedBy(bytes);
-      Content content = Content.of(result.mediaType(), whole, onProgress);
+      Content content = Content.of(result.mediaType(), whole, this::digesting);
       Receipt receipt = ReceiptCodec.open(result.receipt().array());
       require(
           receipt.worker().equals(award.worker())
               && receipt.requester().equals(context.host().peerId())
               && receipt.attempt().equals(award.attempt()),
           "the receipt is for another attempt, requester or worker");
-      digest.add(bytes, onProgress);
+      digest.add(bytes, this::digesting);
       require(
           receipt.usage().resultSize() == digest.size() && receipt.result().equals(digest.finish()),
           "the result is not the one in the receipt");
@@ -325,9 +326,19 @@ final class OutgoingAttempt {
       context.observer().streamMalformed(Topics.WORK_PROTOCOL);
       reportLast(new AttemptEvent.InvalidResultReceived(award.attempt(), describe(malformed)));
       open.reset();
+    } catch (UncheckedIOException ended) {
+      throw new IOException(ended);
     } catch (InterruptedException stopping) {
       throw Sockets.interrupted(stopping);
     }
+  }
+
+  /** One repeated block makes a result whose digest takes minutes, so it ends with the attempt. */
+  private void digesting() {
+    if (isOver()) {
+      throw new UncheckedIOException(new IOException("the attempt is over"));
+    }
+    renewLease(leasePart(), null);
   }
 
   private Bytes read(WorkChannel open, WorkMessage.Result result, Runnable onProgress)

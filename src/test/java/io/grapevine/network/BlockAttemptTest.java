@@ -4,6 +4,7 @@ import static io.grapevine.network.RawPeer.NEVER_BID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobTracing;
+import io.grapevine.coordination.Spool;
 import io.grapevine.files.FileExchange.Listener;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
@@ -64,11 +65,16 @@ class BlockAttemptTest extends NoFiles {
   private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
   private final CompletableFuture<Object> released = new CompletableFuture<>();
 
+  private final CompletableFuture<Thread> reader = new CompletableFuture<>();
+  private volatile Bytes fetched = INDEX;
+  private volatile boolean isTestOver;
+
   BlockAttemptTest() throws IOException {}
 
   @AfterEach
   void stop() {
     mayEnd.countDown();
+    isTestOver = true;
     requester.reset();
     network.close();
   }
@@ -132,6 +138,57 @@ class BlockAttemptTest extends NoFiles {
         .failsWithin(LIMIT)
         .withThrowableThat()
         .withCauseInstanceOf(MalformedException.class);
+  }
+
+  @Test
+  void digestOfAHugePayloadEndsWithItsAttempt() throws Exception {
+    fetchesRepeatedBlocks();
+    var _ = serve(incoming(false));
+    requester.send(new WorkChannel.Parcel(IN_BLOCKS, INDEX, false));
+    Thread digesting = reader.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+
+    requester.send(new WorkMessage.Cancel(""));
+
+    assertThat(digesting.join(LIMIT)).isTrue();
+  }
+
+  @Test
+  void digestOfAHugeResultEndsWithItsAttempt() throws Exception {
+    OutgoingAttempt attempt = confirmedBy(new WorkMessage.Confirmation(false));
+    fetchesRepeatedBlocks();
+    var result = new WorkMessage.Result("text/plain", LARGE.size(), INDEX, Duration.ZERO, true);
+    worker.send(new WorkChannel.Parcel(result, INDEX, false));
+    WorkMessage message = requester.read(LIMIT);
+    FutureTask<?> received =
+        new FutureTask<>(
+            () -> {
+              attempt.receive(requester, message, _ -> {});
+              return null;
+            });
+    Thread.startVirtualThread(received);
+    assertThat(reader).succeedsWithin(LIMIT);
+
+    attempt.abandon(AttemptEnd.CANCELLED);
+
+    assertThat(received)
+        .failsWithin(LIMIT)
+        .withThrowableThat()
+        .withCauseInstanceOf(IOException.class);
+  }
+
+  /** An index may name one block again and again, so a huge content costs its sender nothing. */
+  private void fetchesRepeatedBlocks() {
+    Bytes.Source zeros =
+        _ -> {
+          reader.complete(Thread.currentThread());
+          Spool.takeTurn();
+          if (isTestOver) {
+            throw new IOException("the test is over");
+          }
+          return new byte[Bytes.PIECE_MAX];
+        };
+    fetched = Bytes.of(zeros, BlobId.SIZE_MAX);
+    mayEnd.countDown();
   }
 
   private OutgoingAttempt confirmedBy(WorkMessage.Confirmation answer) throws IOException {
@@ -201,7 +258,7 @@ class BlockAttemptTest extends NoFiles {
       while (!mayEnd.await(10, TimeUnit.MILLISECONDS)) {
         listener.progressed(0, size);
       }
-      return index;
+      return fetched;
     } finally {
       stopped.complete(true);
     }
