@@ -104,7 +104,7 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   public BlockStore cache(String name, long bytesMax) {
     BlockStore cache = new BlockStore(folder.resolve(name), bytesMax, freeBytes, clock);
     cache.isCache = true;
-    cache.unpinBlocks(() -> {}, BREAK_MAX); // for what the process before has left
+    cache.trimAfter(BREAK_MAX); // for what the process before has left
     return cache;
   }
 
@@ -263,13 +263,31 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     blockPins.add(use);
   }
 
-  /** Unpins blocks after a delay, and brings a cache down to its size. It does not block. */
-  public void unpinBlocks(Runnable use, Duration delay) {
+  /** Unpins blocks, and soon brings a cache down to its size. It does not block. */
+  public void unpinBlocks(Runnable use) {
+    blockPins.remove(use);
+    trimAfter(Duration.ZERO);
+  }
+
+  /**
+   * Keeps those of the blocks that a peer has sent for {@link #BREAK_MAX}. The times of their files
+   * do that: pins would let a peer fill the heap with fetches that break.
+   */
+  public void keepForBreak(List<BlobId> blocks, PeerId from) {
+    long until = clock.millis() + BREAK_MAX.toMillis();
+    for (BlobId block : blocks) {
+      var _ =
+          origin(block.digest(), from).setLastModified(until)
+              && file(block.digest()).setLastModified(until);
+    }
+    trimAfter(BREAK_MAX);
+  }
+
+  private void trimAfter(Duration delay) {
     Thread.startVirtualThread(
         () -> {
           try {
             Thread.sleep(delay);
-            blockPins.remove(use);
             Instant due = clock.instant().plus(CACHE_GRACE);
             Thread.sleep(CACHE_GRACE.plusSeconds(1));
             synchronized (this) {

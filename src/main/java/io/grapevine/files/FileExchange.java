@@ -51,7 +51,8 @@ public interface FileExchange {
 
   /**
    * Fetches a payload or result, until the first break. Its blocks are pinned until the returned
-   * bytes are garbage, or for a minute after a failure. Those of a payload are cached after that.
+   * bytes are garbage. They stay for a minute after a failure. Those of a payload are cached after
+   * that.
    *
    * @throws DiskFullException if it does not fit together with a copy of it
    */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
+import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -157,6 +158,21 @@ class BlockStoreTest {
     assertThatThrownBy(() -> cache.makeRoom(1)).isInstanceOf(DiskFullException.class);
 
     assertThat(List.of(pinned, other)).filteredOn(cache::has).containsExactly(pinned);
+  }
+
+  @Test
+  void cacheKeepsTheBlocksOfABrokenFetchForAMinute() throws IOException {
+    BlockStore cache = store(1000).cache("results", 0);
+    BlobId block = new BlobId(cache.write(bytes(100, 1)), 100);
+    cache.noteOrigin(block.digest(), Peers.SELF);
+    cache.keepForBreak(List.of(block), Peers.SELF);
+    free = BlockStore.RESERVE;
+
+    for (boolean isKept : List.of(true, false)) {
+      now = now.plus(BlockStore.BREAK_MAX);
+      assertThatThrownBy(() -> cache.makeRoom(1)).isInstanceOf(DiskFullException.class);
+      assertThat(cache.has(block, Peers.SELF)).isEqualTo(isKept);
+    }
   }
 
   private BlockStore store(long sizeMax) {

@@ -139,10 +139,11 @@ public final class BlockExchange implements FileExchange {
         turns.release();
       }
     } catch (IOException | InterruptedException | RuntimeException failed) {
-      cache.unpinBlocks(pin, BlockStore.BREAK_MAX);
+      cache.unpinBlocks(pin);
+      cache.keepForBreak(blocks, source);
       throw failed;
     }
-    return Spool.holding(stored, () -> cache.unpinBlocks(pin, Duration.ZERO));
+    return Spool.holding(stored, () -> cache.unpinBlocks(pin));
   }
 
   @Override

@@ -30,6 +30,7 @@ import io.grapevine.network.wire.BlockRequest;
 import io.grapevine.network.wire.TradingPartner;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -358,6 +359,31 @@ class BlockExchangeTest {
             });
 
     assertThat(used.array()).isEqualTo(content.bytes().array());
+  }
+
+  @Test
+  void brokenFetchLeavesItsListOfBlocksNotOnTheHeap() throws Exception {
+    Peer worker = peer();
+    PeerId source = peer().host.peerId();
+    // The first id of a peer stays as the key of its turns.
+    var _ = breakFetch(worker, source);
+    WeakReference<PeerId> held = breakFetch(worker, PeerId.decode(source.toBytes()));
+
+    await()
+        .atMost(BlockStore.BREAK_MAX.minusSeconds(15))
+        .until(
+            () -> {
+              System.gc();
+              return held.refersTo(null);
+            });
+  }
+
+  private WeakReference<PeerId> breakFetch(Peer worker, PeerId source) {
+    Bytes index = Bytes.wrap(bytes(2 * Digest.SIZE_BYTES));
+    Listener over = Listener.until(() -> true, () -> {});
+    assertThatThrownBy(() -> worker.files.fetchContent(index, BLOCK_SIZE + 10, source, true, over))
+        .hasMessageContaining("over");
+    return new WeakReference<>(source);
   }
 
   private static Path lastBlock(Peer peer, String cache, Bytes index) {
