@@ -5,6 +5,7 @@ import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Delivery;
+import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
@@ -13,6 +14,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Settings;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -38,6 +40,20 @@ class DispatcherTest {
   }
 
   @Test
+  void kindsWithWaitingJobsAreAllKept() {
+    Dispatcher dispatcher = dispatcher(job);
+    List<WorkerPool> pools = new ArrayList<>();
+    for (int number = 2; number < 2 * Dispatcher.KINDS_MAX; number++) {
+      waits(number);
+      pools.add(dispatcher.pool(kind(number)));
+    }
+
+    for (int number = 2; number < 2 * Dispatcher.KINDS_MAX; number++) {
+      assertThat(dispatcher.pool(kind(number))).isSameAs(pools.get(number - 2));
+    }
+  }
+
+  @Test
   void namedWorkersAreAllAsked() {
     JobOptions named = job.options().toBuilder().workers(Set.of(peer(7))).build();
     Offer offer =
@@ -53,6 +69,24 @@ class DispatcherTest {
     Dispatcher dispatcher = dispatcher(job);
     dispatcher.bidReceived(SchedulerFixture.bid(offer(dispatcher, START).id() + 1, 1, 1), START);
     assertThat(dispatcher.pool(Kind.of(job)).workers()).isEmpty();
+  }
+
+  @Test
+  void idsOfOffersGrowEvenIfTheClockIsSetBack() {
+    Dispatcher dispatcher = dispatcher(job);
+    long first = offer(dispatcher, START).id();
+    // Another kind is not held up by the pause between two offers.
+    waits(2);
+
+    assertThat(offer(dispatcher, START.minusSeconds(9)).id()).isGreaterThan(first);
+  }
+
+  /** A job of the kind with this number waits. */
+  private void waits(int number) {
+    JobId id = JobSamples.spec(number, 3, Delivery.AT_LEAST_ONCE).id();
+    JobSpec other = new JobSpec(id, kind(number).type(), job.payload(), job.options(), null, null);
+    queue.resume(other);
+    queue.await(id, Line.of(other, Set.of()), 1);
   }
 
   /** This job waits, in a network of thousands of workers. */
