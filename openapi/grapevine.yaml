@@ -2464,7 +2464,7 @@ components:
       properties:
         text:
           type: string
-          description: For people, such as "gpu-box is busy, attic is off, nas has no GPU". Empty if the job does not wait.
+          description: For people, such as "gpu-box is busy, attic is off, nas has no GPU". Empty if the job is no run, or does not wait.
         remedy:
           type: string
           description: What to do, if no machine will take the run until a person changes something. Otherwise empty.

@@ -109,7 +109,8 @@ final class LendingController {
 
   @GetMapping("/jobs/{id}/obstacles")
   Obstacles obstacles(@PathVariable String id) {
-    var job = service.journal().find(Parameters.jobId(id)).orElseThrow();
+    var job =
+        service.journal().find(Parameters.jobId(id)).orElseThrow(() -> Parameters.jobNotFound(id));
     var workers = job.spec().options().workers();
     // Unless the client has named them, these are the requester and the machines that it trusts.
     boolean areTrusted =
@@ -119,6 +120,7 @@ final class LendingController {
     boolean isNamed = !areTrusted && !workers.isEmpty();
     return service
         .waitReason(job.id())
+        .filter(_ -> job.spec().type().equals(Lending.TYPE))
         .map(reason -> Obstacles.of(job, isNamed, reason, members.list().items(), service))
         .orElse(new Obstacles("", "", false));
   }
