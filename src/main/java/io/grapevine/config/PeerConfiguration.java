@@ -35,8 +35,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.springframework.boot.SpringApplication;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.util.FileSystemUtils;
 
 /** The peer of this process, and the ones beside it in a local network. */
 @Configuration(proxyBeanMethods = false)
@@ -67,9 +69,13 @@ class PeerConfiguration {
   @Bean
   BlockStore blockStore(IdentityProperties identity) throws IOException {
     Path folder = identity.keyFile().toAbsolutePath().resolveSibling("");
-    boolean isReadOnly = Files.exists(folder) && !Files.isWritable(folder);
-    return new BlockStore(
-        isReadOnly ? Files.createTempDirectory("blocks") : folder.resolve("blocks"));
+    if (!Files.exists(folder) || Files.isWritable(folder)) {
+      return new BlockStore(folder.resolve("blocks"));
+    }
+    Path temporary = Files.createTempDirectory("blocks"); // No later start finds it.
+    SpringApplication.getShutdownHandlers()
+        .add(() -> FileSystemUtils.deleteRecursively(temporary.toFile()));
+    return new BlockStore(temporary);
   }
 
   /** Beside the key, since the directory for temporary files is often in memory. */
