@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Begins requests in the order of their arrival, each when a processor is free for it.
+ * Begins requests in the order of their arrival, each when the one before has a processor.
  *
  * <p>Java's scheduler empties one of its queues before it looks at the next. If a whole burst of
  * requests were in one, all other virtual threads would wait for it: the messages of workers, and
@@ -49,32 +49,12 @@ final class OrderedExecutor implements Executor {
 
   private void begin(Runnable request) {
     turn.acquireUninterruptibly();
-    start(
-        () -> {
-          try {
-            passTurn();
-          } finally {
-            request.run();
-          }
-        });
-  }
-
-  /**
-   * In a burst, the turn passes only when a processor is free again. If the next request waited in
-   * the scheduler meanwhile, its queue would never be empty.
-   */
-  private void passTurn() {
-    if (waiting.get() > 1) {
-      start(this::endTurn);
-    } else {
-      endTurn();
-    }
-  }
-
-  /** Starts the thread that has the turn. */
-  private void start(Runnable holder) {
     try {
-      threads.execute(holder);
+      threads.execute(
+          () -> {
+            endTurn();
+            request.run();
+          });
     } catch (RuntimeException | OutOfMemoryError notBegun) {
       endTurn();
       throw notBegun;

@@ -24,20 +24,4 @@ class OrderedExecutorTest {
     }
     assertThat(begun).isEqualTo(requests);
   }
-
-  @Test
-  void nextRequestOfABurstWaitsUntilAnotherThreadHasHadAProcessor() throws Exception {
-    BlockingDeque<Runnable> threads = new LinkedBlockingDeque<>();
-    OrderedExecutor executor = new OrderedExecutor(threads::addLast);
-    List<Integer> begun = new ArrayList<>();
-    executor.execute(() -> begun.add(1));
-    executor.execute(() -> begun.add(2));
-
-    threads.remove().run();
-    requireNonNull(threads.poll(30, TimeUnit.SECONDS)).run();
-    assertThat(begun).containsExactly(1);
-
-    requireNonNull(threads.poll(30, TimeUnit.SECONDS)).run();
-    assertThat(begun).containsExactly(1, 2);
-  }
 }
