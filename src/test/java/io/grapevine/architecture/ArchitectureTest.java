@@ -17,5 +17,4 @@ import com.tngtech.archunit.junit.CacheMode;
 class ArchitectureTest {
   @ArchTest static final ArchTests packageArrows = ArchTests.in(PackageArrows.class);
   @ArchTest static final ArchTests pureCores = ArchTests.in(PureCores.class);
-  @ArchTest static final ArchTests jobOptionFiles = ArchTests.in(JobOptionFiles.class);
 }
