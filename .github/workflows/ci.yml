@@ -22,8 +22,8 @@ jobs:
           cache: maven
       - uses: actions/setup-go@v6
         with:
-          go-version-file: src/test/interop/go/go.mod
-          cache-dependency-path: src/test/interop/go/go.sum
+          go-version-file: src/test/system/interop/go/go.mod
+          cache-dependency-path: src/test/system/interop/go/go.sum
       - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4

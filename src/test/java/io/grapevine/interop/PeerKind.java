@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Whose libp2p a foreign peer runs on, and what it takes to start one. */
 enum PeerKind {
-  JS("js-libp2p/", Path.of("src", "test", "interop", "js")) {
+  JS("js-libp2p/", Path.of("src", "test", "system", "interop", "js")) {
     @Override
     Optional<String> missing() {
       return build("npm", "install", "--no-save", "--no-audit", "--no-fund");
@@ -32,7 +32,7 @@ enum PeerKind {
     }
   },
 
-  GO("go-libp2p/", Path.of("src", "test", "interop", "go")) {
+  GO("go-libp2p/", Path.of("src", "test", "system", "interop", "go")) {
     @Override
     Optional<String> missing() {
       return build("go", "build", "-o", GO_PROGRAM.toAbsolutePath().toString(), ".");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What routers do that miniupnpd in src/test/nat does not. */
+/** What routers do that miniupnpd in src/test/system/nat does not. */
 @Timeout(60)
 class GatewayTest {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();

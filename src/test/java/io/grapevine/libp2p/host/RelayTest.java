@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Hosts that do not listen stand for those behind NAT. Real NATs are in src/test/nat. */
+/** Hosts that do not listen stand for those behind NAT. Real NATs are in src/test/system/nat. */
 @Timeout(120)
 class RelayTest {
   private static final byte[] HELLO = {1, 2, 3};

@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 ISOLATED = ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc']
-ROOT = Path(__file__).resolve().parents[3]
+ROOT = Path(__file__).resolve().parents[4]
 GO_PEER = ROOT / 'target/interop/go-peer'  # built by the tests in io.grapevine.interop
 PATIENCE = 120  # seconds for anything; the times are printed, not asserted, since the machine may be busy
 
