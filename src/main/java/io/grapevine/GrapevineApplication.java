@@ -1,14 +1,20 @@
 package io.grapevine;
 
 import io.grapevine.cli.CommandLine;
+import io.grapevine.config.ServiceConfiguration;
 import java.security.Security;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
-import org.springframework.boot.context.properties.ConfigurationPropertiesScan;
+import org.springframework.context.annotation.Import;
 
-/** Starts one Grapevine peer, or with the profile {@code local} a network of four on loopback. */
-@SpringBootApplication
-@ConfigurationPropertiesScan
+/**
+ * Starts one Grapevine peer, or with the profile {@code local} a network of four on loopback.
+ *
+ * <p>Only the HTTP API is found by scanning. The peer and the features are auto-configurations, as
+ * they are in any other application that depends on Grapevine.
+ */
+@SpringBootApplication(scanBasePackages = "io.grapevine.rest")
+@Import(ServiceConfiguration.class)
 public class GrapevineApplication {
 
   /** Runs the service until the process is told to stop, or one command. */

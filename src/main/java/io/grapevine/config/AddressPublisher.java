@@ -10,10 +10,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.web.server.context.WebServerInitializedEvent;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
-import org.springframework.stereotype.Component;
 
 /** Lets the command line find this peer, for as long as the peer has its port. */
-@Component
 final class AddressPublisher {
   private static final Logger LOG = LoggerFactory.getLogger(AddressPublisher.class);
 

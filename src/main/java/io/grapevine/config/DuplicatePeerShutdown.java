@@ -6,13 +6,11 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.event.EventListener;
-import org.springframework.stereotype.Component;
 
 /**
  * Ends this process if another one runs with the same identity, since each would get bids and jobs
  * of the other.
  */
-@Component
 final class DuplicatePeerShutdown {
   private static final Logger LOG = LoggerFactory.getLogger(DuplicatePeerShutdown.class);
 

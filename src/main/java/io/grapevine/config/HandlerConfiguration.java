@@ -24,6 +24,7 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
@@ -33,6 +34,7 @@ import org.springframework.core.env.Environment;
  * of the configured jar files.
  */
 @Configuration(proxyBeanMethods = false)
+@EnableConfigurationProperties({InferenceProperties.class, WebScrapeProperties.class})
 class HandlerConfiguration {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final int ECHOES_MAX = 64;

@@ -61,10 +61,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.info.BuildProperties;
-import org.springframework.stereotype.Component;
 
 /** Starts peers from the settings. */
-@Component
 final class PeerFactory {
   private static final Logger LOG = LoggerFactory.getLogger(PeerFactory.class);
 

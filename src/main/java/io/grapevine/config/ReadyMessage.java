@@ -10,10 +10,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.env.Environment;
-import org.springframework.stereotype.Component;
 
 /** Logs at the end of the start the address of the peer, and a first call to try. */
-@Component
 final class ReadyMessage {
   private static final Logger LOG = LoggerFactory.getLogger(ReadyMessage.class);
 

@@ -3,6 +3,7 @@ package io.grapevine.rest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.config.PeerAutoConfiguration;
 import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.Spool;
@@ -147,7 +148,7 @@ public abstract class RestTest {
   }
 
   /** Not a configuration class, so that scanning tests for components does not find it. */
-  @EnableAutoConfiguration
+  @EnableAutoConfiguration(exclude = PeerAutoConfiguration.class)
   @ComponentScan(basePackageClasses = RestProperties.class)
   static class Slice {
     @Bean

@@ -36,38 +36,64 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.util.FileSystemUtils;
 
-/** The peer of this process, and the ones beside it in a local network. */
-@Configuration(proxyBeanMethods = false)
-class PeerConfiguration {
+/**
+ * Starts a peer in a Spring Boot application, which is either Grapevine's own service or an
+ * application that has Grapevine as a dependency. Every bean of the type {@link
+ * io.grapevine.work.WorkHandler} becomes one of its work types.
+ *
+ * <p>The beans share their context with those of the application, so their names begin with {@code
+ * grapevine}.
+ */
+@AutoConfiguration
+@EnableConfigurationProperties({
+  HttpProperties.class,
+  IdentityProperties.class,
+  JobProperties.class,
+  LocalNetworkProperties.class,
+  NetworkAccessProperties.class,
+  NetworkProperties.class,
+  PeerProperties.class,
+  StorageProperties.class,
+  WorkerProperties.class
+})
+@Import({
+  HandlerConfiguration.class,
+  LendingConfiguration.class,
+  ObservabilityConfiguration.class,
+  PeerFactory.class
+})
+public class PeerAutoConfiguration {
 
   @Bean
-  KeyPair identity(IdentityProperties properties) throws IOException {
+  KeyPair grapevineIdentity(IdentityProperties properties) throws IOException {
     PrivateFiles.createDirectoryOf(properties.keyFile());
     return KeyFile.loadOrCreate(properties.keyFile());
   }
 
   @Bean
-  Membership membership(NetworkProperties network, KeyPair identity, IdentityProperties files) {
+  Membership grapevineMembership(
+      NetworkProperties network, KeyPair identity, IdentityProperties files) {
     return MembershipLoader.of(network, identity, files.keyFile());
   }
 
-  /** Not named {@code store}, which is the name of its health. */
   @Bean
-  Store openStore(StorageProperties properties, JobProperties jobs) {
+  Store grapevineStore(StorageProperties properties, JobProperties jobs) {
     return Store.open(properties, jobs);
   }
 
   @Bean
-  UsageStore usageStore(Store store) {
+  UsageStore grapevineUsageStore(Store store) {
     return new SqlUsageStore(store.database());
   }
 
   @Bean
-  BlockStore blockStore(IdentityProperties identity) throws IOException {
+  BlockStore grapevineBlockStore(IdentityProperties identity) throws IOException {
     Path folder = identity.keyFile().toAbsolutePath().resolveSibling("");
     if (!Files.exists(folder) || Files.isWritable(folder)) {
       return new BlockStore(folder.resolve("blocks"));
@@ -80,7 +106,7 @@ class PeerConfiguration {
 
   /** Beside the key, since the directory for temporary files is often in memory. */
   @Bean
-  Spool spool(IdentityProperties identity) {
+  Spool grapevineSpool(IdentityProperties identity) {
     Path folder = identity.keyFile().toAbsolutePath().resolveSibling("");
     // A key from a secret is in a directory that cannot be written.
     return new Spool(
@@ -88,7 +114,7 @@ class PeerConfiguration {
   }
 
   @Bean
-  PeerNames peerNames(
+  PeerNames grapevinePeerNames(
       PeerProperties properties, IdentityProperties files, KeyPair identity, Store store)
       throws IOException {
     String name = properties.name();
@@ -96,7 +122,7 @@ class PeerConfiguration {
   }
 
   @Bean
-  Peer peer(
+  Peer grapevinePeer(
       PeerFactory factory,
       KeyPair identity,
       Store store,
@@ -108,27 +134,27 @@ class PeerConfiguration {
 
   /** Closed with its peer, hence not by itself. */
   @Bean(destroyMethod = "")
-  CoordinationService coordinationService(Peer peer) {
+  CoordinationService grapevineCoordinationService(Peer peer) {
     return peer.coordination();
   }
 
   @Bean
-  FileExchange fileExchange(Peer peer) {
+  FileExchange grapevineFileExchange(Peer peer) {
     return peer.files();
   }
 
   @Bean
-  Consoles consoles(Peer peer) {
+  Consoles grapevineConsoles(Peer peer) {
     return peer.consoles();
   }
 
   @Bean
-  PeerHttp peerHttp(Peer peer) {
+  PeerHttp grapevinePeerHttp(Peer peer) {
     return peer.http();
   }
 
   @Bean
-  Finding.Doctor doctor(
+  Finding.Doctor grapevineDoctor(
       Peer peer,
       Membership membership,
       IdentityProperties identity,
@@ -170,7 +196,7 @@ class PeerConfiguration {
   }
 
   @Bean
-  PeerDrain peerDrain(Peer peer, LocalNetwork others, RunHandler commands) {
+  PeerDrain grapevinePeerDrain(Peer peer, LocalNetwork others, RunHandler commands) {
     List<Callable<Void>> drains = new ArrayList<>(List.of(drain(peer)));
     others.workers().forEach(worker -> drains.add(drain(worker)));
     drains.add(
@@ -189,12 +215,12 @@ class PeerConfiguration {
   }
 
   @Bean
-  BatchService batchService(Peer peer) {
+  BatchService grapevineBatchService(Peer peer) {
     return peer.coordination().batches();
   }
 
   @Bean
-  LocalNetwork localNetwork(
+  LocalNetwork grapevineLocalNetwork(
       LocalNetworkProperties properties,
       IdentityProperties identity,
       PeerFactory factory,
