@@ -244,7 +244,7 @@ final class PeerFactory {
         client -> clients.secretOf(client).orElse(none),
         jobs.handOver() ? administrators : List.of(),
         client -> work.allows(Objects.requireNonNull(client.peer()), client.name()),
-        heir -> jobs.allowedWorkers().isEmpty() || jobs.allowedWorkers().contains(heir),
+        successor -> jobs.allowedWorkers().isEmpty() || jobs.allowedWorkers().contains(successor),
         !location.discovery().bootstrap().isEmpty());
   }
 

@@ -36,8 +36,8 @@ public interface HandOverStore {
     }
   }
 
-  /** Jobs and batches that go to an heir together, or not at all. */
-  record Parcel(UUID id, PeerId heir, List<JobId> jobs) {}
+  /** Jobs and batches that go to a successor together, or not at all. */
+  record Transfer(UUID id, PeerId successor, List<JobId> jobs) {}
 
   /** A job with the bytes of its payload and result. */
   record SizedJob(JobId id, long bytes, boolean isBatch, boolean isOver) {}
@@ -45,8 +45,8 @@ public interface HandOverStore {
   /** The claims of the stored jobs with this tag; at most 16. */
   List<KeyClaim> claims(Digest tag);
 
-  /** The claims of the jobs in a parcel. */
-  List<KeyClaim> claims(Parcel parcel);
+  /** The claims of the jobs in a transfer. */
+  List<KeyClaim> claims(Transfer transfer);
 
   /** The claims of the latest jobs since a time, the oldest first. */
   List<KeyClaim> latestClaims(Instant since, int most);
@@ -67,33 +67,33 @@ public interface HandOverStore {
   Optional<WholeJob> read(JobId job);
 
   /** Gives the jobs up. Nothing more is written of them or their shares, also after a restart. */
-  void send(Parcel parcel);
+  void send(Transfer transfer);
 
-  /** The parcels that were sent, and neither delivered nor taken back. */
-  List<Parcel> unsettled();
+  /** The transfers that were sent, and neither delivered nor taken back. */
+  List<Transfer> unsettled();
 
-  /** The heir has accepted the parcel: deletes its jobs. */
-  void delivered(Parcel parcel);
+  /** The successor has accepted the transfer: deletes its jobs. */
+  void delivered(Transfer transfer);
 
-  /** The heir has refused the parcel: returns the histories of the jobs to continue. */
-  List<List<JobEvent>> takeBack(Parcel parcel);
+  /** The successor has refused the transfer: returns the histories of the jobs to continue. */
+  List<List<JobEvent>> takeBack(Transfer transfer);
 
   /** Whether the journal has a job. */
   boolean has(JobId job);
 
   /**
-   * Adds the jobs of a parcel, unless it has a verdict.
+   * Adds the jobs of a transfer, unless it has a verdict.
    *
    * @return the histories of the jobs to continue
    */
-  List<List<JobEvent>> accept(PeerId sender, UUID parcel, List<WholeJob> jobs);
+  List<List<JobEvent>> accept(PeerId sender, UUID transfer, List<WholeJob> jobs);
 
-  /** Refuses a parcel unless it was accepted before; true if it was. */
-  boolean settle(PeerId sender, UUID parcel);
+  /** Refuses a transfer unless it was accepted before; true if it was. */
+  boolean settle(PeerId sender, UUID transfer);
 
-  /** The stored statements about heirs. */
-  List<Bytes> heirs();
+  /** The stored statements about successors. */
+  List<Bytes> successors();
 
-  /** Stores statements about heirs, and deletes others. */
-  void changeHeirs(List<Bytes> added, List<Bytes> removed);
+  /** Stores statements about successors, and deletes others. */
+  void changeSuccessors(List<Bytes> added, List<Bytes> removed);
 }

@@ -28,7 +28,7 @@ public interface OtherRequesters {
   }
 
   /** The peers to which a job may have been handed over, the earlier ones first. */
-  default List<PeerId> heirs(JobId job) {
+  default List<PeerId> successors(JobId job) {
     return List.of();
   }
 
@@ -40,9 +40,9 @@ public interface OtherRequesters {
   /**
    * Hands one unfinished job or batch over.
    *
-   * @throws HandOverException if the heir does not have it for certain
+   * @throws HandOverException if the successor does not have it for certain
    */
-  default void handOver(JobId job, PeerId heir) throws HandOverException {
+  default void handOver(JobId job, PeerId successor) throws HandOverException {
     throw HandOverException.alone();
   }
 

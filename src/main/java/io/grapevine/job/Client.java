@@ -31,7 +31,7 @@ public record Client(String name, @Nullable PeerId peer) {
   }
 
   /**
-   * The client of another peer behind a name. An heir names the client of a job {@code
+   * The client of another peer behind a name. A successor names the client of a job {@code
    * name@PEER-ID}, unless it is a replica of that peer.
    */
   public static Optional<Client> handedOverBy(String name) {

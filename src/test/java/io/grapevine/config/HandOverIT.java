@@ -8,7 +8,7 @@ import io.grapevine.GrapevineApplication;
 import io.grapevine.cli.CommandLine;
 import io.grapevine.cli.Terminal;
 import io.grapevine.coordination.HandOverStore;
-import io.grapevine.coordination.HandOverStore.Parcel;
+import io.grapevine.coordination.HandOverStore.Transfer;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.identity.KeyFile;
@@ -158,17 +158,17 @@ class HandOverIT {
     assertThat(send("first", "GET", "jobs/" + ids.get("job"), BOB).statusCode()).isEqualTo(404);
   }
 
-  /** Leaves what a crash would: a job is given up, and its parcel has arrived or not. */
+  /** Leaves what a crash would: a job is given up, and its transfer has arrived or not. */
   private void breakOff(String name, boolean hasArrived) {
     JobId job = JobId.parse(ids.getOrDefault(name, "")).orElseThrow();
-    Parcel parcel = new Parcel(UUID.randomUUID(), peer("first").peerId(), List.of(job));
-    store("second").send(parcel);
+    Transfer transfer = new Transfer(UUID.randomUUID(), peer("first").peerId(), List.of(job));
+    store("second").send(transfer);
     if (hasArrived) {
       var _ =
           store("first")
               .accept(
                   peer("second").peerId(),
-                  parcel.id(),
+                  transfer.id(),
                   List.of(store("second").read(job).orElseThrow()));
     }
   }

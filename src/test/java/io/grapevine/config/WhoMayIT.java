@@ -153,7 +153,7 @@ class WhoMayIT {
     assertThat(attempts(action, user(column))).containsOnly(cell.startsWith("yes"));
   }
 
-  /** The heir would see the secret members of the payload, and get the files. */
+  /** The successor would see the secret members of the payload, and get the files. */
   @Test
   void readerCannotHandAJobOver() {
     String path = JOBS + "/" + named.job() + "/requester/" + id(nas);

@@ -50,7 +50,7 @@ public final class JobFiles {
 
   private static final int ERRORS_MAX = 20;
   private static final int ARRIVING_MAX = 64;
-  private static final long INHERIT_WAIT_SECONDS = 2;
+  private static final long HAND_OVER_WAIT_SECONDS = 2;
 
   private final PeerId self;
   private final FileExchange exchange;
@@ -113,7 +113,7 @@ public final class JobFiles {
    *
    * @return why the jobs cannot be accepted now; empty if their trees are here
    */
-  Optional<String> inherit(List<JobSpec> jobs, PeerId sender) {
+  Optional<String> fetchForHandOver(List<JobSpec> jobs, PeerId sender) {
     List<JobSpec> named = jobs.stream().filter(job -> mayHaveTrees(job.type())).toList();
     if (named.isEmpty()) {
       return Optional.empty();
@@ -133,7 +133,7 @@ public final class JobFiles {
             .copy()
             .completeOnTimeout(
                 Optional.of(OtherRequesters.Local.FILES_ARRIVING),
-                INHERIT_WAIT_SECONDS,
+                HAND_OVER_WAIT_SECONDS,
                 TimeUnit.SECONDS)
             .join();
     // A sender that does not ask again must not hold its place.

@@ -465,7 +465,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
       }
       return admission
           .refusalOfOthers(jobs, scheduler.load().unfinished())
-          .or(() -> components.files().inherit(jobs, sender));
+          .or(() -> components.files().fetchForHandOver(jobs, sender));
     }
 
     @Override

@@ -83,7 +83,7 @@ final class RequestAdmission {
    * @param unfinished the jobs that it has already
    */
   Optional<String> refusalOfOthers(List<JobSpec> jobs, int unfinished) {
-    // Twice its own limits, so that a busy replica can still inherit from another.
+    // Twice its own limits, so that a busy replica can still accept a hand-over.
     if (unfinished + jobs.size() > 2L * (config.queue().activeMax() + config.queue().queueMax())) {
       return Optional.of("Its queue is full.");
     }

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 
 /** One call and its answer on a stream of their own. */
 final class Calls {
-  /** Longest frame on the stream of requesters, but for the jobs of a parcel. */
+  /** Longest frame on the stream of requesters, but for the jobs of a transfer. */
   static final int FRAME_MAX = 2 << 20;
 
   /** Longest wait for a stream, and for each read and write. */

@@ -33,7 +33,7 @@ final class Contacts {
     /** Whether it has sent a hello since the start. */
     volatile boolean isKnown;
 
-    /** Whether it has all keys and heirs of this peer, or is getting them. */
+    /** Whether it has all keys and successors of this peer, or is getting them. */
     volatile boolean isGreeted;
 
     /** Whether it left a call without an answer. No request waits for it until it answers again. */

@@ -233,7 +233,7 @@ final class KeyClaims {
       Predicate<KeyClaim> isValid =
           claim ->
               secret.hasMade(claim)
-                  && context.heirs().mayHave(other.peer, claim.job(), claim.job());
+                  && context.chains().mayHave(other.peer, claim.job(), claim.job());
       Answer answer = answers.get(other.peer);
       if (answer == null) {
         unchecked.add(context.names().label(other.peer));

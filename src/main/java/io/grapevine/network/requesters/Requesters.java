@@ -3,8 +3,8 @@ package io.grapevine.network.requesters;
 import com.google.protobuf.ByteString;
 import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.HandOverStore;
-import io.grapevine.coordination.HandOverStore.Parcel;
 import io.grapevine.coordination.HandOverStore.SizedJob;
+import io.grapevine.coordination.HandOverStore.Transfer;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
@@ -74,10 +74,10 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
   private final NetworkMembers members;
   private final HandOverStore store;
   private final KeyClaims claims;
-  private final Inheritance inheritance;
-  private final Parcels parcels;
+  private final HandOverReceiver receiver;
+  private final HandOverSender sender;
 
-  /** Held while parcels are sent or settled. */
+  /** Held while transfers are sent or settled. */
   private final ReentrantLock sending = new ReentrantLock();
 
   private final CountDownLatch closed = new CountDownLatch(1);
@@ -89,8 +89,8 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
     this.members = members;
     this.store = context.store();
     this.claims = new KeyClaims(context);
-    this.inheritance = new Inheritance(context);
-    this.parcels = new Parcels(context, claims);
+    this.receiver = new HandOverReceiver(context);
+    this.sender = new HandOverSender(context, claims);
   }
 
   /**
@@ -107,10 +107,10 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
       PeerNames names) {
     InstantSource clock = InstantSource.system();
     Contacts contacts = new Contacts(host.peerId(), members, store, clock.instant());
-    Heirs heirs = new Heirs(host.peerId(), members, store);
+    HandOverChains chains = new HandOverChains(host.peerId(), members, store);
     Requesters started =
         new Requesters(
-            new RequestersContext(host, config, local, store, names, contacts, heirs, clock),
+            new RequestersContext(host, config, local, store, names, contacts, chains, clock),
             members);
     host.register(started.claims.binding());
     host.register(
@@ -184,7 +184,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
     return RequesterHello.newBuilder()
         .setRequester(context.local().isRequester())
         .addAllReplicaProofs(proofs(context.self(), to))
-        .addAllHeirs(context.heirs().signed());
+        .addAllSuccessors(context.chains().signed());
   }
 
   private List<ByteString> proofs(PeerId from, PeerId to) {
@@ -202,7 +202,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
     for (SealedKey key : hello.getKeysList()) {
       claims.remember(peer, RequesterCodec.decode(key));
     }
-    context.heirs().learn(hello.getHeirsList());
+    context.chains().learn(hello.getSuccessorsList());
     Contact other = context.contacts().of(peer);
     other.isRequester = hello.getRequester();
     other.isReplica =
@@ -228,12 +228,12 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
           heard(peer, call.getHello());
           answer.setHello(hello(peer));
         }
-        case PARCEL ->
+        case TRANSFER ->
             answer.setRefusal(
-                inheritance.receive(RequesterCodec.parcelId(call.getParcel()), stream));
+                receiver.receive(RequesterCodec.transferId(call.getTransfer()), stream));
         case VERDICT_OF ->
             answer.setRefusal(
-                inheritance.settle(peer, RequesterCodec.parcelId(call.getVerdictOf())));
+                receiver.settle(peer, RequesterCodec.transferId(call.getVerdictOf())));
         case LEAVE -> answer.setRefusal(remove(peer));
         case CALL_NOT_SET -> throw new MalformedException("a call of a requester is unknown");
       }
@@ -264,19 +264,19 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
   // Hand-overs
 
   @Override
-  public List<PeerId> heirs(JobId job) {
-    return context.heirs().ofJob(job, job);
+  public List<PeerId> successors(JobId job) {
+    return context.chains().ofJob(job, job);
   }
 
   /** Asks for the verdicts that a crash or a lost connection has left open. */
   private void settle() {
     if (mayBeUnsettled && sending.tryLock()) {
       try {
-        List<Parcel> open = store.unsettled();
+        List<Transfer> open = store.unsettled();
         mayBeUnsettled = !open.isEmpty();
-        for (Parcel parcel : open) {
-          if (host.isConnected(parcel.heir())) {
-            var _ = parcels.settle(parcel);
+        for (Transfer transfer : open) {
+          if (host.isConnected(transfer.successor())) {
+            var _ = sender.settle(transfer);
           }
         }
       } catch (HandOverException lost) {
@@ -294,7 +294,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
     }
     Instant begin = context.clock().instant();
     try {
-      inheritance.awaitParcel();
+      receiver.awaitTransfer();
       Calls.await(greetAll(false), TICK);
       if (isStoreShared()) {
         return;
@@ -303,10 +303,10 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
       if (replicas.isEmpty() && store.unfinished().isEmpty()) {
         return;
       }
-      PeerId heir = handOverAll(replicas, begin.plus(STOP_LIMIT));
+      PeerId successor = handOverAll(replicas, begin.plus(STOP_LIMIT));
       Instant since = context.clock().instant().minus(FINISHED_AGE);
       try {
-        parcels.copy(store.finished(since, KeyClaims.LATEST_MAX), heir, begin.plus(COPY_LIMIT));
+        sender.copy(store.finished(since, KeyClaims.LATEST_MAX), successor, begin.plus(COPY_LIMIT));
       } catch (HandOverException cut) {
         LOG.info("Not all finished jobs were copied to a replica. {}", cut.getMessage());
       }
@@ -325,21 +325,21 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
     return context.contacts().all().stream()
         .filter(other -> other.isKnown && other.isRequester && wanted.test(other))
         .map(other -> other.peer)
-        .filter(peer -> host.isConnected(peer) && context.config().mayInherit().test(peer))
+        .filter(peer -> host.isConnected(peer) && context.config().mayReceiveJobs().test(peer))
         .sorted(
             Comparator.comparingInt((PeerId peer) -> context.names().label(peer).length())
                 .thenComparing(context.names()::label))
         .toList();
   }
 
-  /** Tries one heir after another, and returns the one that took the last jobs. */
-  private PeerId handOverAll(List<PeerId> heirs, Instant end) throws HandOverException {
+  /** Tries one successor after another, and returns the one that took the last jobs. */
+  private PeerId handOverAll(List<PeerId> successors, Instant end) throws HandOverException {
     HandOverException last =
         new HandOverException("No machine that may accept them is on. Start one.");
-    for (PeerId heir : heirs) {
+    for (PeerId successor : successors) {
       try {
-        handOver(heir, null, end);
-        return heir;
+        handOver(successor, null, end);
+        return successor;
       } catch (HandOverException failed) {
         last = failed;
       }
@@ -347,15 +347,16 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
     throw last;
   }
 
-  /** The others learn of the heir first, so that they find each job at any moment. */
-  private void handOver(PeerId heir, @Nullable JobId only, Instant end) throws HandOverException {
+  /** The others learn of the successor first, so that they find each job at any moment. */
+  private void handOver(PeerId successor, @Nullable JobId only, Instant end)
+      throws HandOverException {
     sending.lock();
     try {
-      context.heirs().add(List.of(RequesterCodec.sign(host.keyPair(), heir, only)));
-      if (!greet(context.contacts().of(heir))) {
+      context.chains().add(List.of(RequesterCodec.sign(host.keyPair(), successor, only)));
+      if (!greet(context.contacts().of(successor))) {
         throw new HandOverException(
             "%s does not answer. Start it, or use another machine."
-                .formatted(context.names().label(heir)));
+                .formatted(context.names().label(successor)));
       }
       Calls.await(greetAll(true), TICK);
       List<SizedJob> jobs =
@@ -365,44 +366,44 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
             "The job is over, or not one that this peer has stored. It stays where it is.");
       }
       mayBeUnsettled = true;
-      parcels.handOver(jobs, heir, end);
+      sender.handOver(jobs, successor, end);
     } finally {
       sending.unlock();
     }
   }
 
   @Override
-  public void handOver(JobId job, PeerId heir) throws HandOverException {
+  public void handOver(JobId job, PeerId successor) throws HandOverException {
     if (isStoreShared()) {
       throw new HandOverException(
           "This peer shares its database. The other peers there continue its jobs when it stops.");
     }
-    if (heir.equals(context.self())
-        || !members.members().contains(heir)
-        || !context.config().mayInherit().test(heir)) {
+    if (successor.equals(context.self())
+        || !members.members().contains(successor)
+        || !context.config().mayReceiveJobs().test(successor)) {
       throw new HandOverException(
           "That machine may not have the jobs of this peer. Name another member.");
     }
-    handOver(heir, job, context.clock().instant().plus(COMMAND_LIMIT));
+    handOver(successor, job, context.clock().instant().plus(COMMAND_LIMIT));
   }
 
   @Override
   public int leave() throws HandOverException, InterruptedException {
     PeerId administrator = administrator();
     Calls.await(greetAll(true), Calls.LIMIT);
-    List<PeerId> heirs =
+    List<PeerId> successors =
         candidates(other -> other.isReplica || members.administrators().contains(other.peer));
-    if (heirs.isEmpty() && !store.unfinished().isEmpty() && !isStoreShared()) {
+    if (successors.isEmpty() && !store.unfinished().isEmpty() && !isStoreShared()) {
       throw new HandOverException(
           "This machine has unfinished jobs, and no administrator that accepts jobs is on. Start"
               + " one, or cancel the jobs.");
     }
     context.local().drain();
-    inheritance.awaitParcel();
+    receiver.awaitTransfer();
     int jobs = isStoreShared() ? 0 : store.unfinished().size();
     try {
       if (jobs > 0) {
-        var _ = handOverAll(heirs, context.clock().instant().plus(COMMAND_LIMIT));
+        var _ = handOverAll(successors, context.clock().instant().plus(COMMAND_LIMIT));
       }
       if (!store.unsettled().isEmpty()) {
         throw new HandOverException("Some jobs are still on their way to a machine that is off.");

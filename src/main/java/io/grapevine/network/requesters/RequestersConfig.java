@@ -13,12 +13,12 @@ import java.util.function.Predicate;
  * @param clientSecret a secret that all peers have where this client is the same one
  * @param replicaSecrets a peer that has one of them is a replica; empty if this peer has none
  * @param mayHandOver whether this peer continues the jobs of a client of another peer
- * @param mayInherit whether a peer may get the jobs of this one
+ * @param mayReceiveJobs whether a peer may get the jobs of this one
  * @param expectsPeers whether the peer has addresses of others at its start
  */
 public record RequestersConfig(
     Function<String, Digest> clientSecret,
     List<Digest> replicaSecrets,
     Predicate<Client> mayHandOver,
-    Predicate<PeerId> mayInherit,
+    Predicate<PeerId> mayReceiveJobs,
     boolean expectsPeers) {}

@@ -15,7 +15,7 @@ record RequestersContext(
     HandOverStore store,
     PeerNames names,
     Contacts contacts,
-    Heirs heirs,
+    HandOverChains chains,
     InstantSource clock) {
   PeerId self() {
     return host.peerId();

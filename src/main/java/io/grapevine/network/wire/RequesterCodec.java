@@ -27,10 +27,10 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Keys, heirs and parcels of jobs on the wire. */
+/** Keys, successors and transfers of jobs on the wire. */
 public final class RequesterCodec {
-  private static final String DOMAIN = "grapevine-heir";
-  private static final byte[] PAYLOAD_TYPE = "/grapevine/1/heir".getBytes(US_ASCII);
+  private static final String DOMAIN = "grapevine-hand-over";
+  private static final byte[] PAYLOAD_TYPE = "/grapevine/1/hand-over".getBytes(US_ASCII);
   private static final int STATEMENT_BYTES_MAX = 320;
   private static final int ENTRIES_MAX = 5_000;
   private static final int ENTRY_LENGTH_MAX = 64 << 10;
@@ -42,7 +42,7 @@ public final class RequesterCodec {
    * @param job the only job or batch that is meant; absent for all
    * @param signed the envelope
    */
-  public record Heir(PeerId of, PeerId heir, @Nullable JobId job, Bytes signed) {}
+  public record Successor(PeerId of, PeerId successor, @Nullable JobId job, Bytes signed) {}
 
   private RequesterCodec() {}
 
@@ -63,26 +63,26 @@ public final class RequesterCodec {
         WireFields.digest(key.getSeal()));
   }
 
-  /** The 16 bytes of a parcel's id. */
-  public static ByteString parcelId(UUID id) {
+  /** The 16 bytes of a transfer's id. */
+  public static ByteString transferId(UUID id) {
     return WireFields.jobId(new JobId(id));
   }
 
-  /** Reads the id of a parcel. */
-  public static UUID parcelId(ByteString bytes) throws MalformedException {
+  /** Reads the id of a transfer. */
+  public static UUID transferId(ByteString bytes) throws MalformedException {
     return WireFields.jobId(bytes).value();
   }
 
   /** Signs a statement. The same one has the same bytes each time. */
-  public static Heir sign(KeyPair own, PeerId heir, @Nullable JobId job) {
-    HeirStatement statement =
-        HeirStatement.newBuilder()
-            .setHeir(WireFields.peerId(heir))
+  public static Successor sign(KeyPair own, PeerId successor, @Nullable JobId job) {
+    HandOverStatement statement =
+        HandOverStatement.newBuilder()
+            .setSuccessor(WireFields.peerId(successor))
             .setJobId(job == null ? ByteString.EMPTY : WireFields.jobId(job))
             .build();
     byte[] signed =
         SignedEnvelope.seal(own, DOMAIN, PAYLOAD_TYPE, statement.toByteArray()).encoded();
-    return new Heir(own.peerId(), heir, job, Bytes.wrap(signed));
+    return new Successor(own.peerId(), successor, job, Bytes.wrap(signed));
   }
 
   /**
@@ -90,29 +90,30 @@ public final class RequesterCodec {
    *
    * @param isWanted spares the check of the signature for statements of no interest
    */
-  public static Optional<Heir> open(Bytes signed, Predicate<Heir> isWanted)
+  public static Optional<Successor> open(Bytes signed, Predicate<Successor> isWanted)
       throws MalformedException {
     SignedEnvelope envelope = SignedEnvelope.read(signed.array(), STATEMENT_BYTES_MAX);
-    require(Arrays.equals(envelope.payloadType(), PAYLOAD_TYPE), "the envelope names no heir");
-    HeirStatement statement = WireFields.parse(HeirStatement.parser(), envelope.payload());
+    require(Arrays.equals(envelope.payloadType(), PAYLOAD_TYPE), "the envelope names no successor");
+    HandOverStatement statement = WireFields.parse(HandOverStatement.parser(), envelope.payload());
     JobId job = statement.getJobId().isEmpty() ? null : WireFields.jobId(statement.getJobId());
-    Heir heir = new Heir(envelope.peerId(), WireFields.peerId(statement.getHeir()), job, signed);
-    if (!isWanted.test(heir)) {
+    Successor successor =
+        new Successor(envelope.peerId(), WireFields.peerId(statement.getSuccessor()), job, signed);
+    if (!isWanted.test(successor)) {
       return Optional.empty();
     }
-    require(envelope.isSignedFor(DOMAIN), "a statement about an heir has a wrong signature");
-    return Optional.of(heir);
+    require(envelope.isSignedFor(DOMAIN), "a statement about a successor has a wrong signature");
+    return Optional.of(successor);
   }
 
   /**
-   * The message of a parcel.
+   * The message of a transfer.
    *
-   * @param withKeys whether the heir may read the keys; it gets their claims in any case
+   * @param withKeys whether the successor may read the keys; it gets their claims in any case
    */
-  public static ParcelJobs encode(List<WholeJob> jobs, boolean withKeys) {
-    ParcelJobs.Builder parcel = ParcelJobs.newBuilder().setVersion(EventCodec.VERSION);
+  public static HandOverJobs encode(List<WholeJob> jobs, boolean withKeys) {
+    HandOverJobs.Builder transfer = HandOverJobs.newBuilder().setVersion(EventCodec.VERSION);
     for (WholeJob whole : jobs) {
-      ParcelJob.Builder job = parcel.addJobsBuilder().setPayload(bytes(whole.spec().payload()));
+      HandOverJob.Builder job = transfer.addJobsBuilder().setPayload(bytes(whole.spec().payload()));
       whole.history().forEach(event -> job.addHistory(EventCodec.encode(event)));
       if (whole.result() != null) {
         job.setResultMediaType(whole.result().mediaType()).setResult(bytes(whole.result()));
@@ -125,7 +126,7 @@ public final class RequesterCodec {
         job.setKeyName(key.value()).setKeyFingerprint(WireFields.digest(key.fingerprint()));
       }
     }
-    return parcel.build();
+    return transfer.build();
   }
 
   private static ByteString bytes(Content content) {
@@ -133,16 +134,16 @@ public final class RequesterCodec {
   }
 
   /**
-   * Reads a parcel.
+   * Reads a transfer.
    *
    * @param stranger the sender, unless it is a replica: its keys must not meet those of this peer
    * @throws MalformedException also if a newer version wrote the histories
    */
-  public static List<WholeJob> decode(ParcelJobs parcel, @Nullable PeerId stranger)
+  public static List<WholeJob> decode(HandOverJobs transfer, @Nullable PeerId stranger)
       throws MalformedException {
-    require(parcel.getVersion() <= EventCodec.VERSION, "a newer version wrote the histories");
+    require(transfer.getVersion() <= EventCodec.VERSION, "a newer version wrote the histories");
     List<WholeJob> jobs = new ArrayList<>();
-    for (ParcelJob job : parcel.getJobsList()) {
+    for (HandOverJob job : transfer.getJobsList()) {
       try {
         List<JobEvent> history = history(job);
         Content result =
@@ -160,13 +161,13 @@ public final class RequesterCodec {
         }
         jobs.add(whole);
       } catch (IllegalArgumentException | IllegalStateException damaged) {
-        throw new MalformedException("a job in a parcel is damaged: " + damaged.getMessage());
+        throw new MalformedException("a job in a transfer is damaged: " + damaged.getMessage());
       }
     }
     return jobs;
   }
 
-  private static List<JobEvent> history(ParcelJob job) throws MalformedException {
+  private static List<JobEvent> history(HandOverJob job) throws MalformedException {
     WireFields.between(job.getHistoryCount(), 1, ENTRIES_MAX, "entries");
     List<JobEvent> history = new ArrayList<>();
     for (String entry : job.getHistoryList()) {
@@ -191,7 +192,7 @@ public final class RequesterCodec {
     return JobEvent.withSpec(history, first.spec().withPayload(payload));
   }
 
-  private static JobJournal.@Nullable Key key(ParcelJob job, JobId id, @Nullable PeerId stranger)
+  private static JobJournal.@Nullable Key key(HandOverJob job, JobId id, @Nullable PeerId stranger)
       throws MalformedException {
     KeyClaim claim = job.hasKey() ? decode(job.getKey()) : null;
     require(claim == null || claim.job().equals(id), "a key is that of another job");

@@ -130,7 +130,7 @@ final class JobController {
       @RequestAttribute(JobGate.CALLER) Caller caller)
       throws HandOverException {
     JobId job = Parameters.jobId(id);
-    // The heir gets the secrets and files that readers do not see.
+    // The successor gets the secrets and files that readers do not see.
     if (service.journal().find(job).filter(found -> !caller.mayDirect(found.spec())).isPresent()) {
       throw ProblemException.of(
           ProblemType.RIGHT_MISSING, "Only the client that submitted a job may hand it over.");
@@ -162,7 +162,7 @@ final class JobController {
   static Optional<LedgerEntry> broadcastOutcome(CoordinationService service, JobId id) {
     return Stream.concat(
             service.names().peers().stream().filter(id::mayBelongTo),
-            service.others().heirs(id).stream())
+            service.others().successors(id).stream())
         .flatMap(requester -> service.ledger().find(requester, id).stream())
         .findFirst();
   }

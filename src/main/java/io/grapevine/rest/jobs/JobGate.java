@@ -50,8 +50,8 @@ public final class JobGate implements HandlerInterceptor {
     boolean hasFallback = request.getServletPath().equals(JobController.PATH + "/" + text);
     Optional<Job> job = service.journal().find(id);
     if (job.isEmpty() && Access.isForwarded(request)) {
-      // The forwarder goes on to the heirs, which may know more than the outcome.
-      hasFallback &= service.others().heirs(id).isEmpty();
+      // The forwarder goes on to the successors, which may know more than the outcome.
+      hasFallback &= service.others().successors(id).isEmpty();
     } else if (job.isEmpty() && canForward(request)) {
       if (forwarding.forwardKnown(id, hasFallback, request, response)) {
         return false;

@@ -32,7 +32,7 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
 
 /**
- * Forwards calls for a job or batch to its requester, which the id tells, or to an heir of that
+ * Forwards calls for a job or batch to its requester, which the id tells, or to a successor of that
  * one, so that clients can ask any peer. The requester decides what the client may see.
  */
 final class RequesterForwarding implements UnknownKeys {
@@ -171,7 +171,7 @@ final class RequesterForwarding implements UnknownKeys {
   }
 
   /**
-   * Asks the peer that accepted a job and its heirs, until one has the job. Peers that are not
+   * Asks the peer that accepted a job and its successors, until one has the job. Peers that are not
    * connected come last, since a dial takes time.
    *
    * @return the last response; null if there is no peer to ask
@@ -180,7 +180,7 @@ final class RequesterForwarding implements UnknownKeys {
   private PeerHttp.@Nullable Response search(JobId id, Call call) throws IOException {
     List<PeerId> all = new ArrayList<>(origins(id));
     Set<PeerId> present = members.members();
-    service.others().heirs(id).stream().filter(present::contains).forEach(all::add);
+    service.others().successors(id).stream().filter(present::contains).forEach(all::add);
     all.remove(service.names().self());
     if (all.size() > 1) {
       Set<PeerId> connected = new HashSet<>();

@@ -40,7 +40,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.jdbc.core.RowMapper;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
-/** The tables of hand-overs. A job that is sent gets its heir as its owner, as in a take-over. */
+/**
+ * The tables of hand-overs. A job that is sent gets its successor as its owner, as in a take-over.
+ */
 final class SqlHandOverStore implements HandOverStore {
   /** Longer than a job lasts by default, so a sender that comes back later runs none again. */
   private static final Duration VERDICTS_KEPT = Duration.ofDays(90);
@@ -58,7 +60,7 @@ final class SqlHandOverStore implements HandOverStore {
   /** Jobs and batches of which the scheduler may still try to write entries or shares. */
   private final Set<JobId> outgoing = ConcurrentHashMap.newKeySet();
 
-  /** The same for batches that an heir has now. */
+  /** The same for batches that a successor has now. */
   private final Set<JobId> delivered =
       Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(10_000)));
 
@@ -91,10 +93,10 @@ final class SqlHandOverStore implements HandOverStore {
   }
 
   @Override
-  public List<KeyClaim> claims(Parcel parcel) {
+  public List<KeyClaim> claims(Transfer transfer) {
     return claimsWhere(
         "tag IS NOT NULL AND job IN (SELECT job FROM outgoing_jobs WHERE parcel = ?)",
-        parcel.id().toString());
+        transfer.id().toString());
   }
 
   @Override
@@ -188,31 +190,31 @@ final class SqlHandOverStore implements HandOverStore {
   }
 
   @Override
-  public void send(Parcel parcel) {
+  public void send(Transfer transfer) {
     // Entries that have passed this check are committed before the write below, or with it.
-    outgoing.addAll(parcel.jobs());
+    outgoing.addAll(transfer.jobs());
     try {
-      giveUp(parcel);
+      giveUp(transfer);
     } catch (JournalException unwritten) {
-      // The parcel is never sent. If it was written after all, it is taken back.
-      parcel.jobs().forEach(outgoing::remove);
+      // The transfer is never sent. If it was written after all, it is taken back.
+      transfer.jobs().forEach(outgoing::remove);
       throw unwritten;
     }
-    withShares(parcel).forEach(job -> journal.unload(job.id()));
+    withShares(transfer).forEach(job -> journal.unload(job.id()));
   }
 
-  private void giveUp(Parcel parcel) {
+  private void giveUp(Transfer transfer) {
     write(
         batch -> {
-          for (JobId job : parcel.jobs()) {
+          for (JobId job : transfer.jobs()) {
             batch.add(
                 "INSERT INTO outgoing_jobs (job, sender, heir, parcel) VALUES (?, ?, ?, ?) ON"
                     + " CONFLICT DO NOTHING",
                 Columns.id(job),
                 self.toString(),
-                parcel.heir().toString(),
-                parcel.id().toString());
-            move(batch, job, self, parcel.heir());
+                transfer.successor().toString(),
+                transfer.id().toString());
+            move(batch, job, self, transfer.successor());
           }
         });
   }
@@ -227,66 +229,67 @@ final class SqlHandOverStore implements HandOverStore {
         from.toString());
   }
 
-  private List<SizedJob> withShares(Parcel parcel) {
-    String ofParcel = " IN (SELECT job FROM outgoing_jobs WHERE parcel = ?) ORDER BY id";
-    List<SizedJob> jobs = new ArrayList<>(sized("id" + ofParcel, parcel.id().toString()));
+  private List<SizedJob> withShares(Transfer transfer) {
+    String ofTransfer = " IN (SELECT job FROM outgoing_jobs WHERE parcel = ?) ORDER BY id";
+    List<SizedJob> jobs = new ArrayList<>(sized("id" + ofTransfer, transfer.id().toString()));
     jobs.addAll(
-        sized("batch IS NOT NULL AND batch <> id AND batch" + ofParcel, parcel.id().toString()));
+        sized(
+            "batch IS NOT NULL AND batch <> id AND batch" + ofTransfer, transfer.id().toString()));
     return jobs;
   }
 
   @Override
-  public List<Parcel> unsettled() {
-    Map<String, Parcel> parcels = new LinkedHashMap<>();
-    for (Parcel one :
+  public List<Transfer> unsettled() {
+    Map<String, Transfer> transfers = new LinkedHashMap<>();
+    for (Transfer one :
         query(
             "SELECT parcel, heir, job FROM outgoing_jobs WHERE sender = ? ORDER BY job",
             (row, _) ->
-                new Parcel(
+                new Transfer(
                     UUID.fromString(row.getString(1)),
                     Columns.peer(row.getString(2)),
                     List.of(Columns.job(row.getBytes(3)))),
             self.toString())) {
-      parcels
+      transfers
           .computeIfAbsent(
-              one.id().toString(), _ -> new Parcel(one.id(), one.heir(), new ArrayList<>()))
+              one.id().toString(), _ -> new Transfer(one.id(), one.successor(), new ArrayList<>()))
           .jobs()
           .addAll(one.jobs());
     }
-    return List.copyOf(parcels.values());
+    return List.copyOf(transfers.values());
   }
 
   @Override
-  public void delivered(Parcel parcel) {
-    List<SizedJob> jobs = withShares(parcel);
+  public void delivered(Transfer transfer) {
+    List<SizedJob> jobs = withShares(transfer);
     write(
         batch -> {
           for (SizedJob job : jobs) {
             JobTables.delete(batch, job.id());
           }
-          settled(batch, parcel);
+          settled(batch, transfer);
         });
     jobs.forEach(job -> journal.unload(job.id()));
     jobs.stream().filter(SizedJob::isBatch).forEach(batch -> delivered.add(batch.id()));
-    parcel.jobs().forEach(outgoing::remove);
+    transfer.jobs().forEach(outgoing::remove);
   }
 
   @Override
-  public List<List<JobEvent>> takeBack(Parcel parcel) {
-    List<SizedJob> jobs = withShares(parcel);
+  public List<List<JobEvent>> takeBack(Transfer transfer) {
+    List<SizedJob> jobs = withShares(transfer);
     write(
         batch -> {
-          for (JobId job : parcel.jobs()) {
-            move(batch, job, parcel.heir(), self);
+          for (JobId job : transfer.jobs()) {
+            move(batch, job, transfer.successor(), self);
           }
-          settled(batch, parcel);
+          settled(batch, transfer);
         });
-    parcel.jobs().forEach(outgoing::remove);
+    transfer.jobs().forEach(outgoing::remove);
     return load(jobs.stream().filter(job -> !job.isOver()).map(SizedJob::id).toList());
   }
 
-  private static void settled(WriteBatch batch, Parcel parcel) throws SQLException {
-    batch.add("DELETE FROM outgoing_jobs WHERE parcel = ?", parcel.id().toString());
+  private static void settled(WriteBatch batch, Transfer transfer) throws SQLException {
+    batch.add("DELETE FROM outgoing_jobs WHERE parcel = ?", transfer.id().toString());
   }
 
   private List<List<JobEvent>> load(List<JobId> jobs) {
@@ -295,8 +298,8 @@ final class SqlHandOverStore implements HandOverStore {
   }
 
   @Override
-  public List<List<JobEvent>> accept(PeerId sender, UUID parcel, List<WholeJob> jobs) {
-    String id = sender + " " + parcel;
+  public List<List<JobEvent>> accept(PeerId sender, UUID transfer, List<WholeJob> jobs) {
+    String id = sender + " " + transfer;
     if (verdict(id).isPresent()) {
       return List.of();
     }
@@ -307,7 +310,7 @@ final class SqlHandOverStore implements HandOverStore {
           batch.addRequired(
               "INSERT INTO parcels (id, accepted, decided_at) VALUES (?, 1, ?)"
                   + " ON CONFLICT (id) DO UPDATE SET accepted = 1 WHERE parcels.accepted = 1",
-              () -> new JournalException("the parcel was refused before"),
+              () -> new JournalException("the transfer was refused before"),
               id,
               now);
           for (WholeJob job : kept) {
@@ -349,8 +352,8 @@ final class SqlHandOverStore implements HandOverStore {
   }
 
   @Override
-  public boolean settle(PeerId sender, UUID parcel) {
-    String id = sender + " " + parcel;
+  public boolean settle(PeerId sender, UUID transfer) {
+    String id = sender + " " + transfer;
     if (verdict(id).isEmpty()) {
       Instant now = clock.instant();
       write(
@@ -365,7 +368,7 @@ final class SqlHandOverStore implements HandOverStore {
                 Columns.nanos(now.minus(VERDICTS_KEPT)));
           });
     }
-    return verdict(id).orElseThrow(() -> new JournalException("the verdict on a parcel is gone"));
+    return verdict(id).orElseThrow(() -> new JournalException("the verdict on a transfer is gone"));
   }
 
   private Optional<Boolean> verdict(String id) {
@@ -375,12 +378,12 @@ final class SqlHandOverStore implements HandOverStore {
   }
 
   @Override
-  public List<Bytes> heirs() {
+  public List<Bytes> successors() {
     return query("SELECT statement FROM heirs", (row, _) -> Bytes.wrap(row.getBytes(1)));
   }
 
   @Override
-  public void changeHeirs(List<Bytes> added, List<Bytes> removed) {
+  public void changeSuccessors(List<Bytes> added, List<Bytes> removed) {
     write(
         batch -> {
           for (Bytes statement : added) {

@@ -78,12 +78,13 @@ class JobFilesTest extends NoFiles implements WorkCatalog {
 
   @Test
   @Tag("slow")
-  void heirRefusesAJobUntilOneTransferHasBroughtItsTrees() {
-    assertThat(files.inherit(List.of(JOB), peer(1))).contains(OtherRequesters.Local.FILES_ARRIVING);
+  void successorRefusesAJobUntilOneTransferHasBroughtItsTrees() {
+    assertThat(files.fetchForHandOver(List.of(JOB), peer(1)))
+        .contains(OtherRequesters.Local.FILES_ARRIVING);
 
     arrived.countDown();
 
-    await().until(() -> files.inherit(List.of(JOB), peer(1)).isEmpty());
+    await().until(() -> files.fetchForHandOver(List.of(JOB), peer(1)).isEmpty());
     assertThat(fetches).hasValue(1);
   }
 

@@ -207,19 +207,19 @@ class BlockExchangeTest {
   @Test
   void treeThatNamesTheBlockOfAnotherPeerDoesNotArrive() throws Exception {
     Peer owner = peer();
-    Peer heir = peer();
+    Peer successor = peer();
     Peer thief = peer();
     byte[] secret = bytes(10);
-    heir.fetch(share(owner, secret), owner.host);
+    successor.fetch(share(owner, secret), owner.host);
     BlobId named = new BlobId(Digest.of(secret), secret.length);
     BlobId forged = Tree.of(List.of(Tree.Entry.file("loot", named, 0))).write(thief.store());
     thief.files.shareTree(JOB, forged);
 
-    assertThatThrownBy(() -> heir.fetch(forged, thief.host))
+    assertThatThrownBy(() -> successor.fetch(forged, thief.host))
         .isInstanceOf(NoSuchFileException.class);
 
     thief.store().write(secret);
-    assertThat(heir.fetch(forged, thief.host)).isEqualTo(secret.length);
+    assertThat(successor.fetch(forged, thief.host)).isEqualTo(secret.length);
   }
 
   @Test

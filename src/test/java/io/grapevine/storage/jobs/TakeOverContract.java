@@ -66,8 +66,8 @@ abstract class TakeOverContract {
     JobEvent award = StoredJobs.success(5, content("x")).getFirst();
     gone.append(award, null).join();
     gone.append(refused(20), null).join();
-    Heir one = new Heir();
-    Heir other = new Heir();
+    Successor one = new Successor();
+    Successor other = new Successor();
     SqlJobJournal first = requester(2);
     first.own(one);
     requester(3).own(other);
@@ -86,8 +86,8 @@ abstract class TakeOverContract {
   @Test
   void claimedJobIsHandedOverAgainAfterAFault() {
     requester(1).admit(submitted(1), null, false).join();
-    Heir heir =
-        new Heir() {
+    Successor successor =
+        new Successor() {
           private boolean hasFailed;
 
           @Override
@@ -99,24 +99,24 @@ abstract class TakeOverContract {
             super.takenOver(history);
           }
         };
-    requester(2).own(heir);
-    await().atMost(PATIENCE).until(() -> heir.jobs().contains(job(1)));
+    requester(2).own(successor);
+    await().atMost(PATIENCE).until(() -> successor.jobs().contains(job(1)));
   }
 
   @Test
   void fencedRequesterCannotWriteUntilItHasANewLease() {
     SqlJobJournal slow = requester(1);
     slow.admit(submitted(1), null, false).join();
-    Heir heir = new Heir();
+    Successor successor = new Successor();
     SqlJobJournal quick = requester(2);
-    quick.own(heir);
-    await().atMost(PATIENCE).until(() -> heir.jobs().contains(job(1)));
+    quick.own(successor);
+    await().atMost(PATIENCE).until(() -> successor.jobs().contains(job(1)));
     assertThatThrownBy(() -> slow.append(refused(1), null).join())
         .hasCauseInstanceOf(JournalException.class);
     assertThat(slow.health().works()).isFalse();
     assertThatThrownBy(() -> slow.admit(submitted(2), null, false).join())
         .hasCauseInstanceOf(JournalException.class);
-    Heir returned = new Heir();
+    Successor returned = new Successor();
     slow.own(returned);
     await().atMost(PATIENCE).until(() -> returned.regained.get() == 1);
     assertThat(returned.lost.get()).isEqualTo(1);
@@ -128,51 +128,51 @@ abstract class TakeOverContract {
   }
 
   @Test
-  void jobThatWasSentToAnHeirStaysGivenUpAfterARestartUntilItIsTakenBack() {
+  void jobThatWasSentToASuccessorStaysGivenUpAfterARestartUntilItIsTakenBack() {
     SqlJobJournal sender = requester(1);
     sender.admit(submitted(1), null, false).join();
-    var parcel = new HandOverStore.Parcel(new UUID(0, 1), peer(9), List.of(job(1)));
-    sender.handOvers().send(parcel);
+    var transfer = new HandOverStore.Transfer(new UUID(0, 1), peer(9), List.of(job(1)));
+    sender.handOvers().send(transfer);
     assertThatThrownBy(() -> sender.append(refused(1), null).join())
         .hasCauseInstanceOf(JournalException.class);
 
     SqlJobJournal restarted = requester(1);
     assertThat(restarted.unfinished()).isEmpty();
-    assertThat(restarted.handOvers().unsettled()).containsExactly(parcel);
-    assertThat(restarted.handOvers().takeBack(parcel)).containsExactly(List.of(submitted(1)));
+    assertThat(restarted.handOvers().unsettled()).containsExactly(transfer);
+    assertThat(restarted.handOvers().takeBack(transfer)).containsExactly(List.of(submitted(1)));
     restarted.append(refused(1), null).join();
   }
 
   @Test
-  void verdictOnAParcelNeverChanges() {
-    HandOverStore heir = requester(1).handOvers();
+  void verdictOnATransferNeverChanges() {
+    HandOverStore successor = requester(1).handOvers();
     KeyClaim claim = new KeyClaim(Digest.of(new byte[1]), job(1), Digest.of(new byte[2]));
     var key = new JobJournal.Key("key", claim.seal(), claim);
     var jobs = List.of(new HandOverStore.WholeJob(List.of(submitted(1)), null, key));
     UUID late = new UUID(0, 1);
     UUID prompt = new UUID(0, 2);
 
-    assertThat(heir.settle(peer(9), late)).isFalse();
-    assertThat(heir.accept(peer(9), late, jobs)).isEmpty();
-    assertThat(heir.has(job(1))).isFalse();
+    assertThat(successor.settle(peer(9), late)).isFalse();
+    assertThat(successor.accept(peer(9), late, jobs)).isEmpty();
+    assertThat(successor.has(job(1))).isFalse();
 
-    assertThat(heir.accept(peer(9), prompt, jobs)).hasSize(1);
-    assertThat(heir.accept(peer(9), prompt, jobs)).isEmpty();
-    assertThat(heir.settle(peer(9), prompt)).isTrue();
-    assertThat(heir.read(job(1))).contains(jobs.getFirst());
-    assertThat(heir.claims(claim.tag())).containsExactly(claim);
+    assertThat(successor.accept(peer(9), prompt, jobs)).hasSize(1);
+    assertThat(successor.accept(peer(9), prompt, jobs)).isEmpty();
+    assertThat(successor.settle(peer(9), prompt)).isTrue();
+    assertThat(successor.read(job(1))).contains(jobs.getFirst());
+    assertThat(successor.claims(claim.tag())).containsExactly(claim);
   }
 
   @Test
   void jobsOfALivingRequesterAreNotTakenOver() {
     SqlJobJournal living = requester(1);
-    Heir self = new Heir();
+    Successor self = new Successor();
     living.own(self);
     living.admit(submitted(1), null, false).join();
     requester(3).admit(submitted(2), null, false).join();
-    Heir heir = new Heir();
-    requester(2).own(heir);
-    await().atMost(PATIENCE).until(() -> heir.jobs().size() + self.jobs().size() == 1);
+    Successor successor = new Successor();
+    requester(2).own(successor);
+    await().atMost(PATIENCE).until(() -> successor.jobs().size() + self.jobs().size() == 1);
     assertThat(living.unfinished()).contains(List.of(submitted(1)));
     living.append(refused(1), null).join();
   }
@@ -191,9 +191,9 @@ abstract class TakeOverContract {
   @Test
   void peerThatRunsNoJobsTakesNoneOver() {
     requester(1).admit(submitted(1), null, false).join();
-    Heir worker = new Heir(false);
+    Successor worker = new Successor(false);
     requester(2).own(worker);
-    Heir requester = new Heir();
+    Successor requester = new Successor();
     requester(3).own(requester);
     await().atMost(PATIENCE).until(() -> requester.jobs().contains(job(1)));
     assertThat(worker.jobs()).isEmpty();
@@ -205,8 +205,8 @@ abstract class TakeOverContract {
     for (int i = 1; i <= 40; i++) {
       gone.admit(submitted(i), null, false).join();
     }
-    Heir slow =
-        new Heir() {
+    Successor slow =
+        new Successor() {
           @Override
           public void takenOver(List<JobEvent> history) {
             LockSupport.parkNanos(LEASE.dividedBy(8).toNanos());
@@ -215,7 +215,7 @@ abstract class TakeOverContract {
         };
     requester(2).own(slow);
     await().atMost(PATIENCE).until(() -> !slow.jobs().isEmpty());
-    Heir witness = new Heir();
+    Successor witness = new Successor();
     requester(3).own(witness);
     await().atMost(PATIENCE).until(() -> slow.jobs().size() + witness.jobs().size() >= 40);
     assertThat(slow.lost).as("leases lost").hasValue(0);
@@ -223,17 +223,17 @@ abstract class TakeOverContract {
   }
 
   /** Remembers what befell. */
-  private static class Heir implements JobJournal.Ownership {
+  private static class Successor implements JobJournal.Ownership {
     final List<List<JobEvent>> histories = new CopyOnWriteArrayList<>();
     final AtomicInteger lost = new AtomicInteger();
     final AtomicInteger regained = new AtomicInteger();
     final boolean takesOver;
 
-    Heir() {
+    Successor() {
       this(true);
     }
 
-    Heir(boolean takesOver) {
+    Successor(boolean takesOver) {
       this.takesOver = takesOver;
     }
 

@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class HeirsTest {
+class HandOverChainsTest {
   private final KeyPair origin = KeyPair.generate(new SecureRandom());
-  private final KeyPair heir = KeyPair.generate(new SecureRandom());
+  private final KeyPair successor = KeyPair.generate(new SecureRandom());
   private final KeyPair third = KeyPair.generate(new SecureRandom());
   private final JobId job = JobId.of(origin.peerId(), 1, 0, 0);
   private final Database database = Database.open(DatabaseConfig.of(Database.MEMORY));
@@ -33,10 +33,11 @@ class HeirsTest {
           third.peerId(),
           new JournalConfig(Duration.ofDays(1), 1, 1, Duration.ofMinutes(1)),
           InstantSource.system());
-  private final Heirs heirs = open();
+  private final HandOverChains chains = open();
 
-  private Heirs open() {
-    return new Heirs(third.peerId(), Membership.unlisted(third, List.of()), journal.handOvers());
+  private HandOverChains open() {
+    return new HandOverChains(
+        third.peerId(), Membership.unlisted(third, List.of()), journal.handOvers());
   }
 
   @AfterEach
@@ -50,30 +51,30 @@ class HeirsTest {
   }
 
   @Test
-  void chainOfStatementsLeadsToEachHeirAlsoAfterARestart() throws Exception {
-    heirs.learn(
+  void chainOfStatementsLeadsToEachSuccessorAlsoAfterARestart() throws Exception {
+    chains.learn(
         List.of(
-            statement(heir, third, null),
-            statement(origin, heir, null),
+            statement(successor, third, null),
+            statement(origin, successor, null),
             statement(third, origin, null)));
-    assertThat(open().ofJob(job, job)).containsExactly(heir.peerId(), third.peerId());
+    assertThat(open().ofJob(job, job)).containsExactly(successor.peerId(), third.peerId());
   }
 
   @Test
-  void memberCannotNameItselfAsAnHeir() throws Exception {
-    heirs.learn(List.of(statement(heir, heir, job), statement(heir, origin, null)));
-    assertThat(heirs.mayHave(heir.peerId(), job, job)).isFalse();
-    byte[] forged = statement(origin, heir, null).toByteArray();
+  void memberCannotNameItselfAsASuccessor() throws Exception {
+    chains.learn(List.of(statement(successor, successor, job), statement(successor, origin, null)));
+    assertThat(chains.mayHave(successor.peerId(), job, job)).isFalse();
+    byte[] forged = statement(origin, successor, null).toByteArray();
     forged[forged.length - 1] ^= 1;
-    assertThatThrownBy(() -> heirs.learn(List.of(ByteString.copyFrom(forged))))
+    assertThatThrownBy(() -> chains.learn(List.of(ByteString.copyFrom(forged))))
         .isInstanceOf(MalformedException.class);
   }
 
   @Test
-  void heirOfOneJobGetsNoOther() throws Exception {
-    heirs.learn(List.of(statement(origin, heir, job)));
+  void successorOfOneJobGetsNoOther() throws Exception {
+    chains.learn(List.of(statement(origin, successor, job)));
     JobId other = JobId.of(origin.peerId(), 2, 0, 0);
-    assertThat(heirs.mayHave(heir.peerId(), job, job)).isTrue();
-    assertThat(heirs.mayHave(heir.peerId(), other, other)).isFalse();
+    assertThat(chains.mayHave(successor.peerId(), job, job)).isTrue();
+    assertThat(chains.mayHave(successor.peerId(), other, other)).isFalse();
   }
 }

@@ -11,7 +11,7 @@ import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.multiformats.LengthPrefixed;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.transport.DeadlineInput;
-import io.grapevine.network.wire.ParcelJobs;
+import io.grapevine.network.wire.HandOverJobs;
 import io.grapevine.network.wire.RequesterCodec;
 import io.grapevine.network.wire.WireFields;
 import java.io.IOException;
@@ -28,14 +28,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives the parcels of other requesters, one at a time. A replica has the same clients as this
+ * Receives the transfers of other requesters, one at a time. A replica has the same clients as this
  * peer. Any other sender is not believed: its clients become {@code name@sender}, so its jobs get
  * no right that it lacks itself.
  */
-final class Inheritance {
-  private static final Logger LOG = LoggerFactory.getLogger(Inheritance.class);
+final class HandOverReceiver {
+  private static final Logger LOG = LoggerFactory.getLogger(HandOverReceiver.class);
 
-  /** Largest parcel: a batch and its open shares. */
+  /** Largest transfer: a batch and its open shares. */
   static final int BYTES_MAX = 80 << 20;
 
   /** Bytes that all peers but replicas can have stored here in a day. */
@@ -44,7 +44,7 @@ final class Inheritance {
   /** What a call or a job counts at least, since each is a row in the store. */
   private static final int ROW_BYTES = 8 << 10;
 
-  /** Longest time for the bytes of one parcel, since other senders wait meanwhile. */
+  /** Longest time for the bytes of one transfer, since other senders wait meanwhile. */
   private static final Duration READ_LIMIT = Duration.ofSeconds(30);
 
   private final RequestersContext context;
@@ -55,13 +55,13 @@ final class Inheritance {
   private long usedBytes;
   private Instant dayEnd = Instant.MIN;
 
-  Inheritance(RequestersContext context) {
+  HandOverReceiver(RequestersContext context) {
     this.context = context;
     this.store = context.store();
   }
 
-  /** Reads a parcel, and accepts it if possible. Returns why not; empty if it is accepted. */
-  String receive(UUID parcel, Stream stream) throws IOException {
+  /** Reads a transfer, and accepts it if possible. Returns why not; empty if it is accepted. */
+  String receive(UUID transfer, Stream stream) throws IOException {
     PeerId sender = stream.remotePeer();
     boolean isReplica = context.contacts().of(sender).isReplica;
     lock.lock();
@@ -71,20 +71,20 @@ final class Inheritance {
       byte[] bytes =
           LengthPrefixed.read(
               new DeadlineInput(stream.input(), deadline, stream::readTimeout), room);
-      ParcelJobs message = WireFields.parse(ParcelJobs.parser(), bytes);
+      HandOverJobs message = WireFields.parse(HandOverJobs.parser(), bytes);
       usedBytes += isReplica ? 0 : bytes.length + (1L + message.getJobsCount()) * ROW_BYTES;
       if (!context.local().isRequester() || (!isReplica && dailyRoom() < 0)) {
         return "It accepts no jobs of other machines now.";
       }
       return accept(
-          sender, parcel, RequesterCodec.decode(message, isReplica ? null : sender), isReplica);
+          sender, transfer, RequesterCodec.decode(message, isReplica ? null : sender), isReplica);
     } finally {
       lock.unlock();
     }
   }
 
-  /** Waits for a parcel that is being accepted. A peer that stops must pass its jobs on, too. */
-  void awaitParcel() {
+  /** Waits for a transfer that is being accepted. A peer that stops must pass its jobs on, too. */
+  void awaitTransfer() {
     try {
       if (lock.tryLock(Calls.LIMIT.toNanos(), TimeUnit.NANOSECONDS)) {
         lock.unlock();
@@ -103,7 +103,7 @@ final class Inheritance {
     return DAILY_BYTES_MAX - usedBytes;
   }
 
-  private String accept(PeerId sender, UUID parcel, List<WholeJob> sent, boolean isReplica) {
+  private String accept(PeerId sender, UUID transfer, List<WholeJob> sent, boolean isReplica) {
     List<WholeJob> jobs = new ArrayList<>();
     for (WholeJob job : sent) {
       JobSpec spec = job.spec();
@@ -137,7 +137,7 @@ final class Inheritance {
     if (refusal.isPresent()) {
       return refusal.get();
     }
-    List<List<JobEvent>> unfinished = store.accept(sender, parcel, jobs);
+    List<List<JobEvent>> unfinished = store.accept(sender, transfer, jobs);
     unfinished.forEach(context.local()::resume);
     if (!unfinished.isEmpty()) {
       LOG.info(
@@ -145,12 +145,12 @@ final class Inheritance {
           context.names().label(sender),
           unfinished.size());
     }
-    return verdict(sender, parcel);
+    return verdict(sender, transfer);
   }
 
   private boolean mayHave(PeerId sender, JobId job, JobId whole) {
-    return context.heirs().mayHave(sender, job, whole)
-        && context.heirs().mayHave(sender, whole, whole);
+    return context.chains().mayHave(sender, job, whole)
+        && context.chains().mayHave(sender, whole, whole);
   }
 
   /** A share must not be slipped into a batch that this peer has already. */
@@ -174,23 +174,23 @@ final class Inheritance {
   }
 
   /** Answers a sender that has missed a verdict. Returns the refusal; empty if it was accepted. */
-  String settle(PeerId sender, UUID parcel) throws IOException {
+  String settle(PeerId sender, UUID transfer) throws IOException {
     lock.lock();
     try {
       if (!context.contacts().of(sender).isReplica) {
-        // Further than parcels, so that a sender whose parcel was too much learns its verdict.
+        // Further than transfers, so that a sender whose transfer was too much learns its verdict.
         if (dailyRoom() < -DAILY_BYTES_MAX) {
           throw new IOException("too many hand-overs today");
         }
         usedBytes += ROW_BYTES;
       }
-      return verdict(sender, parcel);
+      return verdict(sender, transfer);
     } finally {
       lock.unlock();
     }
   }
 
-  private String verdict(PeerId sender, UUID parcel) {
-    return store.settle(sender, parcel) ? "" : "The jobs did not arrive in time.";
+  private String verdict(PeerId sender, UUID transfer) {
+    return store.settle(sender, transfer) ? "" : "The jobs did not arrive in time.";
   }
 }
