@@ -1,5 +1,6 @@
 package io.grapevine.config;
 
+import io.grapevine.libp2p.host.Host;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.SpringApplication;
@@ -22,9 +23,11 @@ final class DuplicatePeerShutdown {
 
   @EventListener
   void ready(ApplicationReadyEvent event) {
+    if (!(peer.host() instanceof Host host)) {
+      return; // Only the own stack detects a duplicate.
+    }
     var _ =
-        peer.host()
-            .duplicate()
+        host.duplicate()
             .thenAccept(
                 where ->
                     Thread.ofPlatform()

@@ -42,18 +42,25 @@ final class MembershipLoader {
         LOG.info("This peer admits peers with {}, from {}", PreSharedKey.describe(keys), given);
         return Membership.unlisted(identity, keys);
       }
-      MembershipFile file = MembershipFile.beside(keyFile);
-      boolean isNew = Files.notExists(file.path());
-      if (properties.open() || (isNew && !isReachable(properties.listen()))) {
+      if (!isPrivate(properties, keyFile)) {
         return Membership.unlisted(identity, List.of());
       }
-      if (isNew) {
+      MembershipFile file = MembershipFile.beside(keyFile);
+      if (Files.notExists(file.path())) {
         found(properties, identity, file);
       }
       return Membership.load(identity, file, InstantSource.system());
     } catch (IOException unusable) {
       throw new StartupException(String.valueOf(unusable.getMessage()), unusable);
     }
+  }
+
+  /** Whether the peer has a pre-shared key, or would create one at its start. */
+  static boolean isPrivate(NetworkProperties properties, Path keyFile) {
+    return !properties.open()
+        && (properties.keyFile() != null
+            || isReachable(properties.listen())
+            || !Files.notExists(MembershipFile.beside(keyFile).path()));
   }
 
   private static boolean isReachable(List<Multiaddr> listen) {

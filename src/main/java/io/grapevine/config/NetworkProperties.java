@@ -23,6 +23,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     created if it does not exist; it has two keys while one replaces the other; by default the
  *     key comes with an invitation
  * @param open whether peers may connect without the network's key
+ * @param stack the libp2p implementation: grapevine, or jvm-libp2p in a jar that was built with
+ *     that Maven profile
  */
 @ConfigurationProperties("grapevine.network")
 public record NetworkProperties(
@@ -32,7 +34,16 @@ public record NetworkProperties(
     @DefaultValue("true") boolean mdns,
     @DefaultValue("true") boolean portMapping,
     @Nullable Path keyFile,
-    @DefaultValue("false") boolean open) {
+    @DefaultValue("false") boolean open,
+    @DefaultValue("grapevine") Stack stack) {
+
+  /** An implementation of libp2p. */
+  public enum Stack {
+    /** The own stack, which has all features. */
+    GRAPEVINE,
+    /** The library jvm-libp2p, for an open network with fixed addresses. */
+    JVM_LIBP2P
+  }
 
   @AssertTrue(message = "{open} makes the key in {key-file} useless; remove one of the two")
   boolean isOpenOrPrivate() {

@@ -12,6 +12,7 @@ import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.observability.HostGauges;
 import io.grapevine.observability.JobLog;
 import io.grapevine.observability.JobMeters;
 import io.grapevine.observability.JobTraces;
@@ -67,8 +68,12 @@ class ObservabilityConfiguration {
 
   @Bean
   PeerGauges peerGauges(Peer peer) {
-    return new PeerGauges(
-        peer.coordination()::snapshot, peer.host()::resources, peer.host().limits());
+    return new PeerGauges(peer.coordination()::snapshot);
+  }
+
+  @Bean
+  MeterBinder hostGauges(Peer peer) {
+    return HostGauges.of(peer.host());
   }
 
   @Bean

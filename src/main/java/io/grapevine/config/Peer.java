@@ -7,22 +7,21 @@ import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.SharedPace;
 import io.grapevine.ledger.OutcomeLedger;
-import io.grapevine.libp2p.discovery.Discovery;
 import io.grapevine.libp2p.host.Host;
+import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.libp2p.pubsub.PubSub;
+import io.grapevine.network.PeerNetwork;
 import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.network.requesters.Requesters;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One running peer.
  *
- * @param host the libp2p host; programs can register further protocols
- * @param pubSub gossip; programs can subscribe to further topics
- * @param discovery finds other peers
+ * @param network the libp2p stack; programs can register further protocols and topics
  * @param coordination answers clients
  * @param http connects to the HTTP API of other peers
  * @param pace that all workers keep together
@@ -31,12 +30,11 @@ import org.jspecify.annotations.Nullable;
  * @param journal the peer's jobs
  * @param ledger the outcomes of all peers
  * @param ledgerSync reads missed outcomes from other peers
- * @param requesters shares keys and jobs with other requesters; absent in a network that is open
+ * @param requesters shares keys and jobs with other requesters; absent in a network that is open,
+ *     and on jvm-libp2p
  */
 public record Peer(
-    Host host,
-    PubSub pubSub,
-    Discovery discovery,
+    PeerNetwork network,
     PeerCoordination coordination,
     PeerHttp http,
     SharedPace pace,
@@ -48,12 +46,21 @@ public record Peer(
     @Nullable Requesters requesters)
     implements AutoCloseable {
 
+  public Swarm host() {
+    return network.host();
+  }
+
+  /** The host with the features that only the own stack has; empty on jvm-libp2p. */
+  Optional<Host> ownHost() {
+    return host() instanceof Host own ? Optional.of(own) : Optional.empty();
+  }
+
   public PeerId peerId() {
-    return host.peerId();
+    return host().peerId();
   }
 
   public List<Multiaddr> addresses() {
-    return host.addresses();
+    return host().addresses();
   }
 
   /** Waits for running work, up to {@code grapevine.jobs.drain-limit}, and stops the peer. */
@@ -66,8 +73,6 @@ public record Peer(
     ledgerSync.close();
     ledger.close();
     journal.close();
-    discovery.close();
-    pubSub.close();
-    host.close();
+    network.close();
   }
 }

@@ -10,6 +10,7 @@ import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.coordination.Spool;
 import io.grapevine.coordination.UsageStore;
 import io.grapevine.coordination.peer.PeerCoordination;
+import io.grapevine.doctor.BootstrapCheck;
 import io.grapevine.doctor.EndpointCheck;
 import io.grapevine.doctor.EndpointCheck.Server;
 import io.grapevine.doctor.FailedJoin;
@@ -19,6 +20,7 @@ import io.grapevine.doctor.PeerDoctor;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyFileException;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -40,6 +42,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
 import org.springframework.util.FileSystemUtils;
 
 /**
@@ -78,7 +81,14 @@ public class PeerAutoConfiguration {
 
   @Bean
   Membership grapevineMembership(
-      NetworkProperties network, KeyPair identity, IdentityProperties files) {
+      NetworkProperties network,
+      NetworkAccessProperties access,
+      KeyPair identity,
+      IdentityProperties files,
+      Environment environment) {
+    if (network.stack() == NetworkProperties.Stack.JVM_LIBP2P) {
+      JvmLibp2pSupport.check(network, access, files.keyFile(), environment);
+    }
     return MembershipLoader.of(network, identity, files.keyFile());
   }
 
@@ -174,14 +184,16 @@ public class PeerAutoConfiguration {
     }
     return new PeerDoctor(
         List.of(
-            new NetworkCheck(
-                peer.host(),
-                membership,
-                service.names(),
-                () -> service.workers().stream().map(one -> one.announcement().peer()).toList(),
-                network.bootstrap(),
-                new FailedJoin(data),
-                InstantSource.system()),
+            peer.host() instanceof Host host
+                ? new NetworkCheck(
+                    host,
+                    membership,
+                    service.names(),
+                    () -> service.workers().stream().map(one -> one.announcement().peer()).toList(),
+                    network.bootstrap(),
+                    new FailedJoin(data),
+                    InstantSource.system())
+                : new BootstrapCheck(peer.host(), network.bootstrap()),
             new EndpointCheck(servers),
             new MachineCheck(
                 peer.journal()::health,

@@ -21,6 +21,7 @@ import io.grapevine.libp2p.gossip.MeshSizes;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.HostConfig;
 import io.grapevine.libp2p.host.Relaying;
+import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.multiformats.Multiaddr;
@@ -30,6 +31,7 @@ import io.grapevine.network.ConsoleStreams;
 import io.grapevine.network.Libp2pJobNetwork;
 import io.grapevine.network.NetworkConfig;
 import io.grapevine.network.PeerNetwork;
+import io.grapevine.network.StackProvider;
 import io.grapevine.network.Topics;
 import io.grapevine.network.blocks.BlockExchange;
 import io.grapevine.network.ledgersync.LedgerSync;
@@ -170,13 +172,8 @@ final class PeerFactory {
     journal.eraseSecrets(catalog);
     OutcomeLedger ledger = store.ledger(identity.peerId());
 
-    Host host = listen(identity, location, observers);
-    PubSub pubSub = PubSub.start(host, gossip(), observers.network());
-    Discovery discovery = new Discovery(host, pubSub::subscribers, location.discovery());
-    if (roles.contains(Role.REQUESTER)) {
-      catalog.concurrency().keySet().forEach(type -> discovery.want(Topics.offers(type)));
-    }
-    PeerNetwork peers = new PeerNetwork(host, pubSub, Optional.of(discovery));
+    PeerNetwork peers = listen(identity, location, observers);
+    Swarm host = peers.host();
     FileExchange files = new BlockExchange(host, blocks, observers.network());
     var limits = new NetworkConfig(spool, files, catalog::hasSecrets, jobs.allowedWorkers());
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
@@ -201,17 +198,17 @@ final class PeerFactory {
                 new JobFiles(identity.peerId(), files, catalog, store.jobsKept().keptFor())));
     LedgerSync ledgerSync =
         LedgerSync.start(peers, ledger, new MonotonicClock(), observers.network());
-    membership.serve(host, names);
-    Checkups.serve(host, InstantSource.system(), membership.isPrivate());
-    var requesters = requesters(coordination, host, journal, names, config(work, location));
-    discovery.start(observers.network()::peerDialled);
-    if (network.portMapping() && membership.isPrivate() && location.announce().isEmpty()) {
-      discovery.mapPort();
+    Requesters requesters = null;
+    if (host instanceof Host own) {
+      membership.serve(own, names);
+      Checkups.serve(own, InstantSource.system(), membership.isPrivate());
+      requesters = requesters(coordination, own, journal, names, config(work, location));
+    } else {
+      membership.useNames(names);
     }
+    peers.discovery().ifPresent(discovery -> discover(discovery, location, roles, observers));
     return new Peer(
-        host,
-        pubSub,
-        discovery,
+        peers,
         coordination,
         exchange.http(!network.open()),
         exchange.pace(coordination::workers),
@@ -221,6 +218,17 @@ final class PeerFactory {
         ledger,
         ledgerSync,
         requesters);
+  }
+
+  private void discover(
+      Discovery discovery, Location location, Set<Role> roles, PeerObservers observers) {
+    if (roles.contains(Role.REQUESTER)) {
+      catalog.concurrency().keySet().forEach(type -> discovery.want(Topics.offers(type)));
+    }
+    discovery.start(observers.network()::peerDialled);
+    if (network.portMapping() && membership.isPrivate() && location.announce().isEmpty()) {
+      discovery.mapPort();
+    }
   }
 
   /** Absent in a network that is open, since strangers are members there. */
@@ -257,26 +265,17 @@ final class PeerFactory {
     return roles.contains(Role.WORKER) ? types : Collections.emptySortedMap();
   }
 
-  private Host listen(KeyPair identity, Location location, PeerObservers observers) {
+  /** Further workers in the same process always run on the own stack. */
+  private PeerNetwork listen(KeyPair identity, Location location, PeerObservers observers) {
+    String agent = "grapevine/" + version;
     try {
-      Host host =
-          Host.builder()
-              .keyPair(identity)
-              .listenAddresses(location.listen())
-              .agentVersion("grapevine/" + version)
-              .access(access)
-              .network(membership)
-              // Without a key any stranger could use the relay.
-              .relaying(membership.isPrivate() ? Relaying.CLIENT_AND_RELAY : Relaying.CLIENT)
-              .observer(observers.network())
-              .build();
-      host.start();
-      if (!location.announce().isEmpty()) {
-        host.announceAddresses(location.announce());
+      if (location.isFirst() && network.stack() == NetworkProperties.Stack.JVM_LIBP2P) {
+        var addresses =
+            new StackProvider.Addresses(
+                location.listen(), location.announce(), location.discovery().bootstrap());
+        return JvmLibp2pSupport.provider().start(identity, addresses, agent);
       }
-      LOG.debug("Peer {} listens at {}; {}", host.peerId(), host.addresses(), host.limits());
-
-      return host;
+      return startOwnStack(identity, location, agent, observers);
     } catch (MalformedException wrong) {
       throw new StartupException(
           "grapevine.network.listen has an address at which a peer cannot listen: "
@@ -288,6 +287,30 @@ final class PeerFactory {
               .formatted(location.listen(), occupied.getMessage()),
           occupied);
     }
+  }
+
+  private PeerNetwork startOwnStack(
+      KeyPair identity, Location location, String agent, PeerObservers observers)
+      throws IOException {
+    Host host =
+        Host.builder()
+            .keyPair(identity)
+            .listenAddresses(location.listen())
+            .agentVersion(agent)
+            .access(access)
+            .network(membership)
+            // Without a key any stranger could use the relay.
+            .relaying(membership.isPrivate() ? Relaying.CLIENT_AND_RELAY : Relaying.CLIENT)
+            .observer(observers.network())
+            .build();
+    host.start();
+    if (!location.announce().isEmpty()) {
+      host.announceAddresses(location.announce());
+    }
+    LOG.debug("Peer {} listens at {}; {}", host.peerId(), host.addresses(), host.limits());
+    PubSub pubSub = PubSub.start(host, gossip(), observers.network());
+    Discovery discovery = new Discovery(host, pubSub::subscribers, location.discovery());
+    return new PeerNetwork(host, pubSub, Optional.of(discovery));
   }
 
   /**

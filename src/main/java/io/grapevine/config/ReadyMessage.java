@@ -37,7 +37,7 @@ final class ReadyMessage {
   @EventListener(ApplicationReadyEvent.class)
   void ready() {
     explainSlowStart();
-    if (peer.host().duplicate().isDone()) {
+    if (peer.ownHost().filter(host -> host.duplicate().isDone()).isPresent()) {
       return; // DuplicatePeerShutdown logs why the peer stops.
     }
     LOG.info("{} is ready as peer {} at {}", names.own(), peer.peerId(), peer.addresses());

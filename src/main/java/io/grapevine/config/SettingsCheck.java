@@ -243,7 +243,7 @@ final class SettingsCheck
   }
 
   /** Spring uses the same converters when it binds the records. */
-  private static void addConverters(ConverterRegistry registry) {
+  static void addConverters(ConverterRegistry registry) {
     addConverter(registry, Multiaddr.class, Multiaddr::parse);
     addConverter(registry, PeerId.class, PeerId::parse);
     addConverter(registry, AllowedRequester.class, AllowedRequester::parse);

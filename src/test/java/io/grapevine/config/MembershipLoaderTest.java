@@ -34,7 +34,14 @@ class MembershipLoaderTest {
   private Membership load(String listen) throws MalformedException {
     NetworkProperties properties =
         new NetworkProperties(
-            List.of(Multiaddr.parse(listen)), List.of(), List.of(), false, false, null, false);
+            List.of(Multiaddr.parse(listen)),
+            List.of(),
+            List.of(),
+            false,
+            false,
+            null,
+            false,
+            NetworkProperties.Stack.GRAPEVINE);
     return MembershipLoader.of(properties, identity, data.resolve("peer.key"));
   }
 }

@@ -381,7 +381,7 @@ class NetworkIT {
     }
 
     boolean isHeardBy(Peer peer) {
-      return peer.pubSub().subscribers(topic).contains(host.peerId());
+      return peer.network().gossip().subscribers(topic).contains(host.peerId());
     }
 
     void publish(byte[] message) {

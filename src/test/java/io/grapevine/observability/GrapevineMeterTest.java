@@ -68,11 +68,9 @@ class GrapevineMeterTest {
     CoordinationSnapshot snapshot =
         new CoordinationSnapshot(
             1, 2, Map.of(Priority.LOW, 11), 3, 4, 5, 6, 7, new LedgerStats(8, 12, 13), 9, 10);
-    PeerGauges gauges =
-        new PeerGauges(
-            () -> snapshot,
-            () -> new ResourceSnapshot(1, 2, 3, 4, 5, 6, 7, 8),
-            ResourceLimits.DEFAULT);
+    PeerGauges gauges = new PeerGauges(() -> snapshot);
+    HostGauges.of(() -> new ResourceSnapshot(1, 2, 3, 4, 5, 6, 7, 8), ResourceLimits.DEFAULT)
+        .bindTo(registry);
     gauges.bindTo(registry);
     NetworkMeters host = new NetworkMeters(registry);
     host.bytesIn(5);

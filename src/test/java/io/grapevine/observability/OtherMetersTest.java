@@ -89,7 +89,7 @@ class OtherMetersTest {
             ResourceLimits.Connections.DEFAULT,
             ResourceLimits.Streams.DEFAULT,
             new ResourceLimits.Memory(1 << 20, 1 << 20, 1 << 21));
-    gauges(limits).bindTo(registry);
+    HostGauges.of(() -> new ResourceSnapshot(1, 2, 3, 4, 5, 6, 7, 8), limits).bindTo(registry);
 
     assertThat(gauge("grapevine.connections", "direction", "inbound")).isEqualTo(1);
     assertThat(gauge("grapevine.connections", "direction", "outbound")).isEqualTo(2);
@@ -140,7 +140,7 @@ class OtherMetersTest {
   @Test
   void gaugesShowTheStateOfThePeer() {
     // The registry does not keep them from being collected.
-    PeerGauges gauges = gauges(ResourceLimits.DEFAULT);
+    PeerGauges gauges = gauges();
     gauges.bindTo(registry);
 
     assertThat(gauge("grapevine.jobs.active")).isEqualTo(1);
@@ -157,12 +157,11 @@ class OtherMetersTest {
     assertThat(functionCount("grapevine.listener.failures")).isEqualTo(10);
   }
 
-  private static PeerGauges gauges(ResourceLimits limits) {
+  private static PeerGauges gauges() {
     CoordinationSnapshot snapshot =
         new CoordinationSnapshot(
             1, 2, Map.of(Priority.LOW, 11), 3, 4, 5, 6, 7, new LedgerStats(8, 12, 13), 9, 10);
-    ResourceSnapshot resources = new ResourceSnapshot(1, 2, 3, 4, 5, 6, 7, 8);
-    return new PeerGauges(() -> snapshot, () -> resources, limits);
+    return new PeerGauges(() -> snapshot);
   }
 
   private double count(String meter, String... tags) {

@@ -108,14 +108,19 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     return Digest.ofDigest(bytes);
   }
 
-  /** Exchanges the list with the peers of a host that uses this network. */
-  public void serve(Host host, PeerNames known) {
-    ListExchange exchange = new ListExchange(host, this);
-    exchanges.add(exchange);
+  /** Takes the names of peers from the first directory that it is given. */
+  public void useNames(PeerNames known) {
     if (names == null) {
       names = known;
       warnIfRemoved();
     }
+  }
+
+  /** Exchanges the list with the peers of a host that uses this network. */
+  public void serve(Host host, PeerNames known) {
+    ListExchange exchange = new ListExchange(host, this);
+    exchanges.add(exchange);
+    useNames(known);
     host.addListener(
         new PeerListener() {
           @Override
