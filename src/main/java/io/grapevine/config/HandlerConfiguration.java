@@ -12,7 +12,7 @@ import io.grapevine.work.models.InferenceHandler;
 import io.grapevine.work.models.PullHandler;
 import io.grapevine.work.models.RecentModels;
 import io.grapevine.work.runner.HandlerCatalog;
-import io.grapevine.work.web.NameResolver;
+import io.grapevine.work.http.NameResolver;
 import io.grapevine.work.web.WebScrapeHandler;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;

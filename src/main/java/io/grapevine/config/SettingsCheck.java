@@ -5,7 +5,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.NetworkRange;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.AccessProperties;
-import io.grapevine.work.web.AllowedTarget;
+import io.grapevine.work.http.AllowedTarget;
 import io.grapevine.worker.AllowedRequester;
 import jakarta.validation.Validation;
 import jakarta.validation.Validator;

@@ -1,6 +1,6 @@
 package io.grapevine.config;
 
-import io.grapevine.work.web.AllowedTarget;
+import io.grapevine.work.http.AllowedTarget;
 import io.grapevine.work.web.ScrapeConfig;
 import jakarta.validation.constraints.Pattern;
 import java.time.Duration;

@@ -1,5 +1,6 @@
 package io.grapevine.work.web;
 
+import io.grapevine.work.http.TargetAddresses;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Failure;
 import io.grapevine.work.WorkException;

@@ -1,5 +1,6 @@
 package io.grapevine.work.web;
 
+import io.grapevine.work.http.TargetAddresses;
 import io.grapevine.work.WorkException;
 import java.io.Closeable;
 import java.io.DataInputStream;

@@ -1,5 +1,6 @@
 package io.grapevine.work.web;
 
+import io.grapevine.work.http.AllowedTarget;
 import io.grapevine.work.web.page.HtmlContent;
 import java.time.Duration;
 import java.util.List;

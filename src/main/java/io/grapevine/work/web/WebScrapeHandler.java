@@ -1,5 +1,6 @@
 package io.grapevine.work.web;
 
+import io.grapevine.work.http.NameResolver;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Bytes;

@@ -1,6 +1,6 @@
 /**
  * The built-in work type {@code web-scrape}, {@link io.grapevine.work.web.WebScrapeHandler}. {@code
- * PageFetcher} dials only addresses that {@link io.grapevine.work.web.TargetPolicy} allows, and
+ * PageFetcher} dials only addresses that {@link io.grapevine.work.http.TargetPolicy} allows, and
  * follows redirects; {@code DocumentReader} extracts the content as a {@link
  * io.grapevine.work.web.ScrapedPage}.
  */

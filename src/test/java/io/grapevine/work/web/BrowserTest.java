@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.grapevine.work.http.NameResolver;
+import io.grapevine.work.http.TargetAddresses;
+import io.grapevine.work.http.AllowedTarget;
+import io.grapevine.work.http.TargetPolicy;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.Content;
 import io.grapevine.job.FailureCode;
@@ -170,7 +174,7 @@ class BrowserTest extends ScrapeFixture {
     NameResolver everyName = host -> List.of(InetAddress.ofLiteral("127.0.0.1"));
     try (BrowserProxy proxy =
         new BrowserProxy(
-            new TargetAddresses(policy, everyName),
+            new TargetAddresses(policy, everyName, ""),
             1_000,
             System.nanoTime() + TimeUnit.MINUTES.toNanos(1))) {
       assertThat(get(proxy, "site.example", allowed.port())).endsWith("yes");

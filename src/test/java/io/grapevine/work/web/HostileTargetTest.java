@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.work.http.NameResolver;
 import io.grapevine.job.Failure;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkResult;

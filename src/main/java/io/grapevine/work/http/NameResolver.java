@@ -1,4 +1,4 @@
-package io.grapevine.work.web;
+package io.grapevine.work.http;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;

@@ -1,4 +1,4 @@
-package io.grapevine.work.web;
+package io.grapevine.work.http;
 
 import io.grapevine.job.Failure;
 import io.grapevine.work.WorkException;
@@ -16,15 +16,20 @@ import java.util.concurrent.TimeoutException;
  * Resolves the name of a target once, and keeps the addresses that the policy allows. Only these
  * are dialled, so a name that changes between the check and the dial has no effect.
  */
-final class TargetAddresses {
+public final class TargetAddresses {
   private static final int ADDRESSES_MAX = 4;
 
   private final TargetPolicy policy;
   private final NameResolver resolver;
+  private final String advice;
 
-  TargetAddresses(TargetPolicy policy, NameResolver resolver) {
+  /**
+   * @param advice ends the message about a refused address: a sentence that says how to allow it
+   */
+  public TargetAddresses(TargetPolicy policy, NameResolver resolver, String advice) {
     this.policy = policy;
     this.resolver = resolver;
+    this.advice = advice;
   }
 
   /**
@@ -34,7 +39,7 @@ final class TargetAddresses {
    * @param deadline by {@link System#nanoTime}
    * @throws WorkException if there is none; another worker may have one
    */
-  List<InetAddress> of(String host, int port, Object target, long deadline)
+  public List<InetAddress> of(String host, int port, Object target, long deadline)
       throws WorkException, InterruptedException {
     List<InetAddress> allowed = new ArrayList<>();
     String reason = "no address";
@@ -49,8 +54,7 @@ final class TargetAddresses {
     if (allowed.isEmpty()) {
       // The configuration does not change while the job lasts.
       throw WorkException.unreachable(
-              "%s leads to a %s address. To allow it, set grapevine.web-scrape.allowed-networks at the worker."
-                  .formatted(target, reason))
+              "%s leads to a %s address. %s".formatted(target, reason, advice))
           .after(Failure.RETRY_AFTER_MAX);
     }
     return allowed;

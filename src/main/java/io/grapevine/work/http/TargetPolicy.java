@@ -1,4 +1,4 @@
-package io.grapevine.work.web;
+package io.grapevine.work.http;
 
 import io.grapevine.libp2p.resources.NetworkRange;
 import java.net.InetAddress;

@@ -1,4 +1,4 @@
-package io.grapevine.work.web;
+package io.grapevine.work.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
