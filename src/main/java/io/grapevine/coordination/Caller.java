@@ -36,15 +36,13 @@ public record Caller(Set<Client> names, boolean isAdministrator) {
 
   /** Whether the client may also feed the job, and hand it over. Its readers may not. */
   public boolean mayDirect(JobSpec job) {
-    return isAdministrator || (job.client() != null && names.contains(Client.local(job.client())));
+    return isAdministrator || names.contains(Client.local(job.client()));
   }
 
   /** The clients that may use a job without being administrators. */
   public static Set<Client> clientsOf(JobSpec job) {
     Set<Client> clients = new HashSet<>();
-    if (job.client() != null) {
-      clients.add(Client.local(job.client()));
-    }
+    clients.add(Client.local(job.client()));
     if (job.options().readers() != null) {
       clients.addAll(job.options().readers());
     }

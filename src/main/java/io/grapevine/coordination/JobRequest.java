@@ -66,7 +66,9 @@ public record JobRequest(
         .map(own -> new JobJournal.Key(own, fingerprint()));
   }
 
-  /** Journals keep these digests. So a new option is written last, and only if it is set. */
+  /**
+   * Covers everything that the client has chosen, so that a reused key can be told from a retry.
+   */
   private Digest fingerprint() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {

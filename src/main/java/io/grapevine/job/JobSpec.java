@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param options those of the client, completed with the defaults of the requester
  * @param batch the batch whose share this job is, or its own id if it is the batch as a whole;
  *     absent for a single job
- * @param client name of the client that submitted the job, or the batch of a share; absent in jobs
- *     that an earlier version stored without it
+ * @param client name of the client that submitted the job, or the batch of a share
  */
 public record JobSpec(
     JobId id,
@@ -22,7 +21,7 @@ public record JobSpec(
     Content payload,
     JobOptions options,
     @Nullable JobId batch,
-    @Nullable String client) {
+    String client) {
 
   /**
    * @throws IllegalArgumentException if the options lack the timeout or the number of attempts

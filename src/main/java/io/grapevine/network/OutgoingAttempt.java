@@ -123,7 +123,7 @@ final class OutgoingAttempt {
         award.lease(),
         job.isLive(),
         award.waiting(),
-        client == null || !Client.isName(client)
+        !Client.isName(client)
             ? null
             : SignedSubmitter.sign(
                 context.host().keyPair(), job.id(), job.type(), payloadDigest, client),

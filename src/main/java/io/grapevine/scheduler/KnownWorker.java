@@ -118,13 +118,12 @@ final class KnownWorker {
 
   /** The worker does no jobs of this job's client. */
   void refusedClientOf(JobSpec job) {
-    refusedClients.add(Objects.toString(job.client(), ""));
+    refusedClients.add(job.client());
   }
 
   /** Whether the job may go to this worker, as far as both sides have said. */
   boolean isAllowed(JobSpec job) {
-    return job.options().accepts(id)
-        && !refusedClients.contains(Objects.toString(job.client(), ""));
+    return job.options().accepts(id) && !refusedClients.contains(job.client());
   }
 
   void received(Bid bid, Instant now) {

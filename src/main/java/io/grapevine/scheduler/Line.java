@@ -4,7 +4,6 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Jobs that the same workers may have, so that none of them can start if the first one cannot.
@@ -14,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param kibibytes size of the payloads, rounded up; some workers accept only small ones
  * @param pausing workers that must not have them yet, because they declined or failed
  */
-record Line(
-    Kind kind, Set<PeerId> workers, @Nullable String client, int kibibytes, Set<PeerId> pausing) {
+record Line(Kind kind, Set<PeerId> workers, String client, int kibibytes, Set<PeerId> pausing) {
   static Line of(JobSpec job, Set<PeerId> pausing) {
     return new Line(
         Kind.of(job),

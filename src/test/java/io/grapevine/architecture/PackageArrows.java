@@ -216,7 +216,9 @@ class PackageArrows {
           "tools.jackson",
           "org.slf4j");
 
-  @ArchTest static final ArchRule httpSeesTheInterface = only("work.http", with(HTTP_WORK, "libp2p.multiformats", "libp2p.resources"));
+  @ArchTest
+  static final ArchRule httpSeesTheInterface =
+      only("work.http", with(HTTP_WORK, "libp2p.multiformats", "libp2p.resources"));
 
   @ArchTest static final ArchRule modelsSeeTheInterface = only("work.models", HTTP_WORK);
 

@@ -29,7 +29,7 @@ record JobHistory(JobEvent.Submitted submitted, List<JobEvent> later) {
 
   private static JobEvent.Submitted submission(int number, Content payload) {
     JobSpec spec =
-        new JobSpec(id(number), JobSamples.ECHO, payload, JobSamples.OPTIONS, null, null);
+        new JobSpec(id(number), JobSamples.ECHO, payload, JobSamples.OPTIONS, null, "ada");
     return new JobEvent.Submitted(id(number), Instant.now(), spec, SELF);
   }
 

@@ -141,7 +141,7 @@ abstract class PageFixture {
             Content.of(Content.JSON, "1".getBytes(UTF_8)),
             JobSamples.OPTIONS.toBuilder().labels(labels).build(),
             null,
-            null);
+            "ada");
     AttemptId attempt = new AttemptId(id, 1);
     Usage usage = new Usage(Duration.ofSeconds(1), 1, result.size());
     Receipt receipt =

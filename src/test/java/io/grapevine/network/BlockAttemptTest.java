@@ -193,7 +193,7 @@ class BlockAttemptTest extends NoFiles {
 
   private OutgoingAttempt confirmedBy(WorkMessage.Confirmation answer) throws IOException {
     JobOptions options = JobOptions.builder().timeout(LIMIT).maxAttempts(3).build();
-    JobSpec job = new JobSpec(ATTEMPT.job(), ScriptedRunner.ECHO, LARGE, options, null, null);
+    JobSpec job = new JobSpec(ATTEMPT.job(), ScriptedRunner.ECHO, LARGE, options, null, "ada");
     var dial = new SchedulerEffect.Dial(job, ATTEMPT, OTHER, NEVER_BID, 0, LIMIT, LIMIT, LEASE);
     OutgoingAttempt attempt = new OutgoingAttempt(context, dial);
     attempt.present(requester);

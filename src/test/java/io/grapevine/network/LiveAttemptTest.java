@@ -58,7 +58,7 @@ class LiveAttemptTest {
                         .delivery(Delivery.LIVE)
                         .build(),
                     null,
-                    null),
+                    "ada"),
                 ATTEMPT,
                 network.host().peerId(),
                 new ReservationId(7),

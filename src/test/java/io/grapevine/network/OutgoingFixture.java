@@ -80,7 +80,7 @@ final class OutgoingFixture implements AutoCloseable {
             payload,
             JobOptions.builder().timeout(Duration.ofSeconds(30)).maxAttempts(3).build(),
             null,
-            null);
+            "ada");
     attempts.dial(
         new SchedulerEffect.Dial(
             job,

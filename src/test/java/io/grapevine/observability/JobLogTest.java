@@ -99,7 +99,7 @@ class JobLogTest {
   }
 
   private static JobSpec ofBatch(JobSpec spec, JobId batch) {
-    return new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), batch, null);
+    return new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), batch, "ada");
   }
 
   @Test

@@ -126,7 +126,7 @@ class JobMetersTest {
   }
 
   private static JobSpec ofBatch(JobSpec spec, JobId batch) {
-    return new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), batch, null);
+    return new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), batch, "ada");
   }
 
   @Test

@@ -275,7 +275,7 @@ class ActiveBatchTest {
             Content.of(ShareFormat.ITEMS_MEDIA_TYPE, items.getBytes(UTF_8)),
             plain.options().toBuilder().maxAttempts(3).build(),
             BATCH,
-            null);
+            "ada");
     effects.begin(START);
     SchedulerConfig config = Settings.scheduler(peer(100));
     return new ActiveBatch(

@@ -58,7 +58,8 @@ class DispatcherTest {
     JobOptions named = job.options().toBuilder().workers(Set.of(peer(7))).build();
     Offer offer =
         offer(
-            dispatcher(new JobSpec(job.id(), job.type(), job.payload(), named, null, null)), START);
+            dispatcher(new JobSpec(job.id(), job.type(), job.payload(), named, null, "ada")),
+            START);
 
     assertThat(offer.samplingRate()).isEqualTo(Offer.SAMPLE_ALL);
     assertThat(offer.workers()).containsExactly(peer(7));
@@ -84,7 +85,7 @@ class DispatcherTest {
   /** A job of the kind with this number waits. */
   private void waits(int number) {
     JobId id = JobSamples.spec(number, 3, Delivery.AT_LEAST_ONCE).id();
-    JobSpec other = new JobSpec(id, kind(number).type(), job.payload(), job.options(), null, null);
+    JobSpec other = new JobSpec(id, kind(number).type(), job.payload(), job.options(), null, "ada");
     queue.resume(other);
     queue.await(id, Line.of(other, Set.of()), 1);
   }

@@ -481,7 +481,7 @@ class JobAttemptsTest {
             .workers(workers)
             .build(),
         null,
-        null);
+        "ada");
   }
 
   @Test

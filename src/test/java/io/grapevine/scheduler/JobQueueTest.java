@@ -191,6 +191,6 @@ class JobQueueTest {
         Content.of("text/plain", new byte[size]),
         JobSamples.OPTIONS.toBuilder().priority(priority).build(),
         batch,
-        null);
+        "ada");
   }
 }

@@ -115,7 +115,7 @@ class LongRunningJobTest {
             usual.payload(),
             usual.options().toBuilder().timeout(Duration.ofDays(30)).build(),
             null,
-            null);
+            "ada");
     JobFixture fixture = JobFixture.of(spec).award(1).confirmed(1);
     while (fixture.now.isBefore(START.plus(time))) {
       fixture.now = fixture.now.plusSeconds(20);

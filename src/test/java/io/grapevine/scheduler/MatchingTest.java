@@ -321,7 +321,7 @@ class MatchingTest {
               .policy(policy)
               .build(),
           null,
-          null);
+          "ada");
     }
 
     @Override

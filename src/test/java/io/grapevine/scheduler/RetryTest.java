@@ -108,7 +108,7 @@ class RetryTest {
             plain.payload(),
             plain.options().toBuilder().timeout(Duration.ofDays(7)).maxAttempts(10).build(),
             null,
-            null));
+            "ada"));
     fixture.run(Duration.ofSeconds(2));
     assertThat(fixture.awards).containsExactlyInAnyOrder("1 at 1", "1 at 2");
     Failure failure = Objects.requireNonNull(fixture.outcome(1).orElseThrow().failure());

@@ -46,7 +46,7 @@ class SchedulerTest {
             content("x".repeat(100_000)),
             plain.options().toBuilder().maxAttempts(3).build(),
             null,
-            null));
+            "ada"));
     fixture.submit(2);
     Bid any = SchedulerFixture.bid(fixture.offers.getLast().id(), 1, 1);
     fixture.handle(
@@ -459,6 +459,6 @@ class SchedulerTest {
   }
 
   private static JobSpec numbered(JobSpec spec, int number) {
-    return new JobSpec(job(number), spec.type(), spec.payload(), spec.options(), null, null);
+    return new JobSpec(job(number), spec.type(), spec.payload(), spec.options(), null, "ada");
   }
 }

@@ -178,7 +178,7 @@ class ThrottleTest {
                     job.payload(),
                     job.options().toBuilder().timeout(timeout).maxAttempts(1).build(),
                     null,
-                    null))
+                    "ada"))
         .forEach(fixture::submit);
   }
 }

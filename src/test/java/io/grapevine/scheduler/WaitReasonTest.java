@@ -57,7 +57,7 @@ class WaitReasonTest {
             content("x".repeat(9 << 20)),
             plain.options().toBuilder().maxAttempts(3).build(),
             null,
-            null));
+            "ada"));
     fixture.run(SECOND);
     assertThat(reason(1).cause()).isEqualTo(Cause.TOO_LARGE);
 

@@ -288,7 +288,7 @@ final class Simulation {
         payload,
         JobOptions.builder().timeout(timeout).maxAttempts(maxAttempts).delivery(delivery).build(),
         null,
-        null);
+        "ada");
   }
 
   private JobSpec anySpec() {
@@ -319,7 +319,7 @@ final class Simulation {
             .delivery(plain.options().delivery())
             .build(),
         isBatch ? plain.id() : null,
-        null);
+        "ada");
   }
 
   private static Content items(int count) {

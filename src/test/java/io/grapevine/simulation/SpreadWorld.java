@@ -216,7 +216,7 @@ final class SpreadWorld {
               payload,
               options.toBuilder().timeout(LONGEST).maxAttempts(3).build(),
               isBatch ? job : null,
-              null);
+              "ada");
       unfinished++;
       handle(new SchedulerEvent.Submitted(new JobEvent.Submitted(job, now, spec, id), client));
       return job;

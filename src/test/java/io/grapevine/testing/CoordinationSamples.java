@@ -52,7 +52,7 @@ public final class CoordinationSamples {
         content("payload " + number),
         JobSamples.OPTIONS.toBuilder().labels(labels).build(),
         null,
-        null);
+        "ada");
   }
 
   public static JobEvent.Submitted submitted(int number) {
@@ -67,7 +67,7 @@ public final class CoordinationSamples {
   public static JobEvent.Submitted submittedIn(int number, JobId batch) {
     JobSpec alone = spec(number, Map.of());
     JobSpec spec =
-        new JobSpec(alone.id(), alone.type(), alone.payload(), alone.options(), batch, null);
+        new JobSpec(alone.id(), alone.type(), alone.payload(), alone.options(), batch, "ada");
     return new JobEvent.Submitted(spec.id(), T0, spec, SELF);
   }
 

@@ -63,7 +63,7 @@ public final class JobSamples {
         content("payload " + number),
         OPTIONS.toBuilder().maxAttempts(maxAttempts).delivery(delivery).build(),
         null,
-        null);
+        "ada");
   }
 
   /** A worker of four slots of which so many are taken, and one is held. */

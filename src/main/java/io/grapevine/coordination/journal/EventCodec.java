@@ -19,7 +19,6 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +31,6 @@ import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.cfg.DateTimeFeature;
-import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.NamedType;
 import tools.jackson.databind.module.SimpleModule;
@@ -41,12 +39,12 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * The JSON of an entry in a job's history: the schema {@code JobEvent} of the contract, and further
  * members that a requester needs to resume the job. The store has all members, and clients see the
- * public ones. Payloads are only described. After a change of the form, add a version and keep the
- * earlier ones readable.
+ * public ones. Payloads are only described. When the form changes after a release, raise {@link
+ * #VERSION} and keep the released forms readable.
  */
 public final class EventCodec {
   /** The version that is written. */
-  public static final int VERSION = 3;
+  public static final int VERSION = 1;
 
   private static final List<String> PUBLIC_MEMBERS =
       List.of(
@@ -126,20 +124,13 @@ public final class EventCodec {
   }
 
   /**
-   * Decodes an entry of this version or an earlier one.
+   * Decodes an entry.
    *
    * @throws IllegalArgumentException if it is damaged
    */
   public static JobEvent decode(String stored) {
     try {
       ObjectNode entry = JSON.readValue(stored, ObjectNode.class);
-      if (entry.has("event")) {
-        // Versions 1 and 2 have the shape of the records, and the kind in camel case.
-        entry.put(
-            "kind",
-            entry.get("event").asString().replaceAll("[A-Z]", "_$0").toUpperCase(Locale.ROOT));
-        flatten(entry);
-      }
       restoreComponents(entry);
       JobEvent event = JSON.treeToValue(entry, JobEvent.class);
       checkComplete(event);
@@ -174,8 +165,11 @@ public final class EventCodec {
         Content.class,
         content -> content.digest().hex() + ' ' + content.mediaType(),
         EventCodec::withoutBytes);
-    texts.addSerializer(ReservationId.class, new TextWriter<>(ReservationId::toString));
-    texts.addDeserializer(ReservationId.class, new ReservationReader());
+    text(
+        texts,
+        ReservationId.class,
+        ReservationId::toString,
+        text -> new ReservationId(Long.parseUnsignedLong(text, 16)));
     return JsonMapper.builder()
         .addModule(texts)
         .addMixIn(JobEvent.class, Tagged.class)
@@ -200,8 +194,6 @@ public final class EventCodec {
             DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS,
             DateTimeFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-        // A job whose policy does not exist any more gets that of its requester.
-        .enable(EnumFeature.READ_UNKNOWN_ENUM_VALUES_AS_NULL)
         .build();
   }
 
@@ -247,7 +239,7 @@ public final class EventCodec {
     }
   }
 
-  private static class TextReader<T> extends ValueDeserializer<T> {
+  private static final class TextReader<T> extends ValueDeserializer<T> {
     private final Function<String, T> parse;
 
     TextReader(Function<String, T> parse) {
@@ -262,18 +254,6 @@ public final class EventCodec {
       } catch (RuntimeException damaged) {
         throw new IllegalArgumentException("unreadable: " + text, damaged);
       }
-    }
-  }
-
-  /** Events of early versions have no reservation. */
-  private static final class ReservationReader extends TextReader<ReservationId> {
-    ReservationReader() {
-      super(text -> new ReservationId(Long.parseUnsignedLong(text, 16)));
-    }
-
-    @Override
-    public Object getAbsentValue(DeserializationContext context) {
-      return ReservationId.NONE;
     }
   }
 

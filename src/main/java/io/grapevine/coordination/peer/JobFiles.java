@@ -187,7 +187,7 @@ public final class JobFiles {
     }
     // The client of a job that was handed over reads the files at its own peer.
     List<String> readers =
-        Optional.ofNullable(job.client()).flatMap(Client::handedOverBy).stream()
+        Client.handedOverBy(job.client()).stream()
             .flatMap(client -> client.peers().stream())
             .map(PeerId::toString)
             .toList();

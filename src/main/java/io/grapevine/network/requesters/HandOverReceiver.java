@@ -122,7 +122,7 @@ final class HandOverReceiver {
         // Retention would never delete it.
         return "The clocks of the two machines differ by more than a day.";
       }
-      Client client = new Client(Objects.requireNonNullElse(spec.client(), "unknown"), sender);
+      Client client = new Client(spec.client(), sender);
       if (!isReplica
           && !(Client.isName(client.toString()) && context.config().mayHandOver().test(client))) {
         return "It does no work for the client of job %s.".formatted(spec.id());

@@ -355,9 +355,11 @@ final class JobTables {
     return ids(where, "ORDER BY id DESC LIMIT " + (query.limit() + 1));
   }
 
-  /** Keeps pages full. {@link JobQuery#matches} decides, also for rows without a client. */
+  /**
+   * Selects the jobs that the caller may use, so that {@link JobQuery#matches} leaves pages full.
+   */
   private static void restrict(WhereClause where, Caller caller) {
-    StringBuilder any = new StringBuilder("(client IS NULL");
+    StringBuilder any = new StringBuilder("(1 = 0");
     List<String> values = new ArrayList<>();
     for (Client name : caller.names()) {
       any.append(" OR client = ? OR EXISTS (SELECT 1 FROM job_readers readers")

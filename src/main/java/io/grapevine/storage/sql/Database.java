@@ -9,10 +9,12 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.FlywayException;
+import org.flywaydb.core.api.MigrationInfo;
 import org.flywaydb.core.api.exception.FlywayValidateException;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.slf4j.Logger;
@@ -130,21 +132,18 @@ public final class Database implements AutoCloseable {
   }
 
   private static void migrate(DataSource source, Dialect dialect, String name) {
+    Flyway flyway =
+        Flyway.configure(Database.class.getClassLoader())
+            .dataSource(source)
+            .locations(MIGRATIONS)
+            .placeholders(dialect.placeholders())
+            .table("grapevine_schema")
+            .ignoreMigrationPatterns(new String[0])
+            .load();
     try {
-      Flyway.configure(Database.class.getClassLoader())
-          .dataSource(source)
-          .locations(MIGRATIONS)
-          .placeholders(dialect.placeholders())
-          .table("grapevine_schema")
-          .ignoreMigrationPatterns(new String[0])
-          .load()
-          .migrate();
+      flyway.migrate();
     } catch (FlywayValidateException other) {
-      throw new StoreException(
-          ("The store %s was made by another version of Grapevine, probably a newer one. Start that"
-                  + " version, or give this one another store.")
-              .formatted(name),
-          other);
+      throw new StoreException(describeOtherSchema(flyway, dialect, name), other);
     } catch (FlywayException failed) {
       String advice =
           " Check that the server runs, and check grapevine.storage.url, grapevine.storage.user and"
@@ -155,6 +154,23 @@ public final class Database implements AutoCloseable {
                   name, StoreException.reason(failed), dialect == Dialect.POSTGRESQL ? advice : ""),
           failed);
     }
+  }
+
+  /** Releases only add migrations, so one with another checksum is from a development build. */
+  private static String describeOtherSchema(Flyway flyway, Dialect dialect, String name) {
+    if (Arrays.stream(flyway.info().applied()).allMatch(MigrationInfo::isChecksumMatching)) {
+      return ("The store %s was made by a newer version of Grapevine. Start that version, or give"
+              + " this one another store.")
+          .formatted(name);
+    }
+    return ("The store %s was made by a development build of Grapevine, and this version cannot"
+            + " convert it. Let that build finish the jobs that you need. Then %s. The peer keeps"
+            + " its identity and its keys, and starts without jobs.")
+        .formatted(
+            name,
+            dialect == Dialect.SQLITE
+                ? "delete the file, and those beside it that end in -wal and -shm"
+                : "set grapevine.storage.url to an empty database");
   }
 
   private static HikariDataSource readers(

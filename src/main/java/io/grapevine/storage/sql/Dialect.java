@@ -82,8 +82,8 @@ public enum Dialect {
   /** Parts of migrations that differ. */
   public Map<String, String> placeholders() {
     return this == SQLITE
-        ? Map.of("bytes", "BLOB", "clustered", "WITHOUT ROWID", "position", "instr")
-        : Map.of("bytes", "BYTEA", "clustered", "", "position", "strpos");
+        ? Map.of("bytes", "BLOB", "clustered", "WITHOUT ROWID")
+        : Map.of("bytes", "BYTEA", "clustered", "");
   }
 
   /** The database's clock in milliseconds since 1970, as an expression. */

@@ -1,9 +1,9 @@
 package io.grapevine.work.web;
 
-import io.grapevine.work.http.TargetAddresses;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Failure;
 import io.grapevine.work.WorkException;
+import io.grapevine.work.http.TargetAddresses;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,7 +1,7 @@
 package io.grapevine.work.web;
 
-import io.grapevine.work.http.TargetAddresses;
 import io.grapevine.work.WorkException;
+import io.grapevine.work.http.TargetAddresses;
 import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.IOException;

@@ -2,14 +2,14 @@ package io.grapevine.work.web;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import io.grapevine.work.http.NameResolver;
-import io.grapevine.work.http.TargetAddresses;
-import io.grapevine.work.http.TargetPolicy;
 import io.grapevine.job.SharedPace;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
+import io.grapevine.work.http.NameResolver;
+import io.grapevine.work.http.TargetAddresses;
+import io.grapevine.work.http.TargetPolicy;
 import io.grapevine.work.web.page.PlainText;
 import io.grapevine.work.web.page.Refresh;
 import java.io.IOException;
@@ -62,7 +62,11 @@ final class PageFetcher implements AutoCloseable {
       Supplier<Set<InetAddress>> own,
       SharedPace pace) {
     this.config = config;
-    this.addresses = new TargetAddresses(new TargetPolicy(config.allowedTargets(), own), resolver, "To allow it, set grapevine.web-scrape.allowed-networks at the worker.");
+    this.addresses =
+        new TargetAddresses(
+            new TargetPolicy(config.allowedTargets(), own),
+            resolver,
+            "To allow it, set grapevine.web-scrape.allowed-networks at the worker.");
     this.browser = new Browser(config.browser(), addresses);
     this.client = new BoundedHttpClient(tls, CONNECT_TIMEOUT, WebScrapeHandler.CONCURRENCY);
     this.manners = new SiteManners(config.manners(), pace, this::robots);

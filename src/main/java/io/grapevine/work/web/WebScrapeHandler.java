@@ -1,6 +1,5 @@
 package io.grapevine.work.web;
 
-import io.grapevine.work.http.NameResolver;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Bytes;
@@ -14,6 +13,7 @@ import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
+import io.grapevine.work.http.NameResolver;
 import io.grapevine.work.web.page.PlainText;
 import java.net.InetAddress;
 import java.util.Map;

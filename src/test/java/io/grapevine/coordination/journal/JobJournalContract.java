@@ -191,14 +191,6 @@ public abstract class JobJournalContract {
     assertThat(ids(journal.list(ofClient("ada")))).containsExactly(job(2), job(1));
   }
 
-  @Test
-  void jobWithoutAClientIsListedForAdministratorsOnly() {
-    journal.admit(submitted(1), null, false).join();
-
-    assertThat(ids(journal.list(ofClient("ada")))).isEmpty();
-    assertThat(ids(journal.list(query(Map.of(), null, null, 2)))).containsExactly(job(1));
-  }
-
   protected static JobEvent.Submitted submittedBy(int number, String client, Client... readers) {
     JobSpec plain = submitted(number).spec();
     JobOptions options = plain.options().toBuilder().readers(List.of(readers)).build();

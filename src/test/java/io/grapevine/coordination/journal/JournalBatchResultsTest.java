@@ -108,7 +108,7 @@ class JournalBatchResultsTest {
 
   private Job submit(JobId id, Content payload) {
     JobSpec spec =
-        new JobSpec(id, CoordinationSamples.ECHO, payload, JobSamples.OPTIONS, BATCH, null);
+        new JobSpec(id, CoordinationSamples.ECHO, payload, JobSamples.OPTIONS, BATCH, "ada");
     JobEvent.Submitted submitted = new JobEvent.Submitted(id, T0, spec, CoordinationSamples.SELF);
     return ((Submission.Accepted) journal.admit(submitted, null, false).join()).job();
   }

@@ -48,7 +48,7 @@ class LiveJobJournalTest {
             JobSamples.content("secret"),
             JobSamples.OPTIONS.toBuilder().delivery(delivery).build(),
             null,
-            null);
+            "ada");
     journal
         .admit(
             new JobEvent.Submitted(spec.id(), JobSamples.START, spec, JobSamples.peer(1)),

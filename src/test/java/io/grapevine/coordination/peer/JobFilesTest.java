@@ -47,7 +47,7 @@ class JobFilesTest extends NoFiles implements WorkCatalog {
           NAMING,
           JobOptions.builder().timeout(Duration.ofMinutes(1)).maxAttempts(1).build(),
           null,
-          null);
+          "ada");
 
   private final JobFiles files = new JobFiles(peer(99), this, this, Duration.ofDays(1));
   private final Map<Object, BlobId> shared = new ConcurrentHashMap<>();

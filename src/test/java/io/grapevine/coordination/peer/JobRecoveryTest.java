@@ -260,7 +260,7 @@ class JobRecoveryTest {
   private static List<JobEvent> history(JobEvent... later) {
     JobSpec spec =
         new JobSpec(
-            JOB, CoordinationSamples.ECHO, content("hello"), JobSamples.OPTIONS, null, null);
+            JOB, CoordinationSamples.ECHO, content("hello"), JobSamples.OPTIONS, null, "ada");
     List<JobEvent> history = new ArrayList<>();
     history.add(new JobEvent.Submitted(JOB, Instant.now(), spec, CoordinationSamples.SELF));
     history.addAll(List.of(later));

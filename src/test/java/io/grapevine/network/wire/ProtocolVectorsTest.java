@@ -105,32 +105,6 @@ class ProtocolVectorsTest {
     assertThat(Files.readString(FILE)).as(RENEW).isEqualTo(renewed);
   }
 
-  /** Ledgers keep signed outcomes, which cannot be migrated. */
-  @Test
-  void outcomeOfAnEarlierVersionIsReadable() throws MalformedException {
-    byte[] stored =
-        HEX.parseHex(
-            "0a2408011220d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a1214"
-                + "2f677261706576696e652f312f6f7574636f6d651a80030a1001890a5dac96774bbcceb302099a80"
-                + "5712046563686f18012226002408011220d75a980182b10ab7d54bfed3c964073a0ee172f3daa623"
-                + "25af021a68f707511a2a260024080112203d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec496"
-                + "8cc0cd55f12af4660c300138014a8f020a24080112203d4017c3e843895a92b70aa74d1b7ebc9c98"
-                + "2ccf2ec4968cc0cd55f12af4660c12142f677261706576696e652f312f726563656970741a8e010a"
-                + "1001890a5dac96774bbcceb302099a805710011a26002408011220d75a980182b10ab7d54bfed3c9"
-                + "64073a0ee172f3daa62325af021a68f707511a22260024080112203d4017c3e843895a92b70aa74d"
-                + "1b7ebc9c982ccf2ec4968cc0cd55f12af4660c2a207de313beae8b4f2847a43eb287740fd48e9014"
-                + "27eca720ca65e9627001a9931e3080897a381140112a40f57dbfc58130599ea4358b8df7a1061695"
-                + "b02d8375889d50177fe8306d3256852f9ea8848fb80bd8037747d2dd9788450d995020623941a2c1"
-                + "b0255a5e7917032a40299bf82bfc3503daf8e723713cf678c88cb870d84a9ed856fba3f925e053b7"
-                + "b0e3398cb1ff411253d3a70764020af0db42babfe7e3629d6aa19fb938ef006d0b");
-
-    assertThat(OutcomeCodec.open(stored).outcomes())
-        .singleElement()
-        .extracting(signed -> signed.receipt())
-        .extracting("attempt", "usage")
-        .containsExactly(ATTEMPT, USAGE);
-  }
-
   private KeyPair key(String name, String seedAndPublicKey) throws MalformedException {
     KeyPair key = KeyPair.decodePrivateKey(HEX.parseHex("08011240" + seedAndPublicKey));
     vectors

@@ -56,7 +56,7 @@ class BatchesTest extends RestTest {
             Content.of(ShareFormat.ITEMS_MEDIA_TYPE, "1\n2\n".getBytes(UTF_8)),
             JobSamples.OPTIONS,
             ID,
-            null);
+            "ada");
     return new JobEvent.Submitted(id, JobSamples.START, spec, JobSamples.peer(1));
   }
 

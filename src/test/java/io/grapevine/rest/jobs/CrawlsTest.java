@@ -46,7 +46,7 @@ class CrawlsTest extends RestTest {
             CrawlPlan.payload(1, 9, Scope.HOST, List.of("https://example.com/"), ""),
             JobSamples.OPTIONS,
             ID,
-            null);
+            "ada");
     return new JobEvent.Submitted(ID, JobSamples.START, spec, JobSamples.peer(1));
   }
 

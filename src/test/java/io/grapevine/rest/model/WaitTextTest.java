@@ -86,7 +86,7 @@ class WaitTextTest {
             content("1"),
             JobSamples.OPTIONS.toBuilder().requirements(wanted).build(),
             null,
-            null);
+            "ada");
     return new WaitText(names, List.of(new KnownPeer(own, NOW.toInstant(), true)), NOW)
         .sentence(job, reason);
   }

@@ -36,7 +36,7 @@ class ItemTallyTest {
         content("1\n"),
         JobSamples.OPTIONS.toBuilder().maxAttempts(maxAttempts).delivery(delivery).build(),
         null,
-        null);
+        "ada");
   }
 
   private static ItemTally tally(int items) {

@@ -102,7 +102,7 @@ class FullDiskTest {
     return new JobEvent.Submitted(
         small.job(),
         small.at(),
-        new JobSpec(spec.id(), spec.type(), payload, spec.options(), null, null),
+        new JobSpec(spec.id(), spec.type(), payload, spec.options(), null, "ada"),
         small.requester());
   }
 }

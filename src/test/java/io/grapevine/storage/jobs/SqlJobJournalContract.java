@@ -15,6 +15,8 @@ import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobQuery.Scope;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.UsageStore;
+import io.grapevine.coordination.UsageStore.Use;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.coordination.journal.JobJournalContract;
 import io.grapevine.job.Bytes;
@@ -30,6 +32,7 @@ import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.storage.sql.StoreException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.time.LocalDate;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -276,15 +279,19 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   }
 
   @Test
-  void jobFromBeforeTheColumnOfClientsKeepsItsOwner() {
-    SqlJobJournal journal = reopened();
-    journal.admit(submittedBy(1, "ada"), null, false).join();
-    journal.admit(submittedBy(2, "ben"), null, false).join();
-    change("UPDATE jobs SET client = NULL WHERE owner = ?", StoredJobs.SELF.toString());
-
-    assertThat(reopened().list(ofClient("ada")).jobs())
-        .extracting(job -> job.spec().client())
-        .containsExactly("ada");
+  void usageAddsUpByDayAndClient() {
+    reopened();
+    UsageStore usage = new SqlUsageStore(database.orElseThrow());
+    LocalDate day = LocalDate.of(2026, 3, 1);
+    usage.add(day.minusDays(UsageStore.DAYS_KEPT), new Use("old", "v", "m", 1, 1, 1));
+    usage.add(day.minusDays(1), new Use("a", "v", "m", 1, 2, 3));
+    usage.add(day, new Use("a", "v", "m", 1, 20, 30));
+    usage.add(day, new Use("a", "v", "m", 1, 200, 300));
+    usage.add(day, new Use("b", "v", "m", 1, 0, 0));
+    database.orElseThrow().writer().submit(_ -> {}).join();
+    assertThat(usage.since(day, "a")).containsExactly(new Use("a", "v", "m", 2, 220, 330));
+    assertThat(usage.since(LocalDate.EPOCH, null))
+        .containsExactly(new Use("a", "v", "m", 3, 222, 333), new Use("b", "v", "m", 1, 0, 0));
   }
 
   @Test
@@ -315,7 +322,7 @@ abstract class SqlJobJournalContract extends JobJournalContract {
     change("UPDATE job_events SET version = 0 WHERE job = ?", Columns.id(job(3)));
     change("DELETE FROM job_events WHERE seq = 0 AND job = ?", Columns.id(job(5)));
     change(
-        "UPDATE job_events SET event = '{\"event\":\"submitted\"}' WHERE job = ?",
+        "UPDATE job_events SET event = '{\"kind\":\"SUBMITTED\"}' WHERE job = ?",
         Columns.id(job(6)));
 
     SqlJobJournal second = reopened();

@@ -45,7 +45,7 @@ public final class StoredJobs {
             JobSamples.content("payload " + number),
             JobSamples.OPTIONS.toBuilder().labels(labels).build(),
             null,
-            null);
+            "ada");
     return new JobEvent.Submitted(job(number), START.plusNanos(number), spec, SELF);
   }
 
@@ -54,7 +54,7 @@ public final class StoredJobs {
     JobEvent.Submitted alone = submitted(number);
     JobSpec spec =
         new JobSpec(
-            job(number), ECHO, alone.spec().payload(), JobSamples.OPTIONS, job(batch), null);
+            job(number), ECHO, alone.spec().payload(), JobSamples.OPTIONS, job(batch), "ada");
     return new JobEvent.Submitted(job(number), alone.at(), spec, SELF);
   }
 

@@ -35,6 +35,19 @@ abstract class DatabaseContract {
   }
 
   @Test
+  void storeOfADevelopmentBuildIsRefusedWithAdvice() {
+    DatabaseConfig config = DatabaseConfig.of(url());
+    try (Database database = Database.open(config)) {
+      database.writer().submit(rows -> rows.add("UPDATE grapevine_schema SET checksum = 1")).join();
+    }
+
+    assertThatThrownBy(() -> Database.open(config))
+        .isInstanceOf(StoreException.class)
+        .hasMessageContaining("development build")
+        .hasMessageMatching(".*(delete the file|an empty database).*");
+  }
+
+  @Test
   void committedRowIsReadable() {
     database.writer().submit(key("a")).join();
     assertThat(names()).containsExactly("a");

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.work.http.NameResolver;
 import io.grapevine.job.Failure;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkResult;
+import io.grapevine.work.http.NameResolver;
 import io.grapevine.work.http.RawServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.work.http.NameResolver;
 import io.grapevine.job.SharedPace;
 import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkException;
+import io.grapevine.work.http.NameResolver;
 import io.grapevine.work.http.RawServer;
 import java.io.InputStream;
 import java.net.InetAddress;

@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.grapevine.work.http.NameResolver;
-import io.grapevine.work.http.AllowedTarget;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
@@ -13,6 +11,8 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.work.TestContext;
 import io.grapevine.work.WorkException;
+import io.grapevine.work.http.AllowedTarget;
+import io.grapevine.work.http.NameResolver;
 import io.grapevine.work.http.RawServer;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -3,11 +3,11 @@ package io.grapevine.work.web;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.work.http.NameResolver;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.work.TestContext;
+import io.grapevine.work.http.NameResolver;
 import io.grapevine.work.http.RawServer;
 import java.io.IOException;
 import java.time.Duration;

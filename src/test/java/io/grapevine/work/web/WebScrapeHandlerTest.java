@@ -3,12 +3,12 @@ package io.grapevine.work.web;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.work.http.NameResolver;
-import io.grapevine.work.http.AllowedTarget;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.testing.Runners;
 import io.grapevine.work.Runs;
+import io.grapevine.work.http.AllowedTarget;
+import io.grapevine.work.http.NameResolver;
 import io.grapevine.work.http.RawServer;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;

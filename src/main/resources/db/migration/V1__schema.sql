@@ -1,0 +1,224 @@
+-- All tables, for SQLite and PostgreSQL; Dialect fills in the placeholders.
+-- Job ids are the 16 bytes of the UUID. Times are nanoseconds since 1970, unless a comment says otherwise.
+
+-- Jobs ---------------------------------------------------------------------------------------------------------------
+
+-- The requesters that use this database. When the lease of one has expired, another may fence it and claim its
+-- unfinished jobs. Each registration and each fencing begins a new epoch, and writes of an earlier epoch fail.
+CREATE TABLE owners (
+  peer        TEXT    NOT NULL PRIMARY KEY,
+  epoch       BIGINT  NOT NULL,
+  lease_until BIGINT  NOT NULL, -- milliseconds since 1970 by this database's clock
+  fenced      INTEGER NOT NULL  -- 1 after another requester found the lease expired
+);
+
+-- The columns by which jobs are searched. Everything else is in their events.
+CREATE TABLE jobs (
+  id           ${bytes} NOT NULL PRIMARY KEY,
+  owner        TEXT     NOT NULL, -- the requester that runs it now
+  client       TEXT     NOT NULL, -- the submitter
+  type         TEXT     NOT NULL,
+  status       TEXT     NOT NULL,
+  outcome      TEXT,              -- the status again, once it is final
+  worker       TEXT,              -- of the latest attempt
+  batch        ${bytes},          -- of which this is a share; its own id for a batch itself
+  submitted_at BIGINT   NOT NULL,
+  finished_at  BIGINT,
+  content_size BIGINT   NOT NULL  -- bytes of payload and result
+) ${clustered};
+-- Each index costs every job in it a page write. A list reads the short rows from the newest on, so of all filters
+-- only failures get an index: they are rare, and often asked for.
+CREATE INDEX jobs_unfinished ON jobs (owner, id) WHERE outcome IS NULL;
+CREATE INDEX jobs_finished ON jobs (finished_at, content_size) WHERE outcome IS NOT NULL;
+CREATE INDEX jobs_by_batch ON jobs (batch, id) WHERE batch IS NOT NULL;
+CREATE INDEX jobs_without_success ON jobs (outcome, id) WHERE outcome <> 'SUCCEEDED';
+
+CREATE TABLE job_labels (
+  name  TEXT     NOT NULL,
+  value TEXT     NOT NULL,
+  job   ${bytes} NOT NULL,
+  PRIMARY KEY (name, value, job)
+) ${clustered};
+CREATE INDEX job_labels_by_job ON job_labels (job);
+
+-- The clients that a job names besides its submitter.
+CREATE TABLE job_readers (
+  job    ${bytes} NOT NULL,
+  client TEXT     NOT NULL,
+  PRIMARY KEY (job, client)
+) ${clustered};
+
+-- The history of a job, each event as JSON. Not clustered, or SQLite would give each row of more than 1 000 bytes a
+-- page of its own.
+CREATE TABLE job_events (
+  job     ${bytes} NOT NULL,
+  seq     INTEGER  NOT NULL, -- counts from 0
+  version INTEGER  NOT NULL, -- of the form of the JSON
+  event   TEXT     NOT NULL,
+  PRIMARY KEY (job, seq)
+);
+
+-- Payloads and results.
+CREATE TABLE job_contents (
+  job        ${bytes} NOT NULL,
+  kind       INTEGER  NOT NULL, -- 0 payload, 1 result
+  media_type TEXT     NOT NULL,
+  digest     ${bytes} NOT NULL,
+  content    ${bytes} NOT NULL, -- empty if it is large
+  large      ${bytes},          -- its id in large_contents
+  PRIMARY KEY (job, kind)
+);
+CREATE INDEX job_contents_by_large ON job_contents (large) WHERE large IS NOT NULL;
+
+-- Idempotency keys. Tag and seal are what other peers may learn of a key; an open network has neither.
+CREATE TABLE job_keys (
+  name        TEXT     NOT NULL PRIMARY KEY,
+  fingerprint ${bytes} NOT NULL,
+  job         ${bytes} NOT NULL,
+  tag         ${bytes},
+  seal        ${bytes}
+) ${clustered};
+CREATE INDEX job_keys_by_job ON job_keys (job);
+CREATE INDEX job_keys_by_tag ON job_keys (tag);
+
+-- Large payloads and results are stored in parts, which are written before the row that names them.
+CREATE TABLE large_contents (
+  id         ${bytes} NOT NULL PRIMARY KEY,
+  size       BIGINT   NOT NULL,
+  kept_until BIGINT   NOT NULL -- milliseconds since 1970 by this database's clock; later only while a row names it
+) ${clustered};
+
+CREATE TABLE content_parts (
+  content ${bytes} NOT NULL,
+  place   INTEGER  NOT NULL, -- counts from 0
+  part    ${bytes} NOT NULL, -- 131 072 bytes, except for the last
+  PRIMARY KEY (content, place)
+);
+
+-- Hand-overs ---------------------------------------------------------------------------------------------------------
+
+-- Jobs and batches that were sent to an heir whose verdict is not known yet. Their owner is the heir.
+CREATE TABLE outgoing_jobs (
+  job    ${bytes} NOT NULL PRIMARY KEY,
+  sender TEXT     NOT NULL,
+  heir   TEXT     NOT NULL,
+  parcel TEXT     NOT NULL
+) ${clustered};
+
+-- The heir's verdict on each parcel of jobs. It never changes, so a sender can ask again after a crash.
+CREATE TABLE parcels (
+  id         TEXT    NOT NULL PRIMARY KEY, -- begins with the sender
+  accepted   INTEGER NOT NULL,
+  decided_at BIGINT  NOT NULL
+) ${clustered};
+
+-- The signed statements in which peers name their heirs.
+CREATE TABLE heirs (
+  statement ${bytes} NOT NULL PRIMARY KEY
+);
+
+-- Workers ------------------------------------------------------------------------------------------------------------
+
+-- Results that a worker keeps until their requesters acknowledge them.
+CREATE TABLE worker_results (
+  worker       TEXT     NOT NULL,
+  requester    TEXT     NOT NULL,
+  job          ${bytes} NOT NULL,
+  attempt      INTEGER  NOT NULL,
+  reservation  BIGINT   NOT NULL,
+  finished_at  BIGINT   NOT NULL,
+  run_time     BIGINT   NOT NULL, -- nanoseconds
+  payload_size BIGINT   NOT NULL,
+  digest       ${bytes} NOT NULL,
+  media_type   TEXT     NOT NULL,
+  content      ${bytes} NOT NULL, -- empty if it is large
+  large        ${bytes},          -- its id in large_contents
+  PRIMARY KEY (worker, requester, job, attempt, reservation)
+);
+CREATE INDEX worker_results_by_large ON worker_results (large) WHERE large IS NOT NULL;
+
+-- Running attempts of long-running work types, which a worker resumes after a restart.
+CREATE TABLE worker_attempts (
+  worker       TEXT     NOT NULL,
+  requester    TEXT     NOT NULL,
+  job          ${bytes} NOT NULL,
+  attempt      INTEGER  NOT NULL,
+  reservation  BIGINT   NOT NULL,
+  type         TEXT     NOT NULL,
+  requirements TEXT     NOT NULL, -- a line for each: attribute, comparison and value, with tabs between
+  ends_at      BIGINT   NOT NULL,
+  client       TEXT,
+  client_peer  TEXT,
+  media_type   TEXT     NOT NULL,
+  content      ${bytes} NOT NULL,
+  PRIMARY KEY (worker, requester, job, attempt, reservation)
+);
+
+-- The ledger: the outcomes that a peer has heard. Peers that share the database each have their own. -----------------
+
+-- A signed message with outcomes. The content is last, so that the other columns are read without it.
+CREATE TABLE ledger_envelopes (
+  ledger      TEXT     NOT NULL, -- the peer whose ledger it is
+  envelope    BIGINT   NOT NULL, -- above the sequences of earlier envelopes, not above its own
+  received_at BIGINT   NOT NULL,
+  requester   TEXT     NOT NULL,
+  content     ${bytes} NOT NULL,
+  PRIMARY KEY (ledger, envelope)
+);
+CREATE INDEX ledger_envelopes_by_time ON ledger_envelopes (ledger, received_at, envelope);
+
+-- The columns by which outcomes are searched. Everything else is in their envelopes.
+CREATE TABLE ledger_entries (
+  ledger      TEXT     NOT NULL,
+  sequence    BIGINT   NOT NULL,
+  envelope    BIGINT   NOT NULL,
+  place       INTEGER  NOT NULL, -- in the envelope, from 0
+  conflicting INTEGER  NOT NULL, -- 1 after another outcome of the same job and requester
+  job         ${bytes} NOT NULL,
+  worker      TEXT,
+  type        TEXT     NOT NULL,
+  status      TEXT     NOT NULL,
+  PRIMARY KEY (ledger, sequence)
+) ${clustered};
+CREATE INDEX ledger_entries_by_job ON ledger_entries (job);
+
+-- The youngest job of each requester whose entry was dropped.
+CREATE TABLE ledger_horizons (
+  ledger    TEXT     NOT NULL,
+  requester TEXT     NOT NULL,
+  job       ${bytes} NOT NULL,
+  PRIMARY KEY (ledger, requester)
+);
+
+-- Sums over all entries, including the dropped ones.
+CREATE TABLE ledger_totals (
+  ledger        TEXT   NOT NULL,
+  role          TEXT   NOT NULL,
+  peer          TEXT   NOT NULL,
+  jobs          BIGINT NOT NULL,
+  run_time      BIGINT NOT NULL, -- nanoseconds
+  payload_bytes BIGINT NOT NULL,
+  result_bytes  BIGINT NOT NULL,
+  PRIMARY KEY (ledger, role, peer)
+);
+
+-- Names and usage ----------------------------------------------------------------------------------------------------
+
+-- The names that peers give themselves. They are for people to read, and prove nothing.
+CREATE TABLE peer_names (
+  peer      TEXT   NOT NULL PRIMARY KEY,
+  name      TEXT   NOT NULL,
+  last_seen BIGINT NOT NULL -- its latest announcement, in milliseconds since 1970; 0 if that is unknown
+) ${clustered};
+
+-- What clients have used. Requesters that share the database add to the same rows.
+CREATE TABLE client_usage (
+  day      BIGINT NOT NULL, -- since 1970, in UTC
+  client   TEXT   NOT NULL,
+  variant  TEXT   NOT NULL,
+  machine  TEXT   NOT NULL,
+  requests BIGINT NOT NULL,
+  input    BIGINT NOT NULL,
+  output   BIGINT NOT NULL,
+  PRIMARY KEY (day, client, variant, machine)
+) ${clustered};
