@@ -107,7 +107,6 @@ paths:
                   requirements: {soft: [{attribute: region, is: EQUALS, value: eu}]}
                   policy: FAIR
                   priority: HIGH
-                  hedged: true
                   attemptTimeout: PT10S
               web-scrape:
                 summary: Read a web page (this one, in a local network)
@@ -2539,9 +2538,6 @@ components:
           anyOf: [{type: string, enum: [SOONEST, FAIR]}, {type: "null"}]
           description: How to choose the worker; null for the policy of the requester.
         priority: {anyOf: [{type: string, enum: [HIGH, NORMAL, LOW]}, {type: "null"}]}
-        hedged:
-          type: boolean
-          description: Whether a second worker may start when the first is slow.
         attemptTimeout:
           type: [string, "null"]
           description: Time for one attempt; null for the time that the job has left.
@@ -2591,7 +2587,7 @@ components:
             True if the job is that of another client, or its requester cannot be reached. Then the answer has only what
             the outcome told all peers; everything else is null or empty.
       required:
-        [attemptTimeout, attempts, bids, delivery, failure, finishedAt, hedged, id, labels, maxAttempts, outcomeOnly,
+        [attemptTimeout, attempts, bids, delivery, failure, finishedAt, id, labels, maxAttempts, outcomeOnly,
         policy, priority, progress, queuedFor, readers, refusals, requester, requesterName, requirements, result,
         status, submittedAt, submitter, timeout, type, waitsFor, worker, workerName, workers]
 
@@ -2741,12 +2737,6 @@ components:
           description: >-
             Priority in the queue of the peer. While jobs of all priorities wait, six of ten that start are HIGH, three
             NORMAL and one LOW. Default: NORMAL.
-        hedged:
-          type: [boolean, "null"]
-          description: >-
-            Whether a second worker may start when the first takes unusually long. The first result wins and the other
-            attempt is cancelled. Only with AT_LEAST_ONCE. Default: false.
-          x-errorMessage: must be true or false
         attemptTimeout:
           type: [string, "null"]
           description: >-

@@ -7,7 +7,7 @@ import { action, copyable } from './parts.js';
 /** The work type of commands. */
 export const RUN = 'run';
 
-const OPTIONS = ['timeout', 'maxAttempts', 'attemptTimeout', 'labels', 'workers', 'readers', 'requirements', 'policy', 'priority', 'hedged', 'delivery'];
+const OPTIONS = ['timeout', 'maxAttempts', 'attemptTimeout', 'labels', 'workers', 'readers', 'requirements', 'policy', 'priority', 'delivery'];
 
 /** Values that mean the same as no option, as JSON. */
 const DEFAULTS = ['null', 'false', '[]', '{}', '"NORMAL"', '"AT_LEAST_ONCE"'];

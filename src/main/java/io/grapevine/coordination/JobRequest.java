@@ -88,7 +88,6 @@ public record JobRequest(
       out.writeUTF(String.valueOf(options.policy()));
       out.writeUTF(options.priority().name());
       out.writeUTF(String.valueOf(options.attemptTimeout()));
-      out.writeBoolean(options.hedged());
       for (PeerId worker : options.workers()) {
         out.writeUTF(worker.toString());
       }

@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * @param policy how to choose the worker; absent for the policy of the requester
  * @param priority among the jobs of its requester
  * @param attemptTimeout longest time for one attempt; absent for no limit but the job's own
- * @param hedged whether a second attempt may start if the first one takes unusually long; the first
- *     result wins
  * @param workers the only ones that may have the job, in the order of their ids; empty for any
  * @param readers clients that may use the job besides its submitter; absent for none
  */
@@ -38,7 +36,6 @@ public record JobOptions(
     @Nullable SelectionPolicy policy,
     Priority priority,
     @Nullable Duration attemptTimeout,
-    boolean hedged,
     Set<PeerId> workers,
     @Nullable List<Client> readers) {
   /** Most workers that can be named. */
@@ -88,7 +85,6 @@ public record JobOptions(
         .policy(policy)
         .priority(priority)
         .attemptTimeout(attemptTimeout)
-        .hedged(hedged)
         .workers(workers)
         .readers(readers);
   }
@@ -103,7 +99,6 @@ public record JobOptions(
     private @Nullable SelectionPolicy policy;
     private Priority priority = Priority.NORMAL;
     private @Nullable Duration attemptTimeout;
-    private boolean hedged;
     private Set<PeerId> workers = Set.of();
     private @Nullable List<Client> readers;
 
@@ -149,11 +144,6 @@ public record JobOptions(
       return this;
     }
 
-    public Builder hedged(boolean hedged) {
-      this.hedged = hedged;
-      return this;
-    }
-
     public Builder workers(Set<PeerId> workers) {
       this.workers = workers;
       return this;
@@ -175,7 +165,6 @@ public record JobOptions(
           policy,
           priority,
           attemptTimeout,
-          hedged,
           workers,
           readers);
     }

@@ -40,7 +40,6 @@ public enum GrapevineMeter {
       "Jobs that were resumed from the store: those of this requester (own) or of another (other)",
       "owner"),
   REQUESTS_REFUSED(COUNTER, "Submissions that were answered with 429 or 503", "reason"),
-  HEDGES(COUNTER, "Second attempts of hedged jobs: started, or won", "kind"),
   TOKENS(COUNTER, "Tokens that clients used", "model", "machine", "key", "direction"),
   STORE_COMMITS(TIMER, "Committed groups of writes, and their duration"),
   STORE_WRITES(COUNTER, "Committed writes"),

@@ -3,7 +3,6 @@ package io.grapevine.observability;
 import static io.grapevine.observability.GrapevineMeter.ATTEMPTS;
 import static io.grapevine.observability.GrapevineMeter.EVENTS_DROPPED;
 import static io.grapevine.observability.GrapevineMeter.FAILOVERS;
-import static io.grapevine.observability.GrapevineMeter.HEDGES;
 import static io.grapevine.observability.GrapevineMeter.INVARIANTS_BROKEN;
 import static io.grapevine.observability.GrapevineMeter.JOBS_FINISHED;
 import static io.grapevine.observability.GrapevineMeter.JOBS_RESUMED;
@@ -25,7 +24,6 @@ import static io.grapevine.observability.GrapevineMeter.tag;
 import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptEnd;
-import io.grapevine.job.AttemptId;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Outcome;
@@ -188,8 +186,6 @@ public final class JobMeters implements CoordinationListener {
     private @Nullable Instant awardedAt;
     private @Nullable Instant startedAt;
     private @Nullable AttemptEnd lastEnd;
-    private final Set<AttemptId> live = new HashSet<>();
-    private @Nullable AttemptId hedge;
 
     MeteredJob(Instant submittedAt, JobKind kind, boolean resumed) {
       this.submittedAt = submittedAt;
@@ -204,11 +200,6 @@ public final class JobMeters implements CoordinationListener {
       if (lastEnd != null) {
         FAILOVERS.increment(registry, tag(lastEnd));
       }
-      live.add(award.attempt());
-      if (live.size() > 1) {
-        hedge = award.attempt();
-        HEDGES.increment(registry, "started");
-      }
       awardedAt = award.at();
       startedAt = null;
     }
@@ -222,10 +213,6 @@ public final class JobMeters implements CoordinationListener {
 
     private void ended(JobEvent.AttemptEnded end) {
       lastEnd = end.end();
-      live.remove(end.attempt());
-      if (end.end() == AttemptEnd.SUCCEEDED && end.attempt().equals(hedge)) {
-        HEDGES.increment(registry, "won");
-      }
       if (end.end() == AttemptEnd.SUCCEEDED && startedAt != null) {
         phase("result", startedAt, end.at());
       }

@@ -15,7 +15,10 @@ final class JobSpans {
   private final Spans spans;
   private final Span job;
 
-  /** More than one if the job is hedged. */
+  /**
+   * The open attempts. There are two while a long-running job replaces a worker that is out of
+   * reach.
+   */
   private final Map<AttemptId, Span> attempts = new LinkedHashMap<>();
 
   JobSpans(Spans spans, Span job) {

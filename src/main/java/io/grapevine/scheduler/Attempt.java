@@ -32,9 +32,6 @@ final class Attempt {
   /** While it runs: the end of the time for one attempt. */
   Instant timesOutAt = Instant.MAX;
 
-  /** While it runs: when it has taken so long that a second worker is tried as well. */
-  Instant hedgeAt = Instant.MAX;
-
   /** While it is lost: when the worker has been out of reach for too long. */
   Instant giveUpAt = Instant.MAX;
 
@@ -87,7 +84,7 @@ final class Attempt {
 
   /** When the requester acts on this attempt without an event. */
   Instant timer() {
-    return min(dueAt, phase == Phase.RUNNING ? min(hedgeAt, timesOutAt) : giveUpAt);
+    return min(dueAt, phase == Phase.RUNNING ? timesOutAt : giveUpAt);
   }
 
   /** An attempt that did not begin is no start. */

@@ -31,7 +31,7 @@ final class AttemptBudget {
     return attempts;
   }
 
-  /** More than one only if the job has a second worker. */
+  /** The attempts that are not over. Only a long-running job that replaces its worker has two. */
   List<Attempt> live() {
     return attempts.stream().filter(Attempt::isLive).toList();
   }

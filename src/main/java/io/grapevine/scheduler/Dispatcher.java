@@ -65,8 +65,10 @@ final class Dispatcher {
   /** Kinds for which an offer was made, and whose jobs have not all got a slot since. */
   private final Set<Kind> asked = new LinkedHashSet<>();
 
-  /** Running jobs that want a second worker. They get slots that no waiting job needs. */
-  private final Set<JobId> hedged = new LinkedHashSet<>();
+  /**
+   * Long-running jobs whose worker is out of reach. They get the slots that no waiting job needs.
+   */
+  private final Set<JobId> replacing = new LinkedHashSet<>();
 
   /** When to look at the queue again if nothing happens; the far future if it is not needed. */
   private Instant dueAt = Instant.MAX;
@@ -127,9 +129,9 @@ final class Dispatcher {
     isDue = true;
   }
 
-  /** A running job wants a second worker, or does not any more. */
-  void hedge(JobId job, boolean isWanted) {
-    if (isWanted ? hedged.add(job) : hedged.remove(job)) {
+  /** Notes whether a job wants a replacement for a worker that is out of reach. */
+  void wantsReplacement(JobId job, boolean isWanted) {
+    if (isWanted ? replacing.add(job) : replacing.remove(job)) {
       changed();
     }
   }
@@ -205,7 +207,7 @@ final class Dispatcher {
       }
       next = lines.next();
     }
-    for (JobId job : List.copyOf(hedged)) {
+    for (JobId job : List.copyOf(replacing)) {
       Kind kind = Kind.of(jobs.apply(job).spec());
       if (lines.size(kind) == 0 && !award(job, kind, 1, now)) {
         unserved.putIfAbsent(kind, job);

@@ -54,9 +54,6 @@ final class JobAttempts extends ActiveJob {
   /** An attempt may be silent for so many leases if its worker is only slow, or the only one. */
   private static final int LEASES_MAX = 4;
 
-  /** A hedged job gets a second worker when it takes so many times as long as usual. */
-  private static final int SLOW_FACTOR = 3;
-
   private final SchedulerConfig config;
   private final WorkerPool pool;
 
@@ -76,9 +73,6 @@ final class JobAttempts extends ActiveJob {
 
   /** Whether the offers for this job reached a peer; absent before the first. */
   private @Nullable Boolean isOffered;
-
-  /** Whether the job has taken so long that a second worker is wanted. */
-  private boolean isSlow;
 
   /** Whether output has left for the client of a live job. */
   private boolean hasOutput;
@@ -130,20 +124,20 @@ final class JobAttempts extends ActiveJob {
     return wantsSlot() ? 1 : 0;
   }
 
-  /** Whether the job needs a slot now: its first one, the next one, or a second one if hedged. */
+  /** Whether the job needs a slot now: its first one, the next one, or one for a replacement. */
   private boolean wantsSlot() {
     return !isOver()
         && isTimeLeft()
         && !attempts.isUsedUp()
-        && (hasWorker() ? wantsSecondWorker() : !backoff.isPausing(now()));
+        && (hasWorker() ? wantsReplacement() : !backoff.isPausing(now()));
   }
 
   /** A dial is not counted as a start yet, so a second one beside it could exceed the budget. */
-  private boolean wantsSecondWorker() {
+  private boolean wantsReplacement() {
     List<Attempt> live = attempts.live();
     Attempt first = live.getFirst();
     boolean isOverdue = first.isLost() && first.giveUpAt.equals(Instant.MAX);
-    return (isSlow || isOverdue) && live.size() == 1 && first.startedAt != null;
+    return isOverdue && live.size() == 1 && first.startedAt != null;
   }
 
   @Override
@@ -354,7 +348,6 @@ final class JobAttempts extends ActiveJob {
    */
   void award(KnownWorker worker, List<ScoredBid> bids, int waiting) {
     isOffered = null;
-    isSlow = false;
     lastChance = Instant.MAX;
     AttemptId id = new AttemptId(spec.id(), attempts.all().size() + 1);
     Attempt attempt = new Attempt(id, worker.id(), worker.useSlot());
@@ -414,9 +407,8 @@ final class JobAttempts extends ActiveJob {
     }
     attempt.phase = Phase.RUNNING;
     attempt.dueAt = now().plus(lease(attempt));
-    attempt.hedgeAt = hedgeAt();
     heardAt = now();
-    if (isLongRunning && !spec.options().hedged()) {
+    if (isLongRunning) {
       attempts.live().stream()
           .filter(Attempt::isLost)
           .forEach(lost -> end(lost, AttemptEnd.CONNECTION_LOST, lost.detail));
@@ -438,15 +430,6 @@ final class JobAttempts extends ActiveJob {
     // An overloaded worker is late with its heartbeats, and no other one may take over.
     boolean isOnlyChance = spec.options().delivery() == Delivery.AT_MOST_ONCE;
     return config.lease().multipliedBy(isOnlyChance ? LEASES_MAX : 1);
-  }
-
-  private Instant hedgeAt() {
-    boolean isHedged =
-        spec.options().hedged() && spec.options().delivery() == Delivery.AT_LEAST_ONCE;
-    double usual = pool.usualSeconds();
-    return isHedged && usual > 0
-        ? now().plus(Duration.ofMillis((long) (usual * SLOW_FACTOR * 1e3)))
-        : Instant.MAX;
   }
 
   // Failures
@@ -603,9 +586,6 @@ final class JobAttempts extends ActiveJob {
   private void runIsLate(Attempt attempt) {
     if (isPast(attempt.timesOutAt)) {
       failOver(attempt, AttemptEnd.TIMED_OUT, "", true);
-    } else if (!isPast(attempt.dueAt)) {
-      attempt.hedgeAt = Instant.MAX;
-      isSlow = true;
     } else if (isLongRunning) {
       reconnect(attempt, silentFor(lease(attempt)));
     } else if (isOnlySlow(attempt)) {

@@ -276,7 +276,7 @@ public final class Scheduler {
   private void await(ActiveJob job) {
     JobId id = job.spec.id();
     int wanted = draining && job.spec.isBatch() ? 0 : job.slotsWanted();
-    dispatcher.hedge(id, wanted > 0 && job.hasWorker());
+    dispatcher.wantsReplacement(id, wanted > 0 && job.hasWorker());
     if (wanted == 0 || job.hasWorker()) {
       lines.remove(id);
     } else {
@@ -444,7 +444,7 @@ public final class Scheduler {
       job.detach();
     }
     lines.remove(id);
-    dispatcher.hedge(id, false);
+    dispatcher.wantsReplacement(id, false);
     deadlines.set(id, Optional.empty());
   }
 

@@ -53,7 +53,6 @@ class JobRequestTest {
             JobOptions.builder().policy(SelectionPolicy.FAIR),
             JobOptions.builder().priority(Priority.HIGH),
             JobOptions.builder().attemptTimeout(Duration.ofSeconds(1)),
-            JobOptions.builder().hedged(true),
             JobOptions.builder().workers(Set.of(JobSamples.peer(1))));
 
     assertThat(all.map(options -> key(options.build(), "c", "k"))).doesNotHaveDuplicates();

@@ -69,20 +69,6 @@ class JobMetersTest {
   }
 
   @Test
-  void hedgesAndTheirWinsAreCounted() {
-    Story story = new Story("echo");
-    story.awarded(1, 30);
-    story.started(1, 40);
-    story.awarded(2, 90);
-    story.ended(2, AttemptEnd.SUCCEEDED, 100);
-    story.ended(1, AttemptEnd.CANCELLED, 101);
-
-    assertThat(count("grapevine.hedges", "kind", "started")).isEqualTo(1);
-    assertThat(count("grapevine.hedges", "kind", "won")).isEqualTo(1);
-    assertThat(registry.find("grapevine.failovers").counters()).isEmpty();
-  }
-
-  @Test
   void resumedJobIsTimedFromItsSubmission() {
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "application/json", "{}");

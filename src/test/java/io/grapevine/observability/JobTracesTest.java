@@ -75,7 +75,7 @@ class JobTracesTest {
   }
 
   @Test
-  void hedgedJobHasTwoAttemptSpansAtOnce() {
+  void jobThatReplacesItsWorkerHasTwoAttemptSpansAtOnce() {
     Job job = service.given("echo", "1", Map.of());
     JobStories.start(service, job);
     service.happens(award(job, 2));

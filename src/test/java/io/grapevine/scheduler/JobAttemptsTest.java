@@ -403,7 +403,7 @@ class JobAttemptsTest {
 
   @Test
   void jobForAnAbsentWorkerIsNotCalledWaitingForABusyOne() {
-    JobFixture fixture = JobFixture.of(preferring(null, false, Set.of(peer(2))));
+    JobFixture fixture = JobFixture.of(preferring(null, Set.of(peer(2))));
     fixture.pool.worker(peer(1)).busy(START.plusSeconds(58));
     assertThat(fixture.whenDue().failure().code()).isEqualTo(FailureCode.NO_WORKERS);
   }
@@ -465,21 +465,16 @@ class JobAttemptsTest {
   }
 
   private static JobSpec limited() {
-    return preferring(LIMIT, false, Set.of());
+    return preferring(LIMIT, Set.of());
   }
 
-  static JobSpec preferring(
-      @Nullable Duration attemptTimeout, boolean isHedged, Set<PeerId> workers) {
+  static JobSpec preferring(@Nullable Duration attemptTimeout, Set<PeerId> workers) {
     JobSpec plain = spec(1, 3, Delivery.AT_LEAST_ONCE);
     return new JobSpec(
         plain.id(),
         plain.type(),
         plain.payload(),
-        plain.options().toBuilder()
-            .attemptTimeout(attemptTimeout)
-            .hedged(isHedged)
-            .workers(workers)
-            .build(),
+        plain.options().toBuilder().attemptTimeout(attemptTimeout).workers(workers).build(),
         null,
         "ada");
   }

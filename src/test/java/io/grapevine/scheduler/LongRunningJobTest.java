@@ -64,6 +64,27 @@ class LongRunningJobTest {
   }
 
   @Test
+  void firstResultWinsAndTheOtherAttemptIsCancelled() {
+    JobFixture fixture = overdue().award(2).result(1, 1);
+
+    assertThat(fixture.lines()).startsWith("ended #2 CANCELLED", "abandon #2");
+    assertThat(fixture.outcome().worker()).isEqualTo(JobSamples.peer(1));
+  }
+
+  @Test
+  void cancellationReachesBothWorkers() {
+    assertThat(overdue().award(2).cancel().lines()).contains("abandon #1", "abandon #2");
+  }
+
+  @Test
+  void restartedRequesterDialsBothWorkers() {
+    JobFixture fixture = overdue().award(2).restarted(Duration.ofSeconds(1));
+
+    assertThat(fixture.lines())
+        .containsExactly("record Resumed", "dial #1 worker 1", "dial #2 worker 2");
+  }
+
+  @Test
   void connectionMayBreakAnyNumberOfTimes() {
     JobFixture fixture = workedFor(Duration.ofHours(1), Delivery.AT_LEAST_ONCE);
     for (int i = 0; i < 3 * ReconnectPolicy.PER_ATTEMPT_MAX; i++) {

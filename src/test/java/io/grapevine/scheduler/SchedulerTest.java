@@ -305,22 +305,6 @@ class SchedulerTest {
     assertThat(fixture.scheduler.load().unfinished()).isZero();
   }
 
-  @Test
-  void hedgedJobGetsASecondWorkerWhenNoOtherJobNeedsTheSlot() {
-    fixture.worker(1, 1, SECOND);
-    fixture.submit(range(1, 3));
-    fixture.run(SECOND.multipliedBy(5));
-    JobSpec hedged = JobAttemptsTest.preferring(null, true, Set.of()).withPayload(content("x"));
-    fixture.submit(numbered(hedged, 50));
-    fixture.run(Duration.ofMillis(500));
-    assertThat(fixture.awards).endsWith("50 at 1");
-    fixture.stall(1);
-    fixture.worker(2, 1, SECOND);
-    fixture.run(SECOND.multipliedBy(6));
-    assertThat(fixture.awards).endsWith("50 at 2");
-    assertThat(fixture.outcome(50).orElseThrow().worker()).isEqualTo(peer(2));
-  }
-
   // Journal
 
   @Test
@@ -455,7 +439,7 @@ class SchedulerTest {
   }
 
   private static JobSpec naming(int number, PeerId worker) {
-    return numbered(JobAttemptsTest.preferring(null, false, Set.of(worker)), number);
+    return numbered(JobAttemptsTest.preferring(null, Set.of(worker)), number);
   }
 
   private static JobSpec numbered(JobSpec spec, int number) {

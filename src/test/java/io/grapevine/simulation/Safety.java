@@ -293,7 +293,7 @@ final class Safety {
         awards.put(awarded.attempt(), awarded);
         require(
             watched.live.size() < leasesMax(watched.job.spec()),
-            "never two live leases, save for hedged and long-running jobs",
+            "never two live leases, save for long-running jobs",
             awarded,
             watched.live);
         watched.live.add(awarded.attempt());
@@ -330,7 +330,7 @@ final class Safety {
 
   /** The silent worker of a long-running job keeps it until another one has confirmed. */
   private static int leasesMax(JobSpec spec) {
-    boolean mayHaveTwo = spec.options().hedged() || spec.type().equals(Settings.LONG_RUNNING);
+    boolean mayHaveTwo = spec.type().equals(Settings.LONG_RUNNING);
     return mayHaveTwo && spec.options().delivery() == Delivery.AT_LEAST_ONCE ? 2 : 1;
   }
 

@@ -303,7 +303,6 @@ final class Simulation {
         JobOptions.builder()
             .policy(random.nextBoolean() ? null : policies[random.nextInt(policies.length)])
             .attemptTimeout(random.nextInt(4) == 0 ? world.between(200, 3_000) : null)
-            .hedged(random.nextInt(3) == 0)
             .workers(
                 random.nextInt(8) == 0 ? Set.of(JobSamples.peer(1), JobSamples.peer(2)) : Set.of())
             .build();

@@ -35,12 +35,6 @@ class SimulationTest {
     assertThat(ends).contains(AttemptEnd.DIAL_FAILED);
   }
 
-  /** In this world two dials of a hedged job were under way when only one start was left. */
-  @Test
-  void hedgedJobStartsNoMoreOftenThanAllowed() {
-    Simulation.run(-2466778905345952100L);
-  }
-
   /** In this world a late award met the bid of an attempt that was resumed after a restart. */
   @Test
   void lateAwardRunsNoAttemptAgainAfterARestart() {

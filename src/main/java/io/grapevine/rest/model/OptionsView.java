@@ -35,7 +35,6 @@ public record OptionsView(
     @Nullable RequirementsView requirements,
     @Nullable SelectionPolicy policy,
     @Nullable Priority priority,
-    @Nullable Boolean hedged,
     @Nullable String attemptTimeout,
     @Nullable List<String> workers,
     @Nullable List<String> readers) {
@@ -45,8 +44,7 @@ public record OptionsView(
 
   /** For a job of which only the outcome is known. */
   static final OptionsView UNKNOWN =
-      new OptionsView(
-          Map.of(), null, null, null, null, null, null, false, null, List.of(), List.of());
+      new OptionsView(Map.of(), null, null, null, null, null, null, null, List.of(), List.of());
 
   static OptionsView of(JobOptions options) {
     return new OptionsView(
@@ -57,7 +55,6 @@ public record OptionsView(
         RequirementsView.of(options.requirements()),
         options.policy(),
         options.priority(),
-        options.hedged(),
         Views.text(options.attemptTimeout()),
         options.workers().stream().map(PeerId::toString).toList(),
         options.readers() == null
@@ -72,26 +69,18 @@ public record OptionsView(
    * @param errors gets what a schema cannot check
    */
   public JobOptions read(PeerNames names, List<PayloadError> errors) {
-    JobOptions options =
-        JobOptions.builder()
-            .timeout(duration("/timeout", timeout, errors))
-            .attemptTimeout(duration("/attemptTimeout", attemptTimeout, errors))
-            .workers(peers(errors))
-            .readers(readers(names, errors))
-            .requirements(requirements(errors))
-            .labels(labels(errors))
-            .maxAttempts(maxAttempts)
-            .delivery(delivery == Delivery.AT_MOST_ONCE ? delivery : Delivery.AT_LEAST_ONCE)
-            .policy(policy)
-            .priority(priority == null ? Priority.NORMAL : priority)
-            .hedged(hedged != null && hedged)
-            .build();
-    if (options.hedged() && delivery == Delivery.AT_MOST_ONCE) {
-      errors.add(
-          new PayloadError(
-              "/hedged", "must be false with AT_MOST_ONCE: a hedged job may run twice"));
-    }
-    return options;
+    return JobOptions.builder()
+        .timeout(duration("/timeout", timeout, errors))
+        .attemptTimeout(duration("/attemptTimeout", attemptTimeout, errors))
+        .workers(peers(errors))
+        .readers(readers(names, errors))
+        .requirements(requirements(errors))
+        .labels(labels(errors))
+        .maxAttempts(maxAttempts)
+        .delivery(delivery == Delivery.AT_MOST_ONCE ? delivery : Delivery.AT_LEAST_ONCE)
+        .policy(policy)
+        .priority(priority == null ? Priority.NORMAL : priority)
+        .build();
   }
 
   private Map<String, String> labels(List<PayloadError> errors) {

@@ -125,7 +125,7 @@ class BatchesTest extends RestTest {
   /** Each would mean something else for a share than for a job. */
   @Test
   void optionsOfJobsAloneAreRefused() throws Exception {
-    for (String option : List.of("hedged=true", "workers=x", "labels=a")) {
+    for (String option : List.of("workers=x", "labels=a")) {
       JsonNode problem =
           problem(
               submitLines("?type=echo&" + option, "1\n"),

@@ -50,7 +50,6 @@ class GetJobTest extends RestTest {
             "requirements",
             "policy",
             "priority",
-            "hedged",
             "attemptTimeout",
             "workers",
             "readers",

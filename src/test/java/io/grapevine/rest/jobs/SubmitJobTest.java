@@ -148,7 +148,7 @@ class SubmitJobTest extends RestTest {
             """
             {"type":"echo","payload":null,"timeout":null,"labels":null,"maxAttempts":null,
              "delivery":null,"requirements":{"hard":null,"soft":[]},"policy":null,"priority":null,
-             "hedged":null,"attemptTimeout":null,"workers":[]}
+             "attemptTimeout":null,"workers":[]}
             """);
 
     assertThat(response.statusCode()).as(response.body()).isEqualTo(202);

@@ -32,7 +32,7 @@ class SubmitPreferencesTest extends RestTest {
          "hard": [{"attribute": "region", "is": "ONE_OF", "value": "eu,us"},
                   {"value": "4", "is": "AT_LEAST", "attribute": "cpus"}],
          "soft": [{"attribute": "gpu", "is": "EQUALS", "value": "yes"}]},
-       "policy": "FAIR", "priority": "HIGH", "hedged": true,
+       "policy": "FAIR", "priority": "HIGH",
        "attemptTimeout": "10s", "workers": ["%s"]}
       """
           .formatted(WORKER);
@@ -50,7 +50,6 @@ class SubmitPreferencesTest extends RestTest {
         .containsExactly(new Requirement("gpu", Comparison.EQUALS, "yes"));
     assertThat(asked.policy()).isEqualTo(SelectionPolicy.FAIR);
     assertThat(asked.priority()).isEqualTo(Priority.HIGH);
-    assertThat(asked.hedged()).isTrue();
     assertThat(asked.attemptTimeout()).isEqualTo(Duration.ofSeconds(10));
     assertThat(asked.workers()).containsExactly(JobSamples.peer(1));
   }
@@ -70,7 +69,6 @@ class SubmitPreferencesTest extends RestTest {
         .isEqualTo("{\"attribute\":\"region\",\"is\":\"ONE_OF\",\"value\":\"eu,us\"}");
     assertThat(job.path("policy").asString("")).isEqualTo("FAIR");
     assertThat(job.path("priority").asString("")).isEqualTo("HIGH");
-    assertThat(job.path("hedged").asBoolean(false)).isTrue();
     assertThat(job.path("attemptTimeout").asString("")).isEqualTo("PT10S");
     assertThat(job.at("/workers/0").asString("")).isEqualTo(WORKER);
   }
@@ -83,9 +81,6 @@ class SubmitPreferencesTest extends RestTest {
           "priority":"URGENT"                                               | /priority
           "priority":1                                                      | /priority
           "policy":"least_loaded"                                           | /policy
-          "hedged":"true"                                                   | /hedged
-          "hedged":{"a":[]}                                                 | /hedged
-          "hedged":true,"delivery":"AT_MOST_ONCE"                           | /hedged
           "attemptTimeout":"10x"                                            | /attemptTimeout
           "attemptTimeout":"PT0S"                                           | /attemptTimeout
           "workers":"12D3"                                                  | /workers

@@ -158,7 +158,6 @@ class EventCodecTest {
             .policy(SelectionPolicy.FAIR)
             .priority(Priority.HIGH)
             .attemptTimeout(Duration.ofSeconds(5))
-            .hedged(true)
             .workers(Set.of(peer(5), peer(6)))
             .build(),
         job(70),
