@@ -52,7 +52,7 @@ final class Dispatcher {
   private final PeerId self;
   private final ToIntFunction<WorkType> capable;
   private final JobQueue queue;
-  private final FairQueue lines;
+  private final FairQueue fairQueue;
 
   private final Matching matching;
   private final Effects effects;
@@ -100,7 +100,7 @@ final class Dispatcher {
       Function<JobId, WaitingJob> jobs,
       Awarder awarder) {
     this.queue = queue;
-    this.lines = queue.lines();
+    this.fairQueue = queue.fairQueue();
     this.self = self;
     this.capable = capable;
     this.matching = matching;
@@ -115,7 +115,7 @@ final class Dispatcher {
         pools.size() >= KINDS_MAX && !pools.containsKey(kind) && looks < LOOKS_MAX;
         looks++) {
       Map.Entry<Kind, WorkerPool> oldest = pools.pollFirstEntry();
-      if (lines.size(oldest.getKey()) > 0) {
+      if (fairQueue.size(oldest.getKey()) > 0) {
         pools.putLast(oldest.getKey(), oldest.getValue());
       }
     }
@@ -193,31 +193,31 @@ final class Dispatcher {
     dueAt = Instant.MAX;
     matching.begin();
     Map<Kind, JobId> unserved = new LinkedHashMap<>();
-    lines.release();
-    Optional<JobId> next = lines.next();
+    fairQueue.release();
+    Optional<JobId> next = fairQueue.next();
     while (next.isPresent()) {
       JobId job = next.get();
-      Line line = lines.lineOf(job).orElseThrow();
+      KindQueue kindQueue = fairQueue.queueOf(job).orElseThrow();
       boolean mayStart = queue.mayStart(job);
-      if (!mayStart || !award(job, line.kind(), lines.size(line.kind()), now)) {
-        lines.hold(line);
+      if (!mayStart || !award(job, kindQueue.kind(), fairQueue.size(kindQueue.kind()), now)) {
+        fairQueue.hold(kindQueue);
         if (mayStart) {
-          unserved.putIfAbsent(line.kind(), job);
+          unserved.putIfAbsent(kindQueue.kind(), job);
         }
       }
-      next = lines.next();
+      next = fairQueue.next();
     }
     for (JobId job : List.copyOf(replacing)) {
       Kind kind = Kind.of(jobs.apply(job).spec());
-      if (lines.size(kind) == 0 && !award(job, kind, 1, now)) {
+      if (fairQueue.size(kind) == 0 && !award(job, kind, 1, now)) {
         unserved.putIfAbsent(kind, job);
       }
     }
     asked.stream()
-        .filter(kind -> lines.size(kind) == 0 && !unserved.containsKey(kind))
+        .filter(kind -> fairQueue.size(kind) == 0 && !unserved.containsKey(kind))
         .toList()
         .forEach(this::satisfied);
-    unserved.forEach((kind, job) -> ask(kind, Math.max(1, lines.size(kind)), job, now));
+    unserved.forEach((kind, job) -> ask(kind, Math.max(1, fairQueue.size(kind)), job, now));
     dueAt = min(dueAt, matching.lookAgainAt());
   }
 
@@ -279,11 +279,11 @@ final class Dispatcher {
   /** The only workers that may have any waiting job of this kind; empty for any. */
   private Set<PeerId> workers(Kind kind, JobId first) {
     Set<PeerId> named = new LinkedHashSet<>(jobs.apply(first).spec().options().workers());
-    for (Line line : lines.linesOf(kind)) {
-      if (line.workers().isEmpty()) {
+    for (KindQueue kindQueue : fairQueue.queuesOf(kind)) {
+      if (kindQueue.workers().isEmpty()) {
         return Set.of();
       }
-      named.addAll(line.workers());
+      named.addAll(kindQueue.workers());
     }
     return named.size() > JobOptions.WORKERS_MAX ? Set.of() : named;
   }
@@ -330,10 +330,10 @@ final class Dispatcher {
 
   /** Whether one of these jobs waits and must not go to this worker yet. */
   boolean pausesFor(PeerId worker, Kind kind, Set<JobId> some) {
-    // The lines are few, the jobs may be hundreds.
-    Predicate<Line> pauses = line -> line.pausing().contains(worker);
-    return lines.linesOf(kind).stream().anyMatch(pauses)
-        && some.stream().flatMap(job -> lines.lineOf(job).stream()).anyMatch(pauses);
+    // The queues are checked first, because they are few and the jobs may be hundreds.
+    Predicate<KindQueue> pauses = kindQueue -> kindQueue.pausing().contains(worker);
+    return fairQueue.queuesOf(kind).stream().anyMatch(pauses)
+        && some.stream().flatMap(job -> fairQueue.queueOf(job).stream()).anyMatch(pauses);
   }
 
   /** What a job waits for that has no worker. */
@@ -351,7 +351,7 @@ final class Dispatcher {
             .filter(one -> free.stream().allMatch(other -> isBetter(job, one, other, usual, now)))
             .toList();
     Cause cause;
-    if (!lines.has(job.id()) || (allowed.isEmpty() && !able.isEmpty())) {
+    if (!fairQueue.has(job.id()) || (allowed.isEmpty() && !able.isEmpty())) {
       cause = Cause.RETRY;
     } else if (!queue.mayStart(job.id())) {
       cause = Cause.REQUESTER_FULL;
@@ -371,7 +371,7 @@ final class Dispatcher {
                     Comparator.comparing(
                         AwaitedWorker::freeIn, Comparator.nullsLast(Comparator.naturalOrder())))
                 .toList();
-    return new WaitReason(cause, awaited, refusals(job, now), lines.size(kind));
+    return new WaitReason(cause, awaited, refusals(job, now), fairQueue.size(kind));
   }
 
   private static boolean isBusy(KnownWorker worker, Instant now) {

@@ -38,8 +38,8 @@ final class FairQueue {
   private final Map<JobId, Entry> entries = new LinkedHashMap<>();
   private final Map<Kind, Integer> waiting = new LinkedHashMap<>();
 
-  /** The lines of each kind, with the number of their jobs. */
-  private final Map<Kind, Map<Line, Integer>> lines = new LinkedHashMap<>();
+  /** The queues of each kind, with the number of their jobs. */
+  private final Map<Kind, Map<KindQueue, Integer>> queues = new LinkedHashMap<>();
 
   private long position;
   private long order;
@@ -47,7 +47,7 @@ final class FairQueue {
   /** The place of a job, which it keeps when it waits again. */
   record Place(Priority priority, long turn, long order) {}
 
-  private record Entry(JobId job, Line line, Place place, int size) {}
+  private record Entry(JobId job, KindQueue queue, Place place, int size) {}
 
   FairQueue() {
     bands.put(Priority.HIGH, new Band(STRIDE_OF_ONE / HIGH));
@@ -66,19 +66,19 @@ final class FairQueue {
   }
 
   /**
-   * Adds a job, or moves it to another line.
+   * Adds a job, or moves it to another queue.
    *
    * @param size for how many jobs it stands; a batch has many items
    */
-  void add(JobId job, Line line, Place place, int size) {
-    Entry entry = new Entry(job, line, place, size);
+  void add(JobId job, KindQueue queue, Place place, int size) {
+    Entry entry = new Entry(job, queue, place, size);
     if (entry.equals(entries.get(job))) {
       return;
     }
     remove(job);
     entries.put(job, entry);
-    waiting.merge(line.kind(), size, Integer::sum);
-    lines.computeIfAbsent(line.kind(), _ -> new LinkedHashMap<>()).merge(line, 1, Integer::sum);
+    waiting.merge(queue.kind(), size, Integer::sum);
+    queues.computeIfAbsent(queue.kind(), _ -> new LinkedHashMap<>()).merge(queue, 1, Integer::sum);
     Band band = band(place.priority());
     if (band.size == 0) {
       band.position = Math.max(band.position, position);
@@ -86,7 +86,7 @@ final class FairQueue {
     band.add(entry);
   }
 
-  /** The next job of the lines that are not held; empty if none waits there. */
+  /** The next job of the queues that are not held; empty if none waits there. */
   Optional<JobId> next() {
     return bands.values().stream()
         .filter(band -> !band.firsts.isEmpty())
@@ -94,12 +94,12 @@ final class FairQueue {
         .map(band -> band.firsts.first().job());
   }
 
-  /** Leaves out a line whose first job cannot start, until {@link #release}. */
-  void hold(Line line) {
-    bands.values().forEach(band -> band.hold(line));
+  /** Skips a queue whose first job cannot start, until {@link #release}. */
+  void hold(KindQueue queue) {
+    bands.values().forEach(band -> band.hold(queue));
   }
 
-  /** Opens all lines. */
+  /** Stops skipping the queues that were held. */
   void release() {
     bands.values().forEach(Band::release);
   }
@@ -123,12 +123,12 @@ final class FairQueue {
     Entry entry = entries.remove(job);
     if (entry != null) {
       band(entry.place().priority()).remove(entry);
-      Kind kind = entry.line().kind();
+      Kind kind = entry.queue().kind();
       waiting.merge(kind, -entry.size(), Integer::sum);
-      lines(kind).computeIfPresent(entry.line(), (_, jobs) -> jobs > 1 ? jobs - 1 : null);
-      if (lines(kind).isEmpty()) {
+      queues(kind).computeIfPresent(entry.queue(), (_, jobs) -> jobs > 1 ? jobs - 1 : null);
+      if (queues(kind).isEmpty()) {
         waiting.remove(kind);
-        lines.remove(kind);
+        queues.remove(kind);
       }
     }
   }
@@ -137,18 +137,18 @@ final class FairQueue {
     return entries.containsKey(job);
   }
 
-  /** The line of a waiting job. */
-  Optional<Line> lineOf(JobId job) {
-    return Optional.ofNullable(entries.get(job)).map(Entry::line);
+  /** The queue of a waiting job. */
+  Optional<KindQueue> queueOf(JobId job) {
+    return Optional.ofNullable(entries.get(job)).map(Entry::queue);
   }
 
-  /** The lines of a kind. */
-  Set<Line> linesOf(Kind kind) {
-    return lines(kind).keySet();
+  /** The queues of a kind. */
+  Set<KindQueue> queuesOf(Kind kind) {
+    return queues(kind).keySet();
   }
 
-  private Map<Line, Integer> lines(Kind kind) {
-    return lines.getOrDefault(kind, new LinkedHashMap<>());
+  private Map<KindQueue, Integer> queues(Kind kind) {
+    return queues.getOrDefault(kind, new LinkedHashMap<>());
   }
 
   /** The number of waiting jobs of a kind, the items of batches included. */
@@ -174,10 +174,10 @@ final class FairQueue {
     /** Most clients whose latest turn is remembered until all have had theirs. */
     private static final int CLIENTS_MAX = 10_000;
 
-    private final Map<Line, SortedSet<Entry>> lines = new LinkedHashMap<>();
-    private final Set<Line> held = new LinkedHashSet<>();
+    private final Map<KindQueue, SortedSet<Entry>> queues = new LinkedHashMap<>();
+    private final Set<KindQueue> held = new LinkedHashSet<>();
 
-    /** The first job of each line that is not held. */
+    /** The first job of each queue that is not held. */
     private final SortedSet<Entry> firsts = new TreeSet<>(BY_TURN);
 
     private final Map<String, Long> latestTurns = new LinkedHashMap<>();
@@ -200,48 +200,48 @@ final class FairQueue {
     }
 
     void add(Entry entry) {
-      SortedSet<Entry> line = lines.computeIfAbsent(entry.line(), _ -> new TreeSet<>(BY_TURN));
-      close(line);
-      line.add(entry);
-      open(line);
+      SortedSet<Entry> queue = queues.computeIfAbsent(entry.queue(), _ -> new TreeSet<>(BY_TURN));
+      close(queue);
+      queue.add(entry);
+      open(queue);
       size++;
     }
 
     void remove(Entry entry) {
-      SortedSet<Entry> line = lines.get(entry.line());
-      if (line == null || !line.contains(entry)) {
-        throw new IllegalStateException("a waiting job is in its line");
+      SortedSet<Entry> queue = queues.get(entry.queue());
+      if (queue == null || !queue.contains(entry)) {
+        throw new IllegalStateException("a waiting job is in its queue");
       }
-      close(line);
-      line.remove(entry);
-      open(line);
-      if (line.isEmpty()) {
-        lines.remove(entry.line());
+      close(queue);
+      queue.remove(entry);
+      open(queue);
+      if (queue.isEmpty()) {
+        queues.remove(entry.queue());
       }
       size--;
     }
 
-    private void close(SortedSet<Entry> line) {
-      if (!line.isEmpty()) {
-        firsts.remove(line.first());
+    private void close(SortedSet<Entry> queue) {
+      if (!queue.isEmpty()) {
+        firsts.remove(queue.first());
       }
     }
 
-    private void open(SortedSet<Entry> line) {
-      if (!line.isEmpty() && !held.contains(line.first().line())) {
-        firsts.add(line.first());
+    private void open(SortedSet<Entry> queue) {
+      if (!queue.isEmpty() && !held.contains(queue.first().queue())) {
+        firsts.add(queue.first());
       }
     }
 
-    void hold(Line line) {
-      held.add(line);
-      close(lines.getOrDefault(line, Collections.emptySortedSet()));
+    void hold(KindQueue queue) {
+      held.add(queue);
+      close(queues.getOrDefault(queue, Collections.emptySortedSet()));
     }
 
     void release() {
-      List<Line> closed = List.copyOf(held);
+      List<KindQueue> closed = List.copyOf(held);
       held.clear();
-      closed.forEach(line -> open(lines.getOrDefault(line, Collections.emptySortedSet())));
+      closed.forEach(queue -> open(queues.getOrDefault(queue, Collections.emptySortedSet())));
     }
   }
 }

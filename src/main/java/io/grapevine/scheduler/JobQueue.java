@@ -113,15 +113,15 @@ final class JobQueue {
    *
    * @param size 1, or the number of items of a batch that can run
    */
-  void await(JobId job, Line line, int size) {
+  void await(JobId job, KindQueue kindQueue, int size) {
     Entry entry = entries.get(job);
     if (entry != null) {
-      queue.add(job, line, entry.place(), size);
+      queue.add(job, kindQueue, entry.place(), size);
     }
   }
 
   /** The jobs that wait for a slot. They join it with {@link #await}. */
-  FairQueue lines() {
+  FairQueue fairQueue() {
     return queue;
   }
 

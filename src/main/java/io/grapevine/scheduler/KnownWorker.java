@@ -60,10 +60,10 @@ final class KnownWorker {
 
   private final PeerId id;
   private final Deque<Slot> slots = new ArrayDeque<>();
-  private final Map<AttemptId, Run> running = new LinkedHashMap<>();
+  private final Map<AttemptId, Stopwatch> running = new LinkedHashMap<>();
 
   /** The runs that succeeded last; about one for each slot. */
-  private final Deque<Run> latest = new ArrayDeque<>();
+  private final Deque<Stopwatch> latest = new ArrayDeque<>();
 
   private final Speed speed = new Speed();
 
@@ -205,8 +205,8 @@ final class KnownWorker {
     return slots.removeLast().reservation();
   }
 
-  void started(AttemptId attempt, Run run) {
-    running.put(attempt, run);
+  void started(AttemptId attempt, Stopwatch stopwatch) {
+    running.put(attempt, stopwatch);
     bidAwaitedSince = null;
     hasRun = true;
     passedOver = 0;
@@ -240,7 +240,7 @@ final class KnownWorker {
    * @param validFor how long its slot is held for the next one; zero if it is not
    * @return its run, to be closed; absent if the attempt had ended before
    */
-  @Nullable Run ended(
+  @Nullable Stopwatch ended(
       AttemptId attempt, ReservationId reservation, Duration validFor, Instant now) {
     if (validFor.isPositive()) {
       add(reservation, now.plus(validFor));
@@ -251,11 +251,11 @@ final class KnownWorker {
   }
 
   /** A job succeeded; the run is absent if its time says nothing about the worker. */
-  void succeeded(@Nullable Run run) {
+  void succeeded(@Nullable Stopwatch stopwatch) {
     failures = 0;
     restsUntil = Instant.MIN;
-    if (run != null) {
-      latest.addLast(run);
+    if (stopwatch != null) {
+      latest.addLast(stopwatch);
       while (latest.size()
           > Math.clamp((long) running.size() + slots.size(), LATEST_MIN, LATEST_MAX)) {
         latest.removeFirst();
@@ -327,15 +327,18 @@ final class KnownWorker {
   @Nullable Duration freeIn(double usual, Instant now) {
     double each = expectedSeconds(usual, now);
     double left =
-        running.values().stream().mapToDouble(run -> each - run.seconds(now)).min().orElse(0);
+        running.values().stream()
+            .mapToDouble(stopwatch -> each - stopwatch.seconds(now))
+            .min()
+            .orElse(0);
     return left > 0 ? Duration.ofMillis(Math.round(left * 1e3)) : null;
   }
 
-  private static double median(Collection<Run> runs, Instant now) {
-    double[] seconds = new double[runs.size()];
+  private static double median(Collection<Stopwatch> stopwatches, Instant now) {
+    double[] seconds = new double[stopwatches.size()];
     int count = 0;
-    for (Run run : runs) {
-      seconds[count++] = run.isCurrent(now) ? run.seconds(now) : 0;
+    for (Stopwatch stopwatch : stopwatches) {
+      seconds[count++] = stopwatch.isCurrent(now) ? stopwatch.seconds(now) : 0;
     }
     Arrays.sort(seconds);
     return count == 0 ? 0 : seconds[(count - 1) / 2];
@@ -349,8 +352,8 @@ final class KnownWorker {
    */
   double jobsWithin(double seconds, double each, Instant now) {
     double jobs = 0;
-    for (Run run : running.values()) {
-      double left = Math.abs(each - run.seconds(now));
+    for (Stopwatch stopwatch : running.values()) {
+      double left = Math.abs(each - stopwatch.seconds(now));
       // In doubt the fast worker is the better one: the job may be longer than the others.
       jobs += Math.max(0, Math.floor((seconds - left) / each + DOUBT));
     }

@@ -88,7 +88,7 @@ final class Matching {
     this.workDone = workDone;
   }
 
-  /** Begins a new look at all lines. */
+  /** Begins a new pass over the waiting jobs. */
   void begin() {
     lookAgainAt = Instant.MAX;
   }

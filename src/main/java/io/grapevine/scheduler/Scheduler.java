@@ -48,7 +48,7 @@ public final class Scheduler {
   private final Function<JobSpec, BatchPlan> plans;
   private final Effects effects;
   private final JobQueue queue;
-  private final FairQueue lines;
+  private final FairQueue fairQueue;
   private final Dispatcher dispatcher;
   private final ClientQuotas quotas;
   private final JobRecovery recovery = new JobRecovery();
@@ -86,7 +86,7 @@ public final class Scheduler {
     this.plans = plans;
     this.effects = new Effects(config.writesMax());
     this.queue = new JobQueue(config.queue());
-    this.lines = queue.lines();
+    this.fairQueue = queue.fairQueue();
 
     Matching matching = new Matching(config.policy(), workDone);
     this.dispatcher =
@@ -180,12 +180,12 @@ public final class Scheduler {
     List<Refusal> limits =
         job.limit(now)
             .map(List::of)
-            .orElseGet(() -> lines.has(id) ? dispatcher.limits(job.spec, now) : List.of());
+            .orElseGet(() -> fairQueue.has(id) ? dispatcher.limits(job.spec, now) : List.of());
     if (!limits.isEmpty()) {
-      int waiting = lines.size(Kind.of(job.spec));
+      int waiting = fairQueue.size(Kind.of(job.spec));
       return Optional.of(new WaitReason(WaitReason.Cause.THROTTLED, List.of(), limits, waiting));
     }
-    return job.spec.isBatch() && !lines.has(id)
+    return job.spec.isBatch() && !fairQueue.has(id)
         ? Optional.empty()
         : Optional.of(dispatcher.waitReason(job.spec, now));
   }
@@ -278,9 +278,9 @@ public final class Scheduler {
     int wanted = draining && job.spec.isBatch() ? 0 : job.slotsWanted();
     dispatcher.wantsReplacement(id, wanted > 0 && job.hasWorker());
     if (wanted == 0 || job.hasWorker()) {
-      lines.remove(id);
+      fairQueue.remove(id);
     } else {
-      queue.await(id, Line.of(job.spec, job.pausing()), wanted);
+      queue.await(id, KindQueue.of(job.spec, job.pausing()), wanted);
     }
     deadlines.set(id, job.nextDeadline());
     dispatcher.changed();
@@ -443,7 +443,7 @@ public final class Scheduler {
     if (job != null) {
       job.detach();
     }
-    lines.remove(id);
+    fairQueue.remove(id);
     dispatcher.wantsReplacement(id, false);
     deadlines.set(id, Optional.empty());
   }

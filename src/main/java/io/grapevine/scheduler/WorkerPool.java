@@ -32,7 +32,7 @@ final class WorkerPool {
   private final Throttle throttle = new Throttle();
   private final Offers offers = new Offers();
 
-  private @Nullable Run latest;
+  private @Nullable Stopwatch latest;
 
   /** Since when a job has waited for the bid of a better worker than those with a slot. */
   private @Nullable Instant bidAwaitedSince;
@@ -89,21 +89,21 @@ final class WorkerPool {
   /** A worker has an attempt since this instant. */
   void started(Attempt attempt, Instant at) {
     KnownWorker worker = worker(attempt.worker);
-    Run run = new Run(worker.speed(), at);
+    Stopwatch stopwatch = new Stopwatch(worker.speed(), at);
     if (latest != null) {
-      run.follows(latest);
+      stopwatch.follows(latest);
     }
-    latest = run;
+    latest = stopwatch;
     bidAwaitedSince = null;
-    worker.started(attempt.id, run);
+    worker.started(attempt.id, stopwatch);
   }
 
   /** An attempt is over, or has left this scheduler. */
   void ended(JobSpec job, Attempt attempt, Instant now) {
     KnownWorker worker = worker(attempt.worker);
-    Run run = worker.ended(attempt.id, attempt.reservation, attempt.slotFor, now);
+    Stopwatch stopwatch = worker.ended(attempt.id, attempt.reservation, attempt.slotFor, now);
     if (attempt.end == AttemptEnd.SUCCEEDED) {
-      Run measured = isTelling(job) ? run : null;
+      Stopwatch measured = isTelling(job) ? stopwatch : null;
       worker.succeeded(measured);
       if (measured != null) {
         learn(worker, measured, now);
@@ -113,8 +113,8 @@ final class WorkerPool {
         served.putLast(soft, worker.id());
       }
     }
-    if (run != null) {
-      run.close();
+    if (stopwatch != null) {
+      stopwatch.close();
     }
   }
 
@@ -123,13 +123,13 @@ final class WorkerPool {
     return !job.isLive() && (job.batch() == null || ShareFormat.count(job.payload()) == 1);
   }
 
-  private void learn(KnownWorker worker, Run run, Instant now) {
-    run.succeeded(now);
-    runTimes.add(run.seconds(now) / worker.speed().slowness());
+  private void learn(KnownWorker worker, Stopwatch stopwatch, Instant now) {
+    stopwatch.succeeded(now);
+    runTimes.add(stopwatch.seconds(now) / worker.speed().slowness());
     int atOnce = 1 + workers.values().stream().mapToInt(KnownWorker::running).sum();
     for (KnownWorker other : workers.values()) {
       if (other != worker) {
-        other.passedOver(run.seconds(now) / atOnce, worker, runTimes.expected());
+        other.passedOver(stopwatch.seconds(now) / atOnce, worker, runTimes.expected());
       }
     }
   }

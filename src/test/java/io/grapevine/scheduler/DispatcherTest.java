@@ -87,13 +87,13 @@ class DispatcherTest {
     JobId id = JobSamples.spec(number, 3, Delivery.AT_LEAST_ONCE).id();
     JobSpec other = new JobSpec(id, kind(number).type(), job.payload(), job.options(), null, "ada");
     queue.resume(other);
-    queue.await(id, Line.of(other, Set.of()), 1);
+    queue.await(id, KindQueue.of(other, Set.of()), 1);
   }
 
   /** This job waits, in a network of thousands of workers. */
   private Dispatcher dispatcher(JobSpec waiting) {
     queue.resume(waiting);
-    queue.await(waiting.id(), Line.of(waiting, Set.of()), 1);
+    queue.await(waiting.id(), KindQueue.of(waiting, Set.of()), 1);
     return new Dispatcher(
         config.self(),
         _ -> 3_200,

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class FairQueueTest {
-  private static final Line LINE = line("echo");
+  private static final KindQueue ECHO = kindQueue("echo");
 
   private final FairQueue queue = new FairQueue();
   private final Map<JobId, String> names = new LinkedHashMap<>();
@@ -74,10 +74,10 @@ class FairQueueTest {
   @Test
   void jobThatWaitsAgainKeepsItsPlace() {
     FairQueue.Place first = queue.newPlace(Priority.NORMAL, "c");
-    queue.add(job(1), LINE, first, 1);
-    queue.add(job(2), LINE, queue.newPlace(Priority.NORMAL, "c"), 1);
+    queue.add(job(1), ECHO, first, 1);
+    queue.add(job(2), ECHO, queue.newPlace(Priority.NORMAL, "c"), 1);
     queue.start(job(1));
-    queue.add(job(1), LINE, first, 1);
+    queue.add(job(1), ECHO, first, 1);
     assertThat(queue.next()).contains(job(1));
   }
 
@@ -85,15 +85,15 @@ class FairQueueTest {
 
   @Test
   void heldLineHoldsUpNoOther() {
-    Line other = line("other");
-    queue.add(job(1), LINE, queue.newPlace(Priority.HIGH, "c"), 1);
-    queue.add(job(2), LINE, queue.newPlace(Priority.NORMAL, "c"), 1);
+    KindQueue other = kindQueue("other");
+    queue.add(job(1), ECHO, queue.newPlace(Priority.HIGH, "c"), 1);
+    queue.add(job(2), ECHO, queue.newPlace(Priority.NORMAL, "c"), 1);
     queue.add(job(3), other, queue.newPlace(Priority.LOW, "c"), 1);
-    queue.hold(LINE);
+    queue.hold(ECHO);
     assertThat(queue.next()).contains(job(3));
     queue.start(job(3));
     assertThat(queue.next()).isEmpty();
-    queue.add(job(4), LINE, queue.newPlace(Priority.HIGH, "c"), 1);
+    queue.add(job(4), ECHO, queue.newPlace(Priority.HIGH, "c"), 1);
     assertThat(queue.next()).as("also for new jobs").isEmpty();
     queue.release();
     assertThat(queue.next()).contains(job(1));
@@ -101,16 +101,16 @@ class FairQueueTest {
 
   @Test
   void jobsOfAKindAreCountedWithTheItemsOfBatches() {
-    queue.add(job(1), LINE, queue.newPlace(Priority.HIGH, "c"), 1);
-    queue.add(job(2), LINE, queue.newPlace(Priority.LOW, "c"), 70);
-    assertThat(queue.size(LINE.kind())).isEqualTo(71);
+    queue.add(job(1), ECHO, queue.newPlace(Priority.HIGH, "c"), 1);
+    queue.add(job(2), ECHO, queue.newPlace(Priority.LOW, "c"), 70);
+    assertThat(queue.size(ECHO.kind())).isEqualTo(71);
     assertThat(queue.size(Priority.LOW)).isEqualTo(1);
-    assertThat(queue.linesOf(LINE.kind())).containsExactly(LINE);
+    assertThat(queue.queuesOf(ECHO.kind())).containsExactly(ECHO);
     queue.start(job(1));
     queue.remove(job(2));
     queue.remove(job(2));
-    assertThat(queue.size(LINE.kind())).isZero();
-    assertThat(queue.linesOf(LINE.kind())).isEmpty();
+    assertThat(queue.size(ECHO.kind())).isZero();
+    assertThat(queue.queuesOf(ECHO.kind())).isEmpty();
   }
 
   /** Compares the queue with a model that looks at every job. */
@@ -120,15 +120,15 @@ class FairQueueTest {
         .check(
             random -> {
               FairQueue any = new FairQueue();
-              Map<JobId, Line> model = new LinkedHashMap<>();
-              Set<Line> held = new LinkedHashSet<>();
+              Map<JobId, KindQueue> model = new LinkedHashMap<>();
+              Set<KindQueue> held = new LinkedHashSet<>();
               for (int step = 0; step < 300; step++) {
                 JobId id = job(random.nextInt(60));
-                Line line = line("type-" + random.nextInt(4));
+                KindQueue kindQueue = kindQueue("type-" + random.nextInt(4));
                 switch (random.nextInt(6)) {
                   case 0 -> {
-                    any.hold(line);
-                    held.add(line);
+                    any.hold(kindQueue);
+                    held.add(kindQueue);
                   }
                   case 1 -> {
                     any.release();
@@ -144,15 +144,15 @@ class FairQueueTest {
                   }
                   default -> {
                     Priority priority = List.of(Priority.values()).get(random.nextInt(3));
-                    any.add(id, line, any.newPlace(priority, "c" + random.nextInt(4)), 1);
-                    model.put(id, line);
+                    any.add(id, kindQueue, any.newPlace(priority, "c" + random.nextInt(4)), 1);
+                    model.put(id, kindQueue);
                   }
                 }
-                List<Line> open =
+                List<KindQueue> open =
                     model.values().stream().filter(each -> !held.contains(each)).toList();
                 assertThat(any.next().map(model::get).isPresent()).isEqualTo(!open.isEmpty());
                 any.next().ifPresent(next -> assertThat(open).contains(model.get(next)));
-                assertThat(any.lineOf(id)).isEqualTo(Optional.ofNullable(model.get(id)));
+                assertThat(any.queueOf(id)).isEqualTo(Optional.ofNullable(model.get(id)));
                 int sizes = 0;
                 for (Priority priority : Priority.values()) {
                   sizes += any.size(priority);
@@ -162,15 +162,15 @@ class FairQueueTest {
             });
   }
 
-  private static Line line(String type) {
-    return new Line(new Kind(new WorkType(type), List.of()), Set.of(), null, 1, Set.of());
+  private static KindQueue kindQueue(String type) {
+    return new KindQueue(new Kind(new WorkType(type), List.of()), Set.of(), null, 1, Set.of());
   }
 
   private void add(Priority priority, String client, int count) {
     for (int i = 0; i < count; i++) {
       JobId id = job(names.size());
       names.put(id, priority + " " + client + " " + i);
-      queue.add(id, LINE, queue.newPlace(priority, client), 1);
+      queue.add(id, ECHO, queue.newPlace(priority, client), 1);
     }
   }
 

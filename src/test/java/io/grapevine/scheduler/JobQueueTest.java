@@ -45,7 +45,7 @@ class JobQueueTest {
       assertThat(queue.enter(spec(number, Priority.NORMAL, 1), "c")).isTrue();
     }
     assertThat(queue.enter(spec(4, Priority.NORMAL, 1), "c")).isFalse();
-    assertThat(queue.lines().next()).as("none is written yet").isEmpty();
+    assertThat(queue.fairQueue().next()).as("none is written yet").isEmpty();
     assertThat(queue.over(job(3), START)).as("it could not be written").contains("c");
     assertThat(queue.enter(spec(5, Priority.NORMAL, 1), "c")).isTrue();
   }
@@ -84,14 +84,14 @@ class JobQueueTest {
   void batchUsesNoRoomOfJobsButItsSharesDo() {
     JobSpec batch = batch(9);
     assertThat(queue.enter(batch, "c")).isTrue();
-    queue.await(batch.id(), Line.of(batch, Set.of()), 1_000);
+    queue.await(batch.id(), KindQueue.of(batch, Set.of()), 1_000);
     assertThat(queue.active()).isZero();
     for (int share = 1; share <= 2; share++) {
       assertThat(queue.mayStart(batch.id())).isTrue();
       queue.start(batch.id());
       queue.resume(spec(share, Priority.NORMAL, 1));
       queue.start(job(share));
-      queue.await(batch.id(), Line.of(batch, Set.of()), 1_000);
+      queue.await(batch.id(), KindQueue.of(batch, Set.of()), 1_000);
     }
     assertThat(queue.mayStart(batch.id())).as("two jobs are active").isFalse();
   }
@@ -101,19 +101,19 @@ class JobQueueTest {
     JobQueue large = new JobQueue(new JobQueueLimits(100, 10_000, 100, 10_000));
     JobSpec batch = batch(9);
     large.enter(batch, "batch");
-    large.await(batch.id(), Line.of(batch, Set.of()), 1_000);
+    large.await(batch.id(), KindQueue.of(batch, Set.of()), 1_000);
     for (int number = 1; number <= 3; number++) {
       JobSpec job = spec(number, Priority.NORMAL, 1);
       large.enter(job, "other");
-      large.await(job.id(), Line.of(job, Set.of()), 1);
+      large.await(job.id(), KindQueue.of(job, Set.of()), 1);
     }
     List<JobId> turns = new ArrayList<>();
     for (int turn = 0; turn < 6; turn++) {
-      JobId next = large.lines().next().orElseThrow();
+      JobId next = large.fairQueue().next().orElseThrow();
       turns.add(next);
       large.start(next);
       if (next.equals(batch.id())) {
-        large.await(next, Line.of(batch, Set.of()), 1_000);
+        large.await(next, KindQueue.of(batch, Set.of()), 1_000);
       }
     }
     assertThat(turns).containsExactly(job(9), job(1), job(2), job(9), job(3), job(9));
@@ -161,17 +161,17 @@ class JobQueueTest {
   }
 
   private void await(int number, int size) {
-    queue.await(job(number), Line.of(spec(number, Priority.NORMAL, size), Set.of()), 1);
+    queue.await(job(number), KindQueue.of(spec(number, Priority.NORMAL, size), Set.of()), 1);
   }
 
   /** Starts all jobs that may start. */
   private List<JobId> startAll() {
     List<JobId> started = new ArrayList<>();
-    Optional<JobId> next = queue.lines().next();
+    Optional<JobId> next = queue.fairQueue().next();
     while (next.isPresent() && queue.mayStart(next.get())) {
       queue.start(next.get());
       started.add(next.get());
-      next = queue.lines().next();
+      next = queue.fairQueue().next();
     }
     return started;
   }

@@ -66,7 +66,7 @@ class KnownWorkerTest {
 
   @Test
   void bidThatCrossedAnAwardDoesNotGrantItsSlotAgain() {
-    worker.started(ATTEMPT, new Run(worker.speed(), START));
+    worker.started(ATTEMPT, new Stopwatch(worker.speed(), START));
     worker.received(bidWithTwoSlots(0), START);
     assertThat(worker.free(START)).isEqualTo(1);
     worker.received(bidWithTwoSlots(1), START);
@@ -91,13 +91,13 @@ class KnownWorkerTest {
   void loadInAHistoryCountsTheAwardsSinceTheBid() {
     worker.received(bidWithTwoSlots(0), START);
     worker.useSlot();
-    worker.started(ATTEMPT, new Run(worker.speed(), START));
+    worker.started(ATTEMPT, new Stopwatch(worker.speed(), START));
     assertThat(worker.scored(0, START).load()).isEqualTo(new Load(1, 1, 4, 0, 0));
   }
 
   @Test
   void expectedTimeGrowsWhileARunIsOverdue() {
-    worker.started(ATTEMPT, new Run(worker.speed(), START));
+    worker.started(ATTEMPT, new Stopwatch(worker.speed(), START));
     assertThat(worker.expectedSeconds(2, START.plusSeconds(1))).isEqualTo(2);
     assertThat(worker.expectedSeconds(2, START.plusSeconds(7))).isEqualTo(7);
   }

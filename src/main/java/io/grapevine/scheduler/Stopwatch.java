@@ -5,30 +5,31 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The time of an attempt from its award to its result, from which a worker's {@link Speed} is
- * learned.
+ * Times one attempt from its award to its result. It also knows the attempts that were awarded just
+ * before and after it to other workers, and compares its time with theirs to rate the workers'
+ * {@link Speed}.
  */
-final class Run {
+final class Stopwatch {
   private final Speed speed;
 
-  /** In seconds since 1970, since each decision looks at all runs. */
+  /** In epoch seconds, as a double: each decision reads all stopwatches, so this must be cheap. */
   private final double startedAt;
 
   private double succeededAt = Double.POSITIVE_INFINITY;
 
-  /** The runs before and after this one in the queue, if other workers have them. */
-  private final List<Run> neighbours = new ArrayList<>();
+  /** The attempts that were awarded just before and after this one, if other workers have them. */
+  private final List<Stopwatch> neighbours = new ArrayList<>();
 
   private boolean isOver;
 
-  Run(Speed speed, Instant startedAt) {
+  Stopwatch(Speed speed, Instant startedAt) {
     this.speed = speed;
 
     this.startedAt = epochSeconds(startedAt);
   }
 
-  /** This run was awarded next after the other one. */
-  void follows(Run other) {
+  /** Notes that this attempt was awarded next after the other one. */
+  void follows(Stopwatch other) {
     if (other.speed != speed) {
       neighbours.add(other);
       if (!other.isOver) {
@@ -37,17 +38,17 @@ final class Run {
     }
   }
 
-  /** The run has a result: it is compared with the neighbours that have theirs. */
+  /** Stops at the result, and compares the time with those of the neighbours that have finished. */
   void succeeded(Instant now) {
     succeededAt = epochSeconds(now);
-    for (Run other : neighbours) {
+    for (Stopwatch other : neighbours) {
       if (Double.isFinite(other.succeededAt)) {
         speed.compare(seconds(now), other.speed, other.seconds(now));
       }
     }
   }
 
-  /** The run is over. Without this, each run would keep all earlier ones in memory. */
+  /** Unlinks the neighbours. Without this, each stopwatch would keep all earlier ones in memory. */
   void close() {
     isOver = true;
     neighbours.clear();
@@ -58,7 +59,9 @@ final class Run {
     return Math.max(Math.min(epochSeconds(now), succeededAt) - startedAt, 1e-6);
   }
 
-  /** Whether it still tells how the worker is now: for as long after its end as it took. */
+  /**
+   * Whether the time is recent enough to describe the worker: a result of 5 s counts for 5 s more.
+   */
   boolean isCurrent(Instant now) {
     return epochSeconds(now) < succeededAt + (succeededAt - startedAt);
   }

@@ -1,0 +1,38 @@
+package io.grapevine.scheduler;
+
+import io.grapevine.job.JobSpec;
+import io.grapevine.job.Kind;
+import io.grapevine.libp2p.peer.PeerId;
+import java.util.Set;
+
+/**
+ * Identifies one FIFO sub-queue of the {@link FairQueue}: the waiting jobs of one kind that exactly
+ * the same workers may run. If the first job of such a queue cannot start, none behind it can. So
+ * the {@link Dispatcher} looks at the head of each queue only, and a job that no worker accepts
+ * blocks no job that is different.
+ *
+ * @param workers the only workers that may run these jobs; empty for any
+ * @param client the client that submitted them, since a worker may refuse one client and not
+ *     another
+ * @param kibibytes the size of the payloads, rounded up, since some workers accept only small ones
+ * @param pausing the workers that must not get these jobs yet, because they declined or failed them
+ */
+record KindQueue(
+    Kind kind, Set<PeerId> workers, String client, int kibibytes, Set<PeerId> pausing) {
+  static KindQueue of(JobSpec job, Set<PeerId> pausing) {
+    return new KindQueue(
+        Kind.of(job),
+        job.options().workers(),
+        job.client(),
+        job.isBatch()
+            ? 1
+            : rounded(Math.clamp(Math.ceilDiv(job.payload().size(), 1_024), 0, 1 << 28)),
+        pausing);
+  }
+
+  /** Up to a usual limit: a power of two, or whole mebibytes. */
+  private static int rounded(int kibibytes) {
+    int powerOfTwo = Integer.highestOneBit(2 * Math.max(1, kibibytes) - 1);
+    return Math.min(powerOfTwo, 1_024 * Math.ceilDiv(kibibytes, 1_024));
+  }
+}
