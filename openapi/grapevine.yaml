@@ -99,6 +99,9 @@ paths:
               echo-slow:
                 summary: Get it back after two seconds
                 value: {type: echo, payload: {greeting: hello, delay: PT2S}, timeout: PT30S, maxAttempts: 2}
+              echo-fail-over:
+                summary: The first worker fails, and another one delivers
+                value: {type: echo, payload: {greeting: hello, failFirst: 1}}
               echo-choosy:
                 summary: Say which worker may have it, and how urgent it is
                 value:

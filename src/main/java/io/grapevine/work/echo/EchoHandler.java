@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Returns its payload unchanged. Three members of a JSON object control the run, to test fail-over,
+ * Returns its payload unchanged. Four members of a JSON object control the run, to test fail-over,
  * cancellation and deadlines:
  *
  * <ul>
@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code failure}: {@code retryable} and {@code permanent} fail with such a {@link
  *       WorkException}, {@code crash} with another exception, and {@code hang} waits until it is
  *       interrupted;
+ *   <li>{@code failFirst}: only so many attempts fail, as {@code retryable} unless {@code failure}
+ *       says otherwise. With 1, one worker fails and the next one delivers;
  *   <li>{@code failureRate}: share of the attempts that fail, 0 to 1, by default 1. It follows from
  *       the job's id and the attempt's number, so each attempt can have another outcome.
  * </ul>
@@ -31,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class EchoHandler implements WorkHandler {
   private static final WorkType TYPE = new WorkType("echo");
   private static final long STEP_MILLIS = 200;
-  private static final Set<String> OPTIONS = Set.of("delay", "failure", "failureRate");
+  private static final Set<String> OPTIONS = Set.of("delay", "failure", "failFirst", "failureRate");
 
   // The pattern allows only PT0S to PT5M, so the handler need not check the delay.
   private static final String SCHEMA =
@@ -51,6 +53,12 @@ public final class EchoHandler implements WorkHandler {
           "failure": {
             "description": "How to fail instead of returning the payload.",
             "enum": ["retryable", "permanent", "crash", "hang"]
+          },
+          "failFirst": {
+            "description": "Only so many attempts fail. With 1, the job fails over once and succeeds.",
+            "type": "integer",
+            "minimum": 0,
+            "maximum": 1000
           },
           "failureRate": {
             "description": "Share of the attempts that fail in this way; 1 if absent.",
@@ -101,12 +109,22 @@ public final class EchoHandler implements WorkHandler {
     // Other members are skipped, since a payload may be large.
     Map<String, String> options = JsonText.members(job.payload().bytes(), OPTIONS);
     pause(job, options.get("delay"));
-    String failure = options.get("failure");
-    if (failure != null
-        && isUnlucky(job.attempt(), Double.parseDouble(options.getOrDefault("failureRate", "1")))) {
-      fail(failure);
+    if (fails(job.attempt(), options)) {
+      fail(options.getOrDefault("failure", "retryable"));
     }
     return new WorkResult(job.payload());
+  }
+
+  /** Whether the payload asks this attempt to fail. */
+  static boolean fails(AttemptId attempt, Map<String, String> options) {
+    String first = options.get("failFirst");
+    // JSON Schema also accepts 1.0 and 1e0 as integers.
+    boolean isMeant =
+        first == null
+            ? options.containsKey("failure")
+            : attempt.number() <= Double.parseDouble(first);
+    return isMeant
+        && isUnlucky(attempt, Double.parseDouble(options.getOrDefault("failureRate", "1")));
   }
 
   private static void pause(JobContext job, @Nullable String delay) throws InterruptedException {

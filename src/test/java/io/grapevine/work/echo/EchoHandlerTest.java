@@ -140,6 +140,22 @@ class EchoHandlerTest {
     return catalog.check(ECHO, Runs.json(payload));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"2", "2.0", "2e0"})
+  void failFirstFailsOnlySoManyAttempts(String count) {
+    JobId job = JobId.at(1, 2, 3);
+
+    assertThat(
+            IntStream.rangeClosed(1, 5)
+                .filter(n -> EchoHandler.fails(new AttemptId(job, n), Map.of("failFirst", count))))
+        .containsExactly(1, 2);
+  }
+
+  @Test
+  void failFirstAloneIsARetryableFailure() throws Exception {
+    assertThat(failureOf("{\"failFirst\": 1}").retryable()).isTrue();
+  }
+
   @Test
   void failureRateHoldsOverManyAttempts() {
     JobId job = JobId.at(1, 2, 3);
