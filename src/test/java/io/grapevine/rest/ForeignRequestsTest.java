@@ -43,7 +43,6 @@ class ForeignRequestsTest extends RestTest {
         "localhost.evil.example",
         "127.0.0.1.nip.io",
         "grapevine.default.svc.cluster.local.evil.example",
-        "evil_host.example",
         "evil",
         "evil.localhost",
         "evil.local",
@@ -76,12 +75,25 @@ class ForeignRequestsTest extends RestTest {
         "192.168.1.7",
         "[::1]:8080",
         "[2001:db8::1]",
-        "image_resizer:9000",
         "peer.example.com",
         "PEER.example.com:443"
       })
   void knownHostIsServed(String host) throws Exception {
     assertThat(rawAnswer("GET /api/v1/jobs", "Host: " + host)).startsWith("HTTP/1.1 200");
+  }
+
+  @Test
+  void hostWithAnUnderscoreIsRefusedWithAdvice() throws Exception {
+    assertThat(rawAnswer("GET /api/v1/jobs", "Host: image_resizer:9000"))
+        .startsWith("HTTP/1.1 400")
+        .contains("application/problem+json", "underscore", "network alias");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"/api%2Fv1/jobs", "/api/v1%2fjobs", "/v1/models/..%2F..%2Fapi/v1/jobs", "/..%2Fx"})
+  void encodedSlashLeadsToNoOtherPath(String path) throws Exception {
+    assertThat(rawAnswer("GET " + path, "Host: localhost")).startsWith("HTTP/1.1 400");
   }
 
   @Test
@@ -106,7 +118,7 @@ class ForeignRequestsTest extends RestTest {
           localhost:80        |             | http://localhost         | 200
           localhost:81        |             | http://localhost:81      | 200
           localhost:81        |             | http://localhost:82      | 403
-          image_resizer:81    |             | http://IMAGE_resizer:81  | 200
+          localhost:81        |             | http://LOCALhost:81      | 200
           [::1]:81            |             | http://[::1]:81          | 200
           127.0.0.1           |             | https://peer.example.com | 200
           localhost:80        |             | null                     | 403

@@ -48,6 +48,14 @@ class InferenceConfiguration {
     return registration;
   }
 
+  @Bean
+  FilterRegistrationBean<EncodedModelNameFilter> encodedModelNames() {
+    var registration = new FilterRegistrationBean<>(new EncodedModelNameFilter());
+    registration.addUrlPatterns("/v1/models/*");
+    registration.setOrder(Ordered.HIGHEST_PRECEDENCE + 2);
+    return registration;
+  }
+
   /** Ollama's own client first asks here whether a server runs. It wants JSON, unlike a browser. */
   @Bean
   RouterFunction<ServerResponse> heartbeat() {

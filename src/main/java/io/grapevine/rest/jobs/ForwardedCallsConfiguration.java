@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.apache.catalina.Lifecycle;
 import org.apache.catalina.connector.Connector;
-import org.apache.coyote.http11.Http11NioProtocol;
 import org.apache.tomcat.util.threads.VirtualThreadExecutor;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
@@ -87,13 +87,16 @@ class ForwardedCallsConfiguration {
 
     @Override
     public void customize(TomcatServletWebServerFactory factory) {
-      Connector connector =
-          new Connector(
-              new Http11NioProtocol() {
-                // Keeps the socket until the end, since Tomcat would delete its file twice.
-                @Override
-                public void closeServerSocketGraceful() {}
-              });
+      Connector connector = new Connector();
+      // Tomcat deletes the file of a socket twice, with a warning, unless it binds the socket
+      // early.
+      // Spring Boot forbids that just before it initialises the connectors.
+      connector.addLifecycleListener(
+          event -> {
+            if (event.getType().equals(Lifecycle.BEFORE_INIT_EVENT)) {
+              connector.setProperty("bindOnInit", "true");
+            }
+          });
       connector.setPort(0);
       connector.setProperty("unixDomainSocketPath", socket.toString());
       connector.setProperty("unixDomainSocketPathPermissions", "rw-------");

@@ -33,10 +33,21 @@ public final class ProblemErrorReportValve extends ErrorReportValve {
       return;
     }
     try {
-      ProblemWriter.write(Api.of(request), response, Problem.ofStatus(status).below(contextPath()));
+      Problem problem = problemOf(status, request.getHeader("Host"));
+      ProblemWriter.write(Api.of(request), response, problem.below(contextPath()));
       response.finishResponse();
     } catch (IOException gone) {
       log.debug("the client left before its error was sent", gone);
     }
+  }
+
+  /** Compose allows underscores in the names of services, and Tomcat has no setting for them. */
+  private static Problem problemOf(int status, @Nullable String host) {
+    return status == 400 && host != null && host.contains("_")
+        ? Problem.of(
+            ProblemType.ofStatus(status),
+            "A host name must not have an underscore. Use the IP address of this peer, or give it"
+                + " another name, such as a network alias in Compose.")
+        : Problem.ofStatus(status);
   }
 }

@@ -14,7 +14,10 @@ import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.catalina.connector.Connector;
 import org.apache.catalina.core.StandardHost;
+import org.apache.coyote.ProtocolHandler;
+import org.apache.tomcat.util.threads.VirtualThreadExecutor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
 import org.springframework.boot.web.server.WebServerFactoryCustomizer;
@@ -126,12 +129,11 @@ class ServerConfiguration {
   }
 
   /**
-   * Turns errors of the connector into problems, and answers {@code Expect: 100-continue} only when
-   * the body is read.
+   * Turns errors of the connector into problems, answers {@code Expect: 100-continue} only when the
+   * body is read, and begins requests in the order of their arrival.
    */
   static void customize(TomcatServletWebServerFactory factory) {
     factory.setDocumentRoot(emptyDirectory());
-    factory.setProtocol(LenientHttpProtocol.class.getName());
     factory.addContextCustomizers(
         context -> {
           if (context.getParent() instanceof StandardHost host) {
@@ -139,8 +141,17 @@ class ServerConfiguration {
           }
         });
     factory.addContextValves(new ClientConnection.Recorder());
-    factory.addConnectorCustomizers(
-        connector -> connector.setProperty("continueResponseTiming", "onRead"));
+    factory.addConnectorCustomizers(ServerConfiguration::configure);
+  }
+
+  private static void configure(Connector connector) {
+    connector.setProperty("continueResponseTiming", "onRead");
+    // Names of models have encoded slashes. Spring Security refuses them in all other paths.
+    connector.setEncodedSolidusHandling("decode");
+    ProtocolHandler http = connector.getProtocolHandler();
+    if (http.getExecutor() instanceof VirtualThreadExecutor threads) {
+      http.setExecutor(new OrderedExecutor(threads));
+    }
   }
 
   /** Without one, Spring Boot serves ./public or ./static, whose scripts could read the key. */

@@ -1,24 +1,40 @@
 package io.grapevine.rest.server;
 
+import jakarta.servlet.Filter;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.ServletRequest;
+import jakarta.servlet.ServletResponse;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.tomcat.TomcatWebServer;
-import org.springframework.boot.web.server.context.WebServerApplicationContext;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.core.Ordered;
+import org.springframework.http.HttpHeaders;
+import org.springframework.security.web.util.OnCommittedResponseWrapper;
 
 /**
- * Moves clients to other peers before this one refuses jobs. A load balancer needs some seconds to
- * send new connections elsewhere, and it does not move those that clients keep. Spring calls this
- * when readiness is off already, and before anything stops.
+ * Moves clients to other peers before this one refuses jobs.
+ *
+ * <p>A load balancer needs some seconds to send new connections elsewhere, and it never moves a
+ * keep-alive connection. So a stopping peer goes on serving for {@code grapevine.rest.stop-delay},
+ * and from the beginning of the delay each response says {@code Connection: close}. Spring
+ * publishes the event that begins the delay when readiness is off already, and before anything
+ * stops.
+ *
+ * <p>A keep-alive connection that is idle for the whole delay stays open. Its next request may get
+ * a 503 with {@code Retry-After}, which closes it.
  */
-final class StopDelay implements ApplicationListener<ContextClosedEvent> {
+final class StopDelay implements Filter, ApplicationListener<ContextClosedEvent>, Ordered {
   private static final Logger LOG = LoggerFactory.getLogger(StopDelay.class);
 
   private final ApplicationContext context;
   private final Duration delay;
+  private volatile boolean stopping;
 
   StopDelay(ApplicationContext context, Duration delay) {
     this.context = context;
@@ -28,24 +44,46 @@ final class StopDelay implements ApplicationListener<ContextClosedEvent> {
   @Override
   public void onApplicationEvent(ContextClosedEvent event) {
     // The management port has a context of its own, whose events arrive here too.
-    if (delay.isPositive()
-        && event.getApplicationContext().equals(context)
-        && context instanceof WebServerApplicationContext web
-        && web.getWebServer() instanceof TomcatWebServer server
-        && server.getTomcat().getConnector().getProtocolHandler()
-            instanceof LenientHttpProtocol http) {
+    if (delay.isPositive() && event.getApplicationContext().equals(context)) {
       LOG.info(
           "The peer serves for {} ms more, while its clients move to others", delay.toMillis());
-      http.stopKeepingConnections();
-      // A request that comes just before its connection would be closed needs time to be accepted.
-      Duration last = delay.dividedBy(5);
+      stopping = true;
       try {
-        Thread.sleep(delay.minus(last));
-        http.closeUnusedConnections();
-        Thread.sleep(last);
+        Thread.sleep(delay);
       } catch (InterruptedException hurried) {
         Thread.currentThread().interrupt();
       }
     }
+  }
+
+  /** Decides just before the headers are sent, since a client may wait for a job already. */
+  @Override
+  public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
+      throws IOException, ServletException {
+    if (!delay.isPositive() || !(response instanceof HttpServletResponse http)) {
+      chain.doFilter(request, response);
+      return;
+    }
+    chain.doFilter(
+        request,
+        new OnCommittedResponseWrapper(http) {
+          @Override
+          protected void onResponseCommitted() {
+            closeIfStopping(http);
+          }
+        });
+    closeIfStopping(http);
+  }
+
+  private void closeIfStopping(HttpServletResponse response) {
+    if (stopping && !response.isCommitted()) {
+      response.setHeader(HttpHeaders.CONNECTION, "close");
+    }
+  }
+
+  /** Before the filters that may refuse a request. */
+  @Override
+  public int getOrder() {
+    return HIGHEST_PRECEDENCE + 1;
   }
 }

@@ -19,6 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
 import org.springframework.boot.web.server.servlet.context.ServletWebServerApplicationContext;
 import org.springframework.context.event.ContextClosedEvent;
@@ -26,6 +28,7 @@ import org.springframework.context.event.ContextClosedEvent;
 class StopDelayTest {
   private final ServletWebServerApplicationContext context =
       new ServletWebServerApplicationContext();
+  private final StopDelay delay = new StopDelay(context, Duration.ofNanos(1));
   private final CompletableFuture<Void> arrived = new CompletableFuture<>();
   private final CompletableFuture<Void> released = new CompletableFuture<>();
   private final TomcatServletWebServerFactory factory = new TomcatServletWebServerFactory(0);
@@ -33,8 +36,7 @@ class StopDelayTest {
   @BeforeEach
   void start() {
     factory.setAddress(InetAddress.getLoopbackAddress());
-    factory.setProtocol(LenientHttpProtocol.class.getName());
-    factory.addConnectorCustomizers(connector -> connector.setProperty("keepAliveTimeout", "-1"));
+    context.registerBean(StopDelay.class, () -> delay);
     context.registerBean(TomcatServletWebServerFactory.class, () -> factory);
     context.registerBean(WaitingServlet.class, WaitingServlet::new);
     context.refresh();
@@ -46,12 +48,13 @@ class StopDelayTest {
     context.close();
   }
 
-  @Test
-  void waitingClientIsAnsweredAndToldToClose() throws IOException {
-    try (Socket client = request()) {
+  @ParameterizedTest
+  @ValueSource(strings = {"/", "/flushed"})
+  void waitingClientIsAnsweredAndToldToClose(String path) throws IOException {
+    try (Socket client = request(path)) {
       await().atMost(Duration.ofMinutes(1)).until(arrived::isDone);
 
-      delay();
+      delay.onApplicationEvent(new ContextClosedEvent(context));
       released.complete(null);
 
       assertThat(head(client)).contains("HTTP/1.1 200 ", "Connection: close");
@@ -59,33 +62,19 @@ class StopDelayTest {
   }
 
   @Test
-  void unusedConnectionIsClosed() throws IOException {
+  void connectionIsKeptBeforeTheDelay() throws IOException {
     released.complete(null);
-    try (Socket client = request()) {
-      assertThat(head(client)).doesNotContain("Connection: close");
-      client.setSoTimeout(100);
-
-      // The client can have its response before Tomcat has finished the request.
-      await()
-          .atMost(Duration.ofMinutes(1))
-          .ignoreExceptions()
-          .until(
-              () -> {
-                delay();
-                return client.getInputStream().read() < 0;
-              });
+    try (Socket client = request("/")) {
+      assertThat(head(client)).contains("HTTP/1.1 200 ").doesNotContain("Connection: close");
     }
   }
 
-  private void delay() {
-    new StopDelay(context, Duration.ofNanos(1)).onApplicationEvent(new ContextClosedEvent(context));
-  }
-
-  private Socket request() throws IOException {
+  private Socket request(String path) throws IOException {
     int port = requireNonNull(context.getWebServer()).getPort();
     Socket client = new Socket(InetAddress.getLoopbackAddress(), port);
     client.setSoTimeout(60_000);
-    client.getOutputStream().write("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(US_ASCII));
+    String request = "GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n";
+    client.getOutputStream().write(request.getBytes(US_ASCII));
     return client;
   }
 
@@ -99,9 +88,13 @@ class StopDelayTest {
   @SuppressWarnings("serial") // never serialised
   private final class WaitingServlet extends HttpServlet {
     @Override
-    protected void doGet(HttpServletRequest request, HttpServletResponse response) {
+    protected void doGet(HttpServletRequest request, HttpServletResponse response)
+        throws IOException {
       arrived.complete(null);
       released.join();
+      if (request.getRequestURI().equals("/flushed")) {
+        response.flushBuffer();
+      }
     }
   }
 }
