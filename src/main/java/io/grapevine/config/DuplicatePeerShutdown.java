@@ -1,46 +1,39 @@
 package io.grapevine.config;
 
-import io.grapevine.libp2p.host.Host;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.SpringApplication;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
-import org.springframework.context.ApplicationContext;
 import org.springframework.context.event.EventListener;
 
 /**
- * Ends this process if another one runs with the same identity, since each would get bids and jobs
- * of the other.
+ * Stops this peer if an older one runs with the same identity, since each would receive bids and
+ * jobs that are meant for the other. Only Grapevine's own libp2p stack detects this.
  */
 final class DuplicatePeerShutdown {
   private static final Logger LOG = LoggerFactory.getLogger(DuplicatePeerShutdown.class);
 
   private final Peer peer;
+  private final Runnable stop;
 
-  DuplicatePeerShutdown(Peer peer) {
+  /**
+   * @param stop runs on a thread of its own, so it may wait for the peer to drain
+   */
+  DuplicatePeerShutdown(Peer peer, Runnable stop) {
     this.peer = peer;
+    this.stop = stop;
   }
 
-  @EventListener
-  void ready(ApplicationReadyEvent event) {
-    if (!(peer.host() instanceof Host host)) {
-      return; // Only the own stack detects a duplicate.
-    }
-    var _ =
-        host.duplicate()
-            .thenAccept(
-                where ->
-                    Thread.ofPlatform()
-                        .name("grapevine-duplicate-stop")
-                        .start(() -> stop(where, event.getApplicationContext())));
+  @EventListener(ApplicationReadyEvent.class)
+  void ready() {
+    var _ = peer.ownHost().map(host -> host.duplicate().thenAccept(this::stop));
   }
 
-  private void stop(String where, ApplicationContext context) {
+  private void stop(String where) {
     LOG.error(
         "This peer stops, since another one with the same identity {} has run for longer, {}. The"
             + " data directory was probably copied; start this peer with an empty one.",
         peer.peerId(),
         where);
-    System.exit(SpringApplication.exit(context, () -> 1));
+    Thread.ofPlatform().name("grapevine-duplicate-stop").start(stop);
   }
 }

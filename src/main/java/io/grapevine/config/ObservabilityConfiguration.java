@@ -6,17 +6,13 @@ import static io.grapevine.observability.GrapevineMeter.STORE_WRITES_FAILED;
 import static io.grapevine.observability.GrapevineMeter.STORE_WRITES_WAITING;
 
 import io.grapevine.coordination.CoordinationListener;
-import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobTracing;
-import io.grapevine.coordination.MonotonicClock;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.observability.HostGauges;
 import io.grapevine.observability.JobLog;
 import io.grapevine.observability.JobMeters;
 import io.grapevine.observability.JobTraces;
-import io.grapevine.observability.NetworkHealthIndicator;
 import io.grapevine.observability.NetworkMeters;
 import io.grapevine.observability.PeerGauges;
 import io.grapevine.observability.Spans;
@@ -25,32 +21,33 @@ import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.tracing.Tracer;
 import io.micrometer.tracing.propagation.Propagator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.health.contributor.Health;
-import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Meters, traces, log lines and health of the peer of this process. */
+/** Meters, traces and log lines of the peer of this process. */
 @Configuration(proxyBeanMethods = false)
 class ObservabilityConfiguration {
 
   @Bean
-  PeerObservers peerObservers(
-      MeterRegistry registry,
+  PeerObservers grapevinePeerObservers(
+      ObjectProvider<MeterRegistry> registries,
       HandlerCatalog catalog,
       KeyPair identity,
       PeerNames names,
-      ObjectProvider<Tracer> tracer,
-      ObjectProvider<Propagator> propagator) {
+      ObjectProvider<Spans> tracer) {
+    // An empty composite registry discards all measurements.
+    MeterRegistry registry = registries.getIfUnique(CompositeMeterRegistry::new);
     CoordinationListener jobs = new JobLog(names);
     JobTracing tracing = JobTracing.NONE;
-    Tracer exporting = tracer.getIfAvailable();
-    if (exporting != null) {
-      Spans spans = new Spans(exporting, propagator.getObject());
+    Spans spans = tracer.getIfAvailable();
+    if (spans != null) {
       JobTraces traces = new JobTraces(spans, jobs);
       tracing = traces;
       jobs = traces;
@@ -67,17 +64,17 @@ class ObservabilityConfiguration {
   }
 
   @Bean
-  PeerGauges peerGauges(Peer peer) {
+  PeerGauges grapevinePeerGauges(Peer peer) {
     return new PeerGauges(peer.coordination()::snapshot);
   }
 
   @Bean
-  MeterBinder hostGauges(Peer peer) {
+  MeterBinder grapevineHostGauges(Peer peer) {
     return HostGauges.of(peer.host());
   }
 
   @Bean
-  MeterBinder storeMeters(Store store) {
+  MeterBinder grapevineStoreMeters(Store store) {
     return registry -> {
       GroupWriter writer = store.database().writer();
       STORE_COMMITS.times(
@@ -88,26 +85,16 @@ class ObservabilityConfiguration {
     };
   }
 
-  /** Named {@code network} in the readiness group. */
-  @Bean("network")
-  NetworkHealthIndicator networkHealth(
-      CoordinationService coordination, NetworkProperties network) {
-    return new NetworkHealthIndicator(
-        coordination::network, !network.bootstrap().isEmpty(), new MonotonicClock());
-  }
-
-  /**
-   * Named {@code store} in the health of the peer. Not part of readiness: requesters that share a
-   * database would all be taken out of service at once. Now they answer with 503 and {@code
-   * Retry-After}, and with whatever needs no store.
-   */
-  @Bean("store")
-  HealthIndicator storeHealth(Peer peer) {
-    return () -> {
-      JobJournal.Health store = peer.journal().health();
-      return store.works()
-          ? Health.up().build()
-          : Health.outOfService().withDetail("advice", store.detail()).build();
-    };
+  /** Traces need Micrometer Tracing, which an application may not have. */
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(Tracer.class)
+  static class TracingConfiguration {
+    @Bean
+    @Nullable Spans grapevineSpans(
+        ObjectProvider<Tracer> tracers, ObjectProvider<Propagator> propagators) {
+      Tracer tracer = tracers.getIfUnique();
+      Propagator propagator = propagators.getIfUnique();
+      return tracer == null || propagator == null ? null : new Spans(tracer, propagator);
+    }
   }
 }

@@ -66,6 +66,7 @@ import org.springframework.util.FileSystemUtils;
   WorkerProperties.class
 })
 @Import({
+  EmbeddedConfiguration.class,
   HandlerConfiguration.class,
   LendingConfiguration.class,
   ObservabilityConfiguration.class,

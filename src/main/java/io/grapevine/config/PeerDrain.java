@@ -47,4 +47,10 @@ final class PeerDrain implements SmartLifecycle {
   public boolean isRunning() {
     return running;
   }
+
+  /** A drain is final, so it must not happen when Spring pauses a cached test context. */
+  @Override
+  public boolean isPauseable() {
+    return false;
+  }
 }

@@ -11,7 +11,6 @@ import io.grapevine.coordination.peer.PeerCoordination;
 import io.grapevine.doctor.Checkups;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
-import io.grapevine.job.Digest;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
 import io.grapevine.libp2p.discovery.Discovery;
@@ -38,7 +37,6 @@ import io.grapevine.network.ledgersync.LedgerSync;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.requesters.Requesters;
 import io.grapevine.network.requesters.RequestersConfig;
-import io.grapevine.rest.access.Access;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.work.run.Lending;
 import io.grapevine.work.runner.Availability;
@@ -71,7 +69,7 @@ final class PeerFactory {
   private final PeerProperties peer;
   private final NetworkProperties network;
   private final AccessList access;
-  private final Access clients;
+  private final PeerClients clients;
   private final Membership membership;
   private final JobProperties jobs;
   private final WorkerProperties worker;
@@ -97,7 +95,7 @@ final class PeerFactory {
       PeerProperties peer,
       NetworkProperties network,
       NetworkAccessProperties access,
-      Access clients,
+      PeerClients clients,
       Membership membership,
       JobProperties jobs,
       WorkerProperties worker,
@@ -245,13 +243,11 @@ final class PeerFactory {
   }
 
   private RequestersConfig config(WorkerConfig work, Location location) {
-    // Without keys all peers have the same clients, and only a key that is hard to guess is safe.
-    Digest none = Digest.of(new byte[0]);
-    List<Digest> administrators = clients.isOpen() ? List.of(none) : clients.administratorSecrets();
     return new RequestersConfig(
-        client -> clients.secretOf(client).orElse(none),
-        jobs.handOver() ? administrators : List.of(),
-        client -> work.allows(Objects.requireNonNull(client.peer()), client.name()),
+        clients.secretOf(),
+        jobs.handOver() ? clients.replicaSecrets() : List.of(),
+        client ->
+            clients.useHttp() && work.allows(Objects.requireNonNull(client.peer()), client.name()),
         successor -> jobs.allowedWorkers().isEmpty() || jobs.allowedWorkers().contains(successor),
         !location.discovery().bootstrap().isEmpty());
   }

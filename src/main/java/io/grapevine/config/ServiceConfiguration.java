@@ -1,12 +1,46 @@
 package io.grapevine.config;
 
+import io.grapevine.rest.access.Access;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 
 /**
- * What Grapevine does only in a process of its own: it prints where it listens, lets the command
- * line find it, and may end the process.
+ * What Grapevine does only as a service with a process of its own: it prints where it listens, lets
+ * the command line find it, and may end the process. {@link EmbeddedConfiguration} is the
+ * counterpart for a peer inside another application.
  */
 @Configuration(proxyBeanMethods = false)
-@Import({AddressPublisher.class, DuplicatePeerShutdown.class, ReadyMessage.class})
-public class ServiceConfiguration {}
+@Import({AddressPublisher.class, ReadyMessage.class})
+public class ServiceConfiguration {
+
+  @Bean
+  PeerClients peerClients(Access access) {
+    return PeerClients.of(access);
+  }
+
+  @Bean
+  DuplicatePeerShutdown duplicatePeerShutdown(Peer peer, ApplicationContext context) {
+    return new DuplicatePeerShutdown(
+        peer, () -> System.exit(SpringApplication.exit(context, () -> 1)));
+  }
+
+  /** The readiness group includes this indicator by its name. */
+  @Bean("network")
+  HealthIndicator networkHealth(Peer peer, NetworkProperties network) {
+    return PeerHealth.network(peer, network);
+  }
+
+  /**
+   * This indicator is not part of readiness, because all requesters that share a database would be
+   * taken out of service at once. They stay reachable, and answer with 503 and {@code Retry-After}
+   * where they need the store.
+   */
+  @Bean("store")
+  HealthIndicator storeHealth(Peer peer) {
+    return PeerHealth.store(peer);
+  }
+}

@@ -6,6 +6,7 @@ import io.grapevine.job.Client;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.DurationText;
 import io.grapevine.job.JobOptions;
+import io.grapevine.job.Labels;
 import io.grapevine.job.Priority;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;

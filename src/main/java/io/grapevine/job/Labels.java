@@ -1,6 +1,4 @@
-package io.grapevine.rest.model;
-
-import io.grapevine.job.WellFormedText;
+package io.grapevine.job;
 
 /** The rules for labels of jobs and in filters. */
 public final class Labels {

@@ -1,0 +1,65 @@
+package io.grapevine.config;
+
+import io.grapevine.client.JobClient;
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.job.Client;
+import java.util.Map;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.health.contributor.CompositeHealthContributor;
+import org.springframework.boot.health.contributor.HealthContributor;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * What a peer needs inside another application, which owns the process and the web server. {@link
+ * ServiceConfiguration} is the counterpart for Grapevine's own service.
+ */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnMissingBean(ServiceConfiguration.class)
+class EmbeddedConfiguration {
+
+  /** Submits jobs under the name of the application, which workers can allow or refuse. */
+  @Bean
+  @ConditionalOnMissingBean(JobClient.class)
+  PeerJobClient grapevineJobClient(
+      ObjectProvider<CoordinationService> service, Environment environment) {
+    String name = environment.getProperty("spring.application.name", "");
+    return new PeerJobClient(
+        SingletonSupplier.of(service::getObject), Client.isName(name) ? name : "application");
+  }
+
+  @Bean
+  PeerClients grapevinePeerClients() {
+    return PeerClients.EMBEDDED;
+  }
+
+  /** A duplicate leaves the network. The application goes on, and can still read its jobs. */
+  @Bean
+  @Lazy(false)
+  DuplicatePeerShutdown grapevineDuplicatePeerShutdown(Peer peer) {
+    return new DuplicatePeerShutdown(
+        peer,
+        () -> {
+          peer.coordination().close();
+          peer.network().close();
+        });
+  }
+
+  /** Adds the component {@code grapevine} to the health of an application that has Actuator. */
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(HealthContributor.class)
+  @ConditionalOnBooleanProperty(name = "management.health.grapevine.enabled", matchIfMissing = true)
+  static class HealthConfiguration {
+    @Bean
+    HealthContributor grapevineHealthContributor(Peer peer, NetworkProperties network) {
+      return CompositeHealthContributor.fromMap(
+          Map.of("network", PeerHealth.network(peer, network), "store", PeerHealth.store(peer)));
+    }
+  }
+}

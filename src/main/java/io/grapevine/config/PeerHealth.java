@@ -1,0 +1,26 @@
+package io.grapevine.config;
+
+import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.MonotonicClock;
+import io.grapevine.observability.NetworkHealthIndicator;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
+
+/** The health indicators of a peer. */
+final class PeerHealth {
+  private PeerHealth() {}
+
+  static HealthIndicator network(Peer peer, NetworkProperties properties) {
+    return new NetworkHealthIndicator(
+        peer.coordination()::network, !properties.bootstrap().isEmpty(), new MonotonicClock());
+  }
+
+  static HealthIndicator store(Peer peer) {
+    return () -> {
+      JobJournal.Health store = peer.journal().health();
+      return store.works()
+          ? Health.up().build()
+          : Health.outOfService().withDetail("advice", store.detail()).build();
+    };
+  }
+}
