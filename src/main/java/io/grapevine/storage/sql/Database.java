@@ -26,7 +26,8 @@ public final class Database implements AutoCloseable {
   /** The URL of a new database in memory, which is lost when it is closed. */
   public static final String MEMORY = "memory";
 
-  static final String MIGRATIONS = "classpath:db/migration";
+  /** Not the usual {@code db/migration}, which belongs to an application that embeds the peer. */
+  static final String MIGRATIONS = "classpath:io/grapevine/storage/migration";
 
   private static final Logger LOG = LoggerFactory.getLogger(Database.class);
   private static final Duration READER_WAIT = Duration.ofSeconds(5);
