@@ -1,7 +1,7 @@
 package io.grapevine.config;
 
 import io.grapevine.work.http.AllowedTarget;
-import io.grapevine.work.web.ScrapeConfig;
+import io.grapevine.web.ScrapeConfig;
 import jakarta.validation.constraints.Pattern;
 import java.time.Duration;
 import java.util.List;

@@ -220,12 +220,23 @@ class PackageArrows {
   static final ArchRule httpSeesTheInterface =
       only("work.http", with(HTTP_WORK, "libp2p.multiformats", "libp2p.resources"));
 
-  @ArchTest static final ArchRule modelsSeeTheInterface = only("work.models", HTTP_WORK);
+  @ArchTest
+  static final ArchRule modelsSeeTheInterface =
+      only(
+          "models",
+          with(
+              HTTP_WORK,
+              "rest",
+              "coordination",
+              "libp2p.peer",
+              "org.springframework",
+              "org.apache.tomcat",
+              "jakarta.servlet"));
 
   @ArchTest
   static final ArchRule webSeesTheInterface =
       only(
-          "work.web",
+          "web",
           with(
               HTTP_WORK,
               "libp2p.multiformats",
@@ -242,7 +253,7 @@ class PackageArrows {
   static final ArchRule webBorrowsOnlyAddressRangesFromTheStack =
       noClasses()
           .that()
-          .resideInAPackage(named("work.web"))
+          .resideInAPackage(named("web"))
           .should()
           .dependOnClassesThat()
           .haveNameMatching(
@@ -275,6 +286,7 @@ class PackageArrows {
           .resideOutsideOfPackages(
               "io.grapevine",
               named("rest"),
+              named("models.api"),
               named("observability"),
               named("storage"),
               named("config"))
@@ -365,7 +377,8 @@ class PackageArrows {
     }
     for (String other : others) {
       boolean outside =
-          Stream.of("org.", "com.", "tools.", "javax.", "io.airlift.", "crawlercommons.")
+          Stream.of(
+                  "org.", "com.", "tools.", "javax.", "io.airlift.", "crawlercommons.", "jakarta.")
               .anyMatch(other::startsWith);
       allowed.add(outside ? other + ".." : other.equals(WORK) ? WORK : named(other));
     }

@@ -1,9 +1,9 @@
 package io.grapevine.benchmark;
 
-import io.grapevine.work.web.page.Body;
-import io.grapevine.work.web.page.DocumentReader;
-import io.grapevine.work.web.page.HtmlContent;
-import io.grapevine.work.web.page.MediaType;
+import io.grapevine.web.page.Body;
+import io.grapevine.web.page.DocumentReader;
+import io.grapevine.web.page.HtmlContent;
+import io.grapevine.web.page.MediaType;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

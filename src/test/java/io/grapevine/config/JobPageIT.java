@@ -11,7 +11,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.work.models.Model;
+import io.grapevine.models.Model;
 import io.grapevine.work.run.Lending;
 import java.io.IOException;
 import java.net.InetAddress;

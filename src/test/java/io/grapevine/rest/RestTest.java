@@ -149,7 +149,7 @@ public abstract class RestTest {
 
   /** Not a configuration class, so that scanning tests for components does not find it. */
   @EnableAutoConfiguration(exclude = PeerAutoConfiguration.class)
-  @ComponentScan(basePackageClasses = RestProperties.class)
+  @ComponentScan({"io.grapevine.rest", "io.grapevine.models.api"})
   static class Slice {
     @Bean
     FakeCoordinationService coordinationService() {

@@ -10,7 +10,7 @@ import io.grapevine.job.Refusal;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.model.JobView.FailureView;
 import io.grapevine.rest.model.JobView.RefusalView;
-import io.grapevine.work.web.CrawlPlan;
+import io.grapevine.web.CrawlPlan;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.grapevine.rest.model;
 
 import io.grapevine.job.LeftOut;
-import io.grapevine.work.web.CrawlPlan;
+import io.grapevine.web.CrawlPlan;
 
 /** What a batch that grows has left out for one reason, as JSON. */
 public record LeftOutView(String reason, int count, String example, String detail) {

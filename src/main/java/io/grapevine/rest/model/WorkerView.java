@@ -7,7 +7,7 @@ import io.grapevine.job.Announcement;
 import io.grapevine.job.Load;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.work.models.Model;
+import io.grapevine.models.Model;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -8,7 +8,7 @@ import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
-import io.grapevine.rest.inference.ModelDirectory;
+import io.grapevine.models.api.ModelDirectory;
 import io.grapevine.rest.model.NetworkView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.WorkTypeView;

@@ -1,6 +1,6 @@
 package io.grapevine.rest.problem;
 
-import io.grapevine.work.models.ModelCall;
+import io.grapevine.models.ModelCall;
 import jakarta.servlet.RequestDispatcher;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.Map;

@@ -18,7 +18,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobStories;
-import io.grapevine.work.models.Model;
+import io.grapevine.models.Model;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;

@@ -1,0 +1,132 @@
+package io.grapevine.models.api;
+
+import static java.util.Objects.requireNonNull;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.UsageStore;
+import io.grapevine.coordination.UsageStore.Use;
+import io.grapevine.job.Content;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.ShareFormat;
+import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.Right;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.models.InferenceHandler;
+import jakarta.servlet.http.HttpServletRequest;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.http.MediaType;
+import org.springframework.security.core.Authentication;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+
+/** Records, limits and shows the tokens that the clients of this peer use, by day in UTC. */
+@RestController
+final class UsageController {
+  private final CoordinationService service;
+  private final ModelDirectory models;
+  private final UsageStore store;
+  private final Access access;
+  private final ApplicationEventPublisher meters;
+
+  record UsageView(List<Item> items, @Nullable Long tokensPerDay) {}
+
+  record Item(String key, String model, String machine, long requests, long input, long output) {
+    static Item of(Use it) {
+      return new Item(
+          it.client(), it.variant(), it.machine(), it.requests(), it.input(), it.output());
+    }
+  }
+
+  UsageController(
+      CoordinationService service,
+      ModelDirectory models,
+      UsageStore store,
+      Access access,
+      ApplicationEventPublisher meters) {
+    this.service = service;
+    this.models = models;
+    this.store = store;
+    this.access = access;
+    this.meters = meters;
+
+    var _ = service.watchAll(this::changed);
+  }
+
+  /** An administrator sees all keys, and another client its own. */
+  @GetMapping(path = "/api/v1/usage", produces = MediaType.APPLICATION_JSON_VALUE)
+  UsageView usage(
+      @RequestParam @Nullable String days, Authentication caller, HttpServletRequest request) {
+    LocalDate from =
+        today().minusDays(Parameters.number("days", days, 1, UsageStore.DAYS_KEPT) - 1);
+    String client = Parameters.client(request, "");
+    List<Use> uses = store.since(from, Right.ADMIN.isHeldBy(caller) ? null : client);
+    return new UsageView(uses.stream().map(Item::of).toList(), access.tokensPerDay(client));
+  }
+
+  /** Throws a {@link ProblemException} if the client has used up its tokens of today. */
+  void requireTokens(String client) {
+    Long limit = access.tokensPerDay(client);
+    LocalDate today = today();
+    if (limit != null
+        && store.since(today, client).stream().mapToLong(use -> use.input() + use.output()).sum()
+            >= limit) {
+      throw ProblemException.temporary(
+          ProblemType.QUOTA_EXCEEDED,
+          "The key %s has used its %d tokens of today. Retry after 00:00 UTC."
+              .formatted(client, limit),
+          Duration.between(
+              Instant.now(), today.plusDays(1).atStartOfDay(ZoneOffset.UTC).toInstant()));
+    }
+  }
+
+  /** Records what the latest worker of a job has answered to this payload. */
+  void record(Job job, Content payload, TokenCount answer) {
+    boolean isWhole = job.status() == JobStatus.SUCCEEDED;
+    int requests = job.spec().batch() == null ? 1 : ShareFormat.count(payload);
+    // Clients choose the spelling of a model, and without keys their own names.
+    String client = access.isOpen() ? Access.EVERYONE : String.valueOf(job.spec().client());
+    String model =
+        InferenceHandler.modelOf(job.spec().options().requirements())
+            .flatMap(models::find)
+            .map(entry -> entry.model().name())
+            .orElse("other");
+    long input = answer.input(requests, payload.size(), isWhole);
+    String machine = service.names().label(requireNonNull(job.worker()));
+    Use use = new Use(client, model, machine, requests, input, answer.output(isWhole));
+    store.add(today(), use);
+    meters.publishEvent(use);
+  }
+
+  private void changed(JobEvent event) {
+    if (event instanceof JobEvent.Concluded end
+        && end.outcome().type().equals(InferenceHandler.TYPE)
+        && end.outcome().receipt() != null) {
+      Thread.startVirtualThread(
+          () -> service.journal().find(end.job()).ifPresent(this::recordStored));
+    }
+  }
+
+  /** Jobs and the shares of batches. The output of a live job is counted while it passes. */
+  private void recordStored(Job job) {
+    if (!job.spec().isLive() && !job.spec().isBatch()) {
+      TokenCount answer = new TokenCount();
+      service.journal().result(job.id()).map(Content::bytes).ifPresent(answer::add);
+      service.payload(job.id()).ifPresent(payload -> record(job, payload, answer));
+    }
+  }
+
+  private static LocalDate today() {
+    return LocalDate.now(ZoneOffset.UTC);
+  }
+}

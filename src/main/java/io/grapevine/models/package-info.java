@@ -1,0 +1,11 @@
+/**
+ * The built-in work type {@code inference}, {@link io.grapevine.models.InferenceHandler}: it
+ * asks a model server of this machine. {@code ServerWatch} follows which servers and models are
+ * there, {@code ModelServer} knows how busy and how fast each is, and {@code ServerCall} makes one
+ * request. {@code OllamaRequest} and {@code OllamaAnswer} translate Ollama's API for servers that
+ * only know OpenAI's. {@code PullHandler} is the work type that downloads a model.
+ */
+@NullMarked
+package io.grapevine.models;
+
+import org.jspecify.annotations.NullMarked;

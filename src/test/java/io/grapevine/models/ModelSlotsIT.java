@@ -1,0 +1,227 @@
+package io.grapevine.models;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Collections.nCopies;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.GrapevineApplication;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Two whole peers: one beside Ollama with three slots, one beside two llama.cpp with four and one.
+ * The model servers answer when the test lets them.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ModelSlotsIT {
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final String CHAT = "/v1/chat/completions";
+  private static final int SLOTS = 8;
+
+  private final HttpClient client = HttpClient.newHttpClient();
+  private final List<FakeServer> servers = new ArrayList<>();
+  private final List<ConfigurableApplicationContext> peers = new ArrayList<>();
+  private final Semaphore answers = new Semaphore(0, true);
+
+  @BeforeAll
+  void startTwoPeers(@TempDir Path data) throws Exception {
+    FakeServer ollama =
+        new FakeServer()
+            .json("/api/version", "{\"version\":\"0.40\"}")
+            .json("/api/tags", "{\"models\":[{\"name\":\"m\"}]}")
+            .json("/api/show", "{}");
+    FakeServer large = FakeServer.withModel("m").json("/props", "{\"total_slots\":4}");
+    FakeServer small = FakeServer.withModel("m");
+    servers.addAll(List.of(ollama, large, small));
+    for (FakeServer server : servers) {
+      server.stream(
+          CHAT,
+          out -> {
+            answers.acquire();
+            out.write("{}".getBytes(UTF_8));
+          });
+    }
+    start(data.resolve("attic"), ollama.url().toString(), "--grapevine.inference.slots=3");
+    start(
+        data.resolve("cellar"),
+        large.url() + "," + small.url(),
+        "--grapevine.network.bootstrap=" + get("/api/v1/network").at("/addresses/0").asString());
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() -> assertThat(get("/v1/models").toString()).contains("attic", "cellar"));
+  }
+
+  @BeforeEach
+  void forgetRequests() {
+    servers.forEach(server -> server.requests().clear());
+  }
+
+  @AfterAll
+  void stop() {
+    answers.release(answers.getQueueLength());
+    servers.forEach(FakeServer::close);
+    client.shutdownNow();
+    peers.reversed().forEach(ConfigurableApplicationContext::close);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void eightChatsUseEightSlotsAndTheNinthWaitsAtItsRequester(boolean isSamePrompt) {
+    answers.release();
+    assertSuccess(post(CHAT, chat("m", "Hi"))); // One server now has this conversation cached.
+    forgetRequests();
+
+    List<CompletableFuture<HttpResponse<String>>> chats = new ArrayList<>();
+    for (int number = 0; number < SLOTS; number++) {
+      chats.add(post(CHAT, chat("m", isSamePrompt ? "Hi" : "Hi " + number)));
+    }
+    awaitChats(SLOTS);
+    chats.add(post(CHAT, chat("M:latest", "Hi")));
+    awaitWaitingChat();
+    assertSuccess(post("/api/show", "{\"model\":\"m\"}"));
+
+    assertThat(servers).map(server -> chats(server).size()).containsExactly(3, 4, 1);
+    answers.release(chats.size());
+    chats.forEach(ModelSlotsIT::assertSuccess);
+  }
+
+  @Test
+  void lastingErrorCostsOneCallForEachMachineAndNamesThem() {
+    servers.forEach(server -> server.answer("/v1/rerank", 500, Map.of(), "no ranks"));
+    // The requester must know both machines, however late their bids come.
+    List<CompletableFuture<HttpResponse<String>>> chats = new ArrayList<>();
+    nCopies(SLOTS, chat("m", "Hi")).forEach(chat -> chats.add(post(CHAT, chat)));
+    awaitChats(SLOTS);
+    answers.release(SLOTS);
+    chats.forEach(ModelSlotsIT::assertSuccess);
+
+    HttpResponse<String> response = post("/v1/rerank", "{\"model\":\"m\"}").join();
+
+    assertThat(response.body()).contains("attic", "cellar", "no ranks").doesNotContain("…");
+    assertThat(response.headers().firstValue("X-Should-Retry")).contains("false");
+    assertThat(servers)
+        .flatMap(FakeServer::requests)
+        .filteredOn(one -> one.startsWith("/v1/rerank"))
+        .hasSize(2);
+  }
+
+  @Test
+  void conversationStaysAtItsServer() {
+    for (int turn = 0; turn < 6; turn++) {
+      answers.release();
+      assertSuccess(post(CHAT, chat("m", "Stay")));
+    }
+
+    assertThat(servers).map(server -> chats(server).size()).containsExactlyInAnyOrder(6, 0, 0);
+  }
+
+  @Test
+  void chatWaitsForOneItemOfABatchAtMost() {
+    int items = 40;
+    String item = "{\"url\":\"%s\",\"body\":%s}".formatted(CHAT, chat("m", "item"));
+    CompletableFuture<HttpResponse<String>> batch =
+        post(
+            "/api/v1/batches",
+            "{\"type\":\"inference\",\"items\":%s}".formatted(nCopies(items, item)));
+    awaitChats(SLOTS);
+    CompletableFuture<HttpResponse<String>> chat = post(CHAT, chat("m", "urgent"));
+    awaitWaitingChat();
+
+    answers.release(2);
+    awaitChats(SLOTS + 2);
+
+    assertThat(servers).flatMap(ModelSlotsIT::chats).anyMatch(one -> one.contains("urgent"));
+    answers.release(items - 1);
+    assertSuccess(chat);
+    assertSuccess(batch);
+  }
+
+  private void start(Path home, String modelServers, String option) {
+    peers.add(
+        new SpringApplicationBuilder(GrapevineApplication.class)
+            .run(
+                "--server.port=0",
+                "--grapevine.access.open=true",
+                "--grapevine.name=" + home.getFileName(),
+                "--grapevine.network.mdns=false",
+                "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+                "--grapevine.storage.url=memory",
+                "--grapevine.identity.key-file=" + home.resolve("peer.key"),
+                "--grapevine.inference.servers=" + modelServers,
+                option));
+  }
+
+  private static String chat(String model, String prompt) {
+    return "{\"model\":\"%s\",\"messages\":[{\"role\":\"user\",\"content\":\"%s\"}]}"
+        .formatted(model, prompt);
+  }
+
+  private static List<String> chats(FakeServer server) {
+    return server.requests().stream().filter(request -> request.startsWith(CHAT)).toList();
+  }
+
+  private void awaitChats(int count) {
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() -> assertThat(servers).flatMap(ModelSlotsIT::chats).hasSize(count));
+  }
+
+  private void awaitWaitingChat() {
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () -> {
+              String latest = get("/api/v1/jobs").at("/items/0/id").asString();
+              assertThat(get("/api/v1/jobs/" + latest).path("waitsFor").toString())
+                  .contains("busy");
+            });
+  }
+
+  private static void assertSuccess(CompletableFuture<HttpResponse<String>> response) {
+    assertThat(response.join().statusCode()).as(response.join().body()).isEqualTo(200);
+  }
+
+  private JsonNode get(String path) throws Exception {
+    return JsonMapper.shared()
+        .readTree(client.send(to(path).build(), BodyHandlers.ofString()).body());
+  }
+
+  private CompletableFuture<HttpResponse<String>> post(String path, String body) {
+    return client.sendAsync(
+        to(path)
+            .header("Content-Type", "application/json")
+            .header("Prefer", "wait=25")
+            .POST(BodyPublishers.ofString(body))
+            .build(),
+        BodyHandlers.ofString());
+  }
+
+  private HttpRequest.Builder to(String path) {
+    String port = peers.getFirst().getEnvironment().getProperty("local.server.port");
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path)).timeout(PATIENCE);
+  }
+}

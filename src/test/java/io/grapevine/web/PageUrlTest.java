@@ -1,0 +1,51 @@
+package io.grapevine.web;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class PageUrlTest {
+  @ParameterizedTest
+  @CsvSource({
+    "HTTP://Example.COM, http://example.com/",
+    "https://example.com:443/a#part, https://example.com/a",
+    "http://example.com:80?q=1, http://example.com/?q=1",
+    "http://example.com:443/, http://example.com:443/",
+    "http://example.com:/x, http://example.com/x",
+    "https://example.com/A?B=C#D#E, https://example.com/A?B=C",
+    "http://[::1]:8080/a, http://[::1]:8080/a",
+    "http://a.example/\"x\" y, http://a.example/%22x%22%20y",
+    "https://bücher.example/ü, https://xn--bcher-kva.example/ü",
+  })
+  void sameAddressHasOneForm(String text, String url) {
+    assertThat(PageUrl.normalised(text)).contains(url);
+    assertThat(PageUrl.normalised(url)).as("once more").contains(url);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "/a",
+        "ftp://example.com/",
+        "mailto:a@example.com",
+        "http://",
+        "http:///a",
+        "http://user@example.com/",
+        "http://user:pass@example.com/",
+        "http://example.com:x/",
+        "http://example.com/\u0000",
+      })
+  void otherTextIsNoPage(String text) {
+    assertThat(PageUrl.normalised(text)).isEmpty();
+  }
+
+  @Test
+  void longUrlIsNoPage() {
+    assertThat(PageUrl.normalised("http://example.com/" + "a".repeat(3_000))).isEmpty();
+    assertThat(PageUrl.normalised("http://example.com/" + "\"".repeat(2_000))).isEmpty();
+  }
+}
