@@ -95,6 +95,8 @@
     <finalName>grapevine</finalName>
     <resources>
       <resource><directory>src/main/resources</directory></resource>
+      <!-- A feature is one folder, so its page modules and schemas are beside its classes. -->
+      <resource><directory>src/main/java</directory><excludes>**/*.java</excludes></resource>
       <resource><directory>openapi</directory><targetPath>io/grapevine/rest</targetPath></resource>
       <resource>
         <directory>src/main/python</directory><targetPath>python</targetPath>

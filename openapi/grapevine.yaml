@@ -341,6 +341,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/jobs/{id}/obstacles:
+    x-feature: run
     get:
       operationId: getJobObstacles
       tags: [jobs]
@@ -762,6 +763,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/jobs/{id}/stdout:
+    x-feature: run
     get:
       operationId: getJobStdout
       tags: [files]
@@ -793,6 +795,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/jobs/{id}/stderr:
+    x-feature: run
     get:
       operationId: getJobStderr
       tags: [files]
@@ -823,6 +826,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/jobs/{id}/stdin:
+    x-feature: run
     post:
       operationId: sendJobStdin
       tags: [files]
@@ -1296,6 +1300,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/lending:
+    x-feature: run
     get:
       operationId: getLending
       tags: [network]
@@ -1356,6 +1361,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/lenders:
+    x-feature: run
     get:
       operationId: getLenders
       tags: [network]
@@ -1376,6 +1382,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/lenders/{peerId}:
+    x-feature: run
     put:
       operationId: trustLender
       tags: [network]

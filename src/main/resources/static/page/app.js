@@ -2,6 +2,7 @@
 
 import { call, get, storeKey } from './api.js';
 import { h, render } from './dom.js';
+import { features, loadFeatures } from './features.js';
 import * as add from './add.js';
 import * as batch from './batch.js';
 import * as batches from './batches.js';
@@ -105,7 +106,6 @@ function begin() {
 
 async function start() {
   history.scrollRestoration = 'manual';
-  addEventListener('hashchange', route);
   // Several calls may find out that the login has ended; the key may be half typed by then.
   addEventListener('unauthorized', () => isAsking || askForKey());
   let pause = 0;
@@ -120,6 +120,12 @@ async function start() {
     location.reload();
   };
   setInterval(() => live.isOnline && tick(), 1000);
+  await loadFeatures();
+  for (const feature of features) {
+    Object.entries(feature.views ?? {}).forEach(([name, view]) => VIEWS.set(name, view));
+    PAGES.push(...feature.pages ?? []);
+  }
+  addEventListener('hashchange', route);
   if (location.hash.startsWith('#key=')) {
     route();
     return;

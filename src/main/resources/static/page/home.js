@@ -4,6 +4,7 @@ import { showActivity } from './activity.js';
 import { get, now } from './api.js';
 import { showLatestBatches } from './batches.js';
 import { h, render } from './dom.js';
+import { featureActions } from './features.js';
 import { count, elapsed, milliseconds, plural, span } from './format.js';
 import { jobName } from './job-name.js';
 import { emptyJobs, jobRow } from './jobs.js';
@@ -29,7 +30,7 @@ export async function show(view) {
   const parts = Object.fromEntries(['findings', 'figures', 'machines', 'activity', 'batches', 'latest'].map(name => [name, h('div')]));
   render(element, heading('Machines',
     may('admin') && h('a', { class: 'button quiet', href: link('add') }, 'Add a machine'),
-    may('run') && h('a', { class: 'button quiet', href: link('new', { type: 'run' }) }, 'Run a command'),
+    featureActions(may),
     may('submit') && h('a', { class: 'button', href: link('new') }, 'New job')));
   element.append(...Object.values(parts));
 

@@ -1,8 +1,8 @@
 // Names of jobs. The list of jobs has no payloads, so the page asks for the beginning of each payload that it shows.
 
 import { getText } from './api.js';
-import { lineOf } from './command-line.js';
 import { h } from './dom.js';
+import { aboutType } from './features.js';
 import { paced } from './live.js';
 
 const BEGINNING = 2048;
@@ -21,7 +21,7 @@ const names = new Map();
 
 /** The label "name", else a text of the payload, else the model; empty if there is none. */
 export function nameOf(job, payload = '') {
-  return job.labels?.name || excerpt(payload) || names.get(job.id)
+  return job.labels?.name || excerpt(payload, job.type) || names.get(job.id)
     || job.requirements?.hard.find(one => one.attribute === 'model')?.value || '';
 }
 
@@ -31,36 +31,30 @@ export function jobName(job) {
   if (isUnread) {
     readSoon();
   }
-  return [job.type, ' ', h('span', { class: 'job-name', 'data-unread': isUnread && job.id }, nameOf(job) || '…' + job.id.slice(-6))];
+  return [job.type, ' ', h('span', { class: 'job-name', 'data-unread': isUnread && job.id, 'data-type': job.type }, nameOf(job) || '…' + job.id.slice(-6))];
 }
 
-function excerpt(payload) {
+function excerpt(payload, type) {
   const beginning = payload.slice(0, BEGINNING);
   const member = TELLING.map(name => new RegExp(String.raw`"${name}"\s*:\s*("(?:[^"\\]|\\[^u]|\\u.{4})+)`).exec(beginning)).find(Boolean);
-  const text = (commandOf(beginning) ?? (member ? JSON.parse(member[1] + '"') : beginning.replace(/["{}]/g, ''))).replace(/\s+/g, ' ').trim();
+  const text = (aboutType(type).name?.(beginning) ?? (member ? JSON.parse(member[1] + '"') : beginning.replace(/["{}]/g, ''))).replace(/\s+/g, ' ').trim();
   return text.length > LENGTH_MAX ? text.slice(0, LENGTH_MAX) + '…' : text;
-}
-
-/** The whole words of a command, which may be cut off. */
-function commandOf(beginning) {
-  const words = /"command"\s*:\s*\[((?:\s*,?\s*"(?:[^"\\]|\\.)*")+)/.exec(beginning);
-  return words && lineOf(JSON.parse(`[${words[1]}]`));
 }
 
 let isReading = false;
 
 const readSoon = paced(async () => {
-  const ids = new Set([...document.querySelectorAll('[data-unread]')].map(one => one.dataset.unread));
-  if (ids.size && !isReading) {
+  const unread = new Map([...document.querySelectorAll('[data-unread]')].map(one => [one.dataset.unread, one.dataset.type]));
+  if (unread.size && !isReading) {
     isReading = true;
-    await Promise.all([...ids].slice(0, READ_AT_ONCE).map(read));
+    await Promise.all([...unread].slice(0, READ_AT_ONCE).map(read));
     isReading = false;
     readSoon();
   }
 }, PAUSE, new AbortController().signal);
 
-async function read(id) {
-  const name = await getText(`jobs/${encodeURIComponent(id)}/payload`, null, BEGINNING).then(excerpt).catch(() => '');
+async function read([id, type]) {
+  const name = await getText(`jobs/${encodeURIComponent(id)}/payload`, null, BEGINNING).then(text => excerpt(text, type)).catch(() => '');
   names.set(id, name);
   if (names.size > REMEMBERED_MAX) {
     names.delete(names.keys().next().value);

@@ -3,14 +3,13 @@
 import { call, follow, get, getText } from './api.js';
 import { content, storedResult } from './content.js';
 import { announce, h, render } from './dom.js';
+import { aboutType } from './features.js';
 import { milliseconds, span, words } from './format.js';
 import { nameOf } from './job-name.js';
 import { every, paced } from './live.js';
 import { action, age, duration, errorText, facts, heading, isOpen, labels, machine, problem, status, STATUS_TEXT, statusKey } from './parts.js';
-import { curlButton, optionsOf, repeatable, requestBody, RUN } from './request.js';
+import { curlButton, optionsOf, requestBody } from './request.js';
 import { link } from './router.js';
-import { lendingAdvice } from './run-form.js';
-import { runInput, runResult } from './run-result.js';
 import { checkedJson } from './schema-form.js';
 import { lanes, steps } from './timeline.js';
 
@@ -29,10 +28,14 @@ export async function show({ element, id, signal, may }) {
   const options = h('section');
   let job = null;
   let payload = '';
-  let run = null;
+  let about = {};
+  let panel = null;
   element.append(top, h('div', { class: 'columns' }, story, h('div', { class: 'side' }, result, input, options)));
 
-  const body = () => requestBody(job.type, repeatable(job.type, payload), optionsOf(job));
+  const body = () => {
+    about.requireRepeatable?.(payload);
+    return requestBody(job.type, payload, optionsOf(job));
+  };
   const runAgain = async () => {
     location.hash = link('jobs/' + (await call('POST', 'jobs', { body: body() })).id);
   };
@@ -40,14 +43,14 @@ export async function show({ element, id, signal, may }) {
   const draw = () => {
     render(top,
       heading([job.type, nameOf(job, payload)].filter(Boolean).join(': '), may('submit') && [
-        payload !== '' && (!run || may('run')) && [
+        payload !== '' && may(about.right ?? 'submit') && [
           action('Run again', runAgain, { class: 'button quiet' }),
           h('a', { class: 'button quiet', href: link('new', { from: id }) }, 'Change and run'),
         ],
         isOpen(job) && action('Cancel', cancel, { class: 'button quiet danger', 'data-key': 'cancel' }),
       ]),
-      summary(job), run && job.status === 'SOLICITING' && lendingAdvice());
-    run?.update(job);
+      summary(job), about.advice?.(job));
+    panel?.update(job);
     render(story, lanes(job), h('ol', { class: 'steps' }, steps(job, events)));
     render(options, h('h2', null, 'Job'), settings(job));
   };
@@ -62,13 +65,14 @@ export async function show({ element, id, signal, may }) {
       announce(`The job is now: ${STATUS_TEXT[statusKey(next.status, next.type)]}`);
     }
     job = next;
-    if (job.type === RUN && !job.outcomeOnly && !run) {
-      run = runResult(id, signal, may);
-      top.after(run.element);
+    about = job.outcomeOnly ? {} : aboutType(job.type);
+    if (about.panel && !panel) {
+      panel = about.panel(id, signal, may);
+      top.after(panel.element);
     }
     draw();
     await Promise.all([
-      job.result && !run && fillOnce(result, 'Result', () => storedResult(job, signal)),
+      job.result && !panel && fillOnce(result, 'Result', () => storedResult(job, signal)),
       !job.outcomeOnly && fillOnce(input, 'Input', readInput),
     ]);
   };
@@ -78,7 +82,7 @@ export async function show({ element, id, signal, may }) {
   async function readInput() {
     payload = checkedJson(await getText(path + '/payload', signal));
     draw();
-    return run ? runInput(payload) : [content(payload, 'application/json', { isSourceFirst: true }), curlButton(body)];
+    return about.input?.(payload) ?? [content(payload, 'application/json', { isSourceFirst: true }), curlButton(body)];
   }
 
   async function cancel() {

@@ -2,6 +2,7 @@
 
 import { now } from './api.js';
 import { h } from './dom.js';
+import { aboutType } from './features.js';
 import { ago, clock, peerName, span, words } from './format.js';
 import { link } from './router.js';
 
@@ -25,8 +26,8 @@ export const STATUS_TEXT = {
   EXPIRED: 'Expired',
 };
 
-/** A job that has run a command succeeds with any exit code, so it is only called finished. */
-export const statusKey = (name, type) => (type === 'run' && name === 'SUCCEEDED' ? 'FINISHED' : name);
+/** The key of a status in STATUS_TEXT and in the style sheet. A feature may choose another one for its work type. */
+export const statusKey = (name, type) => aboutType(type).statuses?.[name] ?? name;
 
 export function status(name, type) {
   const key = statusKey(name, type);

@@ -4,9 +4,6 @@ import { address, get } from './api.js';
 import { h } from './dom.js';
 import { action, copyable } from './parts.js';
 
-/** The work type of commands. */
-export const RUN = 'run';
-
 const OPTIONS = ['timeout', 'maxAttempts', 'attemptTimeout', 'labels', 'workers', 'readers', 'requirements', 'policy', 'priority', 'delivery'];
 
 /** Values that mean the same as no option, as JSON. */
@@ -15,15 +12,6 @@ const DEFAULTS = ['null', 'false', '[]', '{}', '"NORMAL"', '"AT_LEAST_ONCE"'];
 /** The options that make a new job equal to this one. */
 export function optionsOf(job) {
   return Object.fromEntries(OPTIONS.map(name => [name, job[name]]).filter(([, value]) => !DEFAULTS.includes(JSON.stringify(value))));
-}
-
-/** The payload of an earlier job, for an equal one. Throws if the peer has not given all that the job had. */
-export function repeatable(type, payload) {
-  const { env = {}, stdin } = type === RUN ? JSON.parse(payload) : {};
-  if (stdin || Object.keys(env).length) {
-    throw new Error('The page has neither the variables nor the input of this command. Use "Change and run", or grapevine retry.');
-  }
-  return payload;
 }
 
 /** The payload is JSON text and stays as it is. Empty options are left out. */

@@ -2,14 +2,14 @@
 
 import { call, get, getText, uniqueKey } from './api.js';
 import { h, render } from './dom.js';
+import { aboutType, featureActions } from './features.js';
 import { exactly, indentedJson, milliseconds } from './format.js';
 import { liveOutput } from './live-output.js';
 import { INFERENCE, streamed, withKnownModel } from './models.js';
 import { network } from './network.js';
 import { heading, problem } from './parts.js';
-import { curlButton, optionsOf, requestBody, RUN } from './request.js';
+import { curlButton, optionsOf, requestBody } from './request.js';
 import { link, replace } from './router.js';
-import { showRunForm } from './run-form.js';
 import { checkedJson, form, hasForm } from './schema-form.js';
 
 export async function show({ element, parameters, signal, may }) {
@@ -18,11 +18,11 @@ export async function show({ element, parameters, signal, may }) {
     return;
   }
   await network.whenRead();
-  const names = network.typeNames().filter(one => one !== RUN);
+  const names = network.typeNames().filter(one => !aboutType(one).showForm);
   const earlier = parameters.from ? await earlierJob(parameters.from, signal) : null;
   const name = earlier?.type || parameters.type || (names.includes('echo') ? 'echo' : names[0]) || 'echo';
-  if (name === RUN) {
-    showRunForm({ element, signal, may }, earlier);
+  if (aboutType(name).showForm) {
+    aboutType(name).showForm({ element, signal, may }, earlier);
     return;
   }
   const type = network.types.find(one => one.name === name);
@@ -58,7 +58,7 @@ export async function show({ element, parameters, signal, may }) {
   }
 
   element.replaceChildren(
-    heading('New job', h('a', { class: 'button quiet', href: link('new', { type: RUN }) }, 'Run a command')),
+    heading('New job', featureActions(may)),
     h('form', { class: 'submission', onsubmit: submit },
       h('div', { class: 'field' },
         h('label', { for: 'type' }, 'Work type'),

@@ -67,9 +67,14 @@ public final class GeneratedBeans implements EnvironmentPostProcessor {
   }
 
   private static boolean isDecisive(ConfigurationPropertyName name) {
-    return name.getNumberOfElements() > 1
-        && FRAMEWORK.contains(name.getElement(0, Form.UNIFORM))
-        && !HARMLESS.contains(name.chop(2).toString());
+    if (name.getNumberOfElements() < 2) {
+      return false;
+    }
+    String first = name.getElement(0, Form.UNIFORM);
+    // The switch of a feature decides whether its beans exist.
+    return first.equals("grapevine")
+        ? name.getLastElement(Form.UNIFORM).equals("enabled")
+        : FRAMEWORK.contains(first) && !HARMLESS.contains(name.chop(2).toString());
   }
 
   private static boolean isInJar(

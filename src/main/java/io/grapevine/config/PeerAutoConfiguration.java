@@ -27,7 +27,7 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.storage.jobs.SqlUsageStore;
 import io.grapevine.storage.sql.Database;
-import io.grapevine.work.run.RunHandler;
+import io.grapevine.work.WorkHandler;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -37,6 +37,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -57,18 +59,19 @@ import org.springframework.util.FileSystemUtils;
 @EnableConfigurationProperties({
   HttpProperties.class,
   IdentityProperties.class,
+  InferenceProperties.class,
   JobProperties.class,
   LocalNetworkProperties.class,
   NetworkAccessProperties.class,
   NetworkProperties.class,
   PeerProperties.class,
   StorageProperties.class,
+  WebScrapeProperties.class,
   WorkerProperties.class
 })
 @Import({
   EmbeddedConfiguration.class,
   HandlerConfiguration.class,
-  LendingConfiguration.class,
   ObservabilityConfiguration.class,
   PeerFactory.class
 })
@@ -172,7 +175,8 @@ public class PeerAutoConfiguration {
       NetworkProperties network,
       PeerProperties own,
       HttpProperties http,
-      InferenceProperties inference) {
+      InferenceProperties inference,
+      ObjectProvider<Finding.Check> further) {
     Path data = identity.keyFile().toAbsolutePath().resolveSibling("");
     PeerCoordination service = peer.coordination();
     List<Server> servers = new ArrayList<>();
@@ -183,7 +187,7 @@ public class PeerAutoConfiguration {
       }
       inference.urls().forEach(url -> servers.add(new Server("model server", url.uri(), false)));
     }
-    return new PeerDoctor(
+    List<Finding.Check> builtIn =
         List.of(
             peer.host() instanceof Host host
                 ? new NetworkCheck(
@@ -205,19 +209,24 @@ public class PeerAutoConfiguration {
                   Map<WorkType, String> obstacles = service.obstacles();
                   obstacles.keySet().removeIf(type -> http.endpoints().containsKey(type.name()));
                   return obstacles;
-                })));
+                }));
+    return new PeerDoctor(Stream.concat(builtIn.stream(), further.stream()).toList());
   }
 
   @Bean
-  PeerDrain grapevinePeerDrain(Peer peer, LocalNetwork others, RunHandler commands) {
+  PeerDrain grapevinePeerDrain(
+      Peer peer, LocalNetwork others, ObjectProvider<WorkHandler> handlers) {
     List<Callable<Void>> drains = new ArrayList<>(List.of(drain(peer)));
     others.workers().forEach(worker -> drains.add(drain(worker)));
-    drains.add(
-        () -> {
-          commands.drain();
-          return null;
-        });
+    handlers.forEach(handler -> drains.add(drain(handler)));
     return new PeerDrain(drains);
+  }
+
+  private static Callable<Void> drain(WorkHandler handler) {
+    return () -> {
+      handler.drain();
+      return null;
+    };
   }
 
   private static Callable<Void> drain(Peer peer) {

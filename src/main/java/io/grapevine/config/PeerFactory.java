@@ -38,7 +38,6 @@ import io.grapevine.network.membership.Membership;
 import io.grapevine.network.requesters.Requesters;
 import io.grapevine.network.requesters.RequestersConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
-import io.grapevine.work.run.Lending;
 import io.grapevine.work.runner.Availability;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
@@ -255,8 +254,7 @@ final class PeerFactory {
   private SortedMap<WorkType, Integer> workTypes(Set<Role> roles, Location location) {
     SortedMap<WorkType, Integer> types = new TreeMap<>(catalog.concurrency());
     if (!location.isFirst()) {
-      // The machine is lent once.
-      types.remove(Lending.TYPE);
+      types.keySet().removeAll(catalog.oncePerMachine());
     }
     return roles.contains(Role.WORKER) ? types : Collections.emptySortedMap();
   }

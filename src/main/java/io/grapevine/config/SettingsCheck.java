@@ -21,6 +21,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.hibernate.validator.constraints.time.DurationMin;
 import org.hibernate.validator.messageinterpolation.ParameterMessageInterpolator;
 import org.jspecify.annotations.Nullable;
@@ -56,21 +57,9 @@ import org.springframework.util.unit.DataSize;
  */
 final class SettingsCheck
     implements ApplicationContextInitializer<ConfigurableApplicationContext>, BindHandler {
-  private static final List<Class<?>> RECORDS =
-      List.of(
-          AccessProperties.class,
-          HttpProperties.class,
-          IdentityProperties.class,
-          InferenceProperties.class,
-          JobProperties.class,
-          LocalNetworkProperties.class,
-          NetworkAccessProperties.class,
-          NetworkProperties.class,
-          PeerProperties.class,
-          RestProperties.class,
-          StorageProperties.class,
-          WebScrapeProperties.class,
-          WorkerProperties.class);
+  /** The settings of the HTTP API, which is not an auto-configuration. */
+  private static final List<Class<?>> OF_HTTP_API =
+      List.of(AccessProperties.class, RestProperties.class);
 
   private static final Logger LOG = LoggerFactory.getLogger(SettingsCheck.class);
   private static final String TOKENS = "spring.security.oauth2.resourceserver.jwt.";
@@ -108,7 +97,8 @@ final class SettingsCheck
             sources,
             new PropertySourcesPlaceholdersResolver(environment),
             environment.getConversionService());
-    RECORDS.forEach(type -> checkValues(type, binder, validator));
+    Stream.concat(OF_HTTP_API.stream(), AutoConfigurations.settings().stream())
+        .forEach(type -> checkValues(type, binder, validator));
     sources.forEach(this::checkNames);
     if (binder.bind("server.port", Integer.class).orElse(0) > PORT_MAX) {
       mistakes.add("server.port must be at most %d.".formatted(PORT_MAX));

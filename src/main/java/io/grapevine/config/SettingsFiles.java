@@ -30,7 +30,7 @@ import org.springframework.core.io.Resource;
  * Limits files with settings to those that the operator names in {@code spring.config.import}.
  * Spring Boot would read those of the working directory, and settings can name programs to run.
  */
-final class SettingsFiles implements EnvironmentPostProcessor, Ordered {
+public final class SettingsFiles implements EnvironmentPostProcessor, Ordered {
   private static final String LOCATION = "spring.config.location";
   private static final String IGNORED =
       "%s in the working directory is ignored. If it is yours, start with"
@@ -88,7 +88,7 @@ final class SettingsFiles implements EnvironmentPostProcessor, Ordered {
   }
 
   /** The files from which the settings were read. */
-  static List<Path> of(ConfigurableEnvironment environment) {
+  public static List<Path> of(ConfigurableEnvironment environment) {
     List<Path> files = new ArrayList<>();
     for (PropertySource<?> source : environment.getPropertySources()) {
       if (source instanceof OriginTrackedMapPropertySource file) {

@@ -37,6 +37,13 @@ public record Finding(Severity severity, String subject, String message, @Nullab
     return new Finding(Severity.ERROR, subject, message, advice);
   }
 
+  /** One part of the examination. Each bean of this type is run beside the built-in checks. */
+  @FunctionalInterface
+  public interface Check {
+    /** Examines one part of the peer now. It has a thread of its own, and may wait for seconds. */
+    List<Finding> examine();
+  }
+
   /** Port: examines this peer. */
   public interface Doctor {
     /**

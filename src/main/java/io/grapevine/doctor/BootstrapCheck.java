@@ -5,7 +5,6 @@ import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
-import java.util.function.Supplier;
 
 /**
  * Reports the bootstrap peers that are not connected. It replaces {@link NetworkCheck} on
@@ -13,11 +12,10 @@ import java.util.function.Supplier;
  *
  * @param bootstrap the configured addresses, each with a peer id
  */
-public record BootstrapCheck(Swarm host, List<Multiaddr> bootstrap)
-    implements Supplier<List<Finding>> {
+public record BootstrapCheck(Swarm host, List<Multiaddr> bootstrap) implements Finding.Check {
 
   @Override
-  public List<Finding> get() {
+  public List<Finding> examine() {
     List<Finding> missing =
         bootstrap.stream().filter(this::isMissing).map(BootstrapCheck::warning).toList();
     return missing.isEmpty()

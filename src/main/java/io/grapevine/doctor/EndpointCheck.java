@@ -8,13 +8,12 @@ import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /**
  * Asks the servers that do work for this peer. The system accepts connections for a program that
  * hangs, so only an answer shows that it lives. Any status will do.
  */
-public record EndpointCheck(List<Server> servers) implements Supplier<List<Finding>> {
+public record EndpointCheck(List<Server> servers) implements Finding.Check {
   private static final int LIMIT_MILLIS = 5_000;
 
   /**
@@ -25,7 +24,7 @@ public record EndpointCheck(List<Server> servers) implements Supplier<List<Findi
   public record Server(String subject, URI url, boolean isRequired) {}
 
   @Override
-  public List<Finding> get() {
+  public List<Finding> examine() {
     return PeerDoctor.found(servers, EndpointCheck::ask);
   }
 

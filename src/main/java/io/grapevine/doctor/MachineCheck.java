@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Checks the store, the disk and the work types of this peer. */
-public final class MachineCheck implements Supplier<List<Finding>> {
+public final class MachineCheck implements Finding.Check {
   /** Jobs and results fill less within hours. */
   static final long FREE_BYTES_MIN = 1L << 30;
 
@@ -42,7 +42,7 @@ public final class MachineCheck implements Supplier<List<Finding>> {
   }
 
   @Override
-  public List<Finding> get() {
+  public List<Finding> examine() {
     List<Finding> found = new ArrayList<>();
     JobJournal.Health health = store.get();
     found.add(

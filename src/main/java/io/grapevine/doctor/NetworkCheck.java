@@ -46,7 +46,7 @@ public record NetworkCheck(
     List<Multiaddr> bootstrap,
     FailedJoin join,
     InstantSource clock)
-    implements Supplier<List<Finding>> {
+    implements Finding.Check {
   /** Most peers that are asked. */
   private static final int PEERS_MAX = 16;
 
@@ -63,7 +63,7 @@ public record NetworkCheck(
   private record Answer(PeerId peer, Checkup said, long ahead) {}
 
   @Override
-  public List<Finding> get() {
+  public List<Finding> examine() {
     // The dials may connect this peer, or tell it that it was removed.
     List<Finding> missed = host.connectedPeers().isEmpty() ? dialAll() : List.of();
     List<Finding> found = new ArrayList<>();

@@ -7,21 +7,20 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * Runs all checks of a peer, anew for each call. Calls that arrive during an examination share the
  * next one, so that many calls do not multiply the dials.
  */
 public final class PeerDoctor implements Finding.Doctor {
-  private final List<Supplier<List<Finding>>> checks;
+  private final List<Finding.Check> checks;
   private List<Finding> latest = List.of();
   private long latestBegan = System.nanoTime();
 
   /**
    * @param checks each looks at one part of the peer
    */
-  public PeerDoctor(List<Supplier<List<Finding>>> checks) {
+  public PeerDoctor(List<Finding.Check> checks) {
     this.checks = List.copyOf(checks);
   }
 
@@ -32,7 +31,7 @@ public final class PeerDoctor implements Finding.Doctor {
       if (asked - latestBegan >= 0) {
         latestBegan = System.nanoTime();
         latest =
-            atOnce(checks, Supplier::get).stream()
+            atOnce(checks, Finding.Check::examine).stream()
                 .flatMap(List::stream)
                 .sorted(Comparator.comparing(Finding::severity).thenComparing(Finding::subject))
                 .toList();

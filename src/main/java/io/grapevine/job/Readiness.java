@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param obstacle why this worker cannot do the job now, in a few words, such as "the printer is
  *     off"; absent if it can
+ * @param code names the kind of obstacle for programs, such as {@code printer-off}; may be empty,
+ *     and is cut to 200 characters
  * @param runTime expected run time; absent to use that of earlier runs
  * @param isFault whether the obstacle is something that an operator should remove
  * @param attributes attributes that jobs can require besides those of the worker, such as the paper
@@ -18,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Readiness(
     @Nullable String obstacle,
+    String code,
     boolean isFault,
     @Nullable Duration runTime,
     Attributes attributes,
@@ -28,7 +31,7 @@ public record Readiness(
 
   /** The worker can do the job. */
   public Readiness(@Nullable Duration runTime, Attributes attributes) {
-    this(null, false, runTime, attributes, 0, "");
+    this(null, "", false, runTime, attributes, 0, "");
   }
 
   /** The same with a limit for such jobs. */
@@ -38,7 +41,12 @@ public record Readiness(
 
   /** The same with a limit for all jobs of a variant, which may have several names. */
   public Readiness withSlots(int limit, String ofVariant) {
-    return new Readiness(obstacle, isFault, runTime, attributes, limit, ofVariant);
+    return new Readiness(obstacle, code, isFault, runTime, attributes, limit, ofVariant);
+  }
+
+  /** The same obstacle with a code, which reaches the requester in {@link Refusal#code}. */
+  public Readiness withCode(String ofObstacle) {
+    return new Readiness(obstacle, ofObstacle, isFault, runTime, attributes, slots, variant);
   }
 
   /** Whether the limit of slots holds for the jobs of both together. */
@@ -48,11 +56,11 @@ public record Readiness(
 
   /** The worker cannot do the job now. */
   public static Readiness unavailable(String obstacle) {
-    return new Readiness(obstacle, true, null, Attributes.NONE, 0, "");
+    return new Readiness(obstacle, "", true, null, Attributes.NONE, 0, "");
   }
 
   /** This machine does not have what such jobs need, and nothing is wrong with that. */
   public static Readiness unequipped(String obstacle) {
-    return new Readiness(obstacle, false, null, Attributes.NONE, 0, "");
+    return new Readiness(obstacle, "", false, null, Attributes.NONE, 0, "");
   }
 }

@@ -25,9 +25,6 @@ public final class Topics {
   /** Stream that fetches the blocks of a tree of files. */
   public static final String BLOCKS_PROTOCOL = "/grapevine/1/blocks";
 
-  /** Stream that saves or loads a checkpoint, see {@link CheckpointExchange}. */
-  public static final String CHECKPOINT_PROTOCOL = "/grapevine/1/checkpoint";
-
   /** Stream that claims an idempotency key. */
   public static final String KEYS_PROTOCOL = "/grapevine/1/keys";
 

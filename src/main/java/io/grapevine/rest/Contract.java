@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.yaml.snakeyaml.Yaml;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -24,6 +25,12 @@ public final class Contract {
   private static final String TEXT = read();
   private static final JsonNode TREE = JsonMapper.shared().valueToTree(new Yaml().load(TEXT));
 
+  /** The first member of a path that exists only while a feature is on. */
+  private static final String FEATURE = "x-feature";
+
+  private static final Pattern FEATURE_PATH =
+      Pattern.compile("(?m)^  /.*:\n    " + FEATURE + ": (\\S+)\n(?:    .*\n|\n)*+");
+
   private Contract() {}
 
   private static String read() {
@@ -34,15 +41,25 @@ public final class Contract {
     }
   }
 
-  /** The file with its comments, for a client that sees this peer at the given path. */
-  static String yaml(String serverPath) {
-    return TEXT.replace("- url: /\n", "- url: " + serverPath + "\n");
+  /**
+   * The file with its comments.
+   *
+   * @param serverPath at which the client sees this peer
+   * @param features that are on; the paths of all others are left out
+   */
+  static String yaml(String serverPath, Set<String> features) {
+    return FEATURE_PATH
+        .matcher(TEXT.replace("- url: /\n", "- url: " + serverPath + "\n"))
+        .replaceAll(path -> features.contains(path.group(1)) ? "$0" : "");
   }
 
   /** The same as JSON. */
-  static JsonNode json(String serverPath) {
+  static JsonNode json(String serverPath, Set<String> features) {
     JsonNode copy = TREE.deepCopy();
     copy.withObject("/servers/0").put("url", serverPath);
+    copy.withObject("/paths")
+        .removeIf(path -> path.has(FEATURE) && !features.contains(path.get(FEATURE).asString()));
+    copy.path("paths").forEach(path -> ((ObjectNode) path).remove(FEATURE));
     return copy;
   }
 

@@ -1,9 +1,12 @@
 package io.grapevine.rest;
 
 import jakarta.servlet.http.HttpServletRequest;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.springdoc.core.configuration.SpringDocConfiguration;
 import org.springdoc.core.properties.SpringDocConfigProperties;
 import org.springdoc.core.providers.ObjectMapperProvider;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.http.MediaType;
@@ -14,14 +17,20 @@ import tools.jackson.databind.JsonNode;
 /** Serves the contract to Swagger UI and to generators of clients. */
 @RestController
 final class ContractController {
+  private final Set<String> features;
+
+  ContractController(ObjectProvider<Feature> features) {
+    this.features = features.stream().map(Feature::name).collect(Collectors.toSet());
+  }
+
   @GetMapping(path = "/v3/api-docs", produces = MediaType.APPLICATION_JSON_VALUE)
   JsonNode json(HttpServletRequest request) {
-    return Contract.json(serverPath(request));
+    return Contract.json(serverPath(request), features);
   }
 
   @GetMapping(path = "/v3/api-docs.yaml", produces = "application/vnd.oai.openapi")
   String yaml(HttpServletRequest request) {
-    return Contract.yaml(serverPath(request));
+    return Contract.yaml(serverPath(request), features);
   }
 
   private static String serverPath(HttpServletRequest request) {

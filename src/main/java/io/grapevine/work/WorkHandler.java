@@ -112,6 +112,22 @@ public interface WorkHandler {
   }
 
   /**
+   * Whether the handler hands out resources of the whole machine. If a process has several peers,
+   * as the network for trials does, only the first of them offers such a work type.
+   */
+  default boolean isOncePerMachine() {
+    return false;
+  }
+
+  /**
+   * Prepares for an orderly stop of the peer, for example by saving checkpoints. It is called once,
+   * while jobs still run and the network still works, and the stop waits for it.
+   *
+   * @throws InterruptedException if the stop cannot wait any longer
+   */
+  default void drain() throws InterruptedException {}
+
+  /**
    * Does one job, whose payload satisfies the schema. The thread is interrupted when the job is
    * cancelled or its time is over, and a later result is dropped. An interrupt does not end a read
    * from a {@link java.net.Socket}: use a client that handles interrupts, such as {@link

@@ -257,13 +257,20 @@ final class Bidder {
           refusal(offer, RefusalReason.SHUTTING_DOWN, "this worker is about to stop"));
     }
     if (readiness.obstacle() != null) {
-      return Optional.of(refusal(offer, RefusalReason.UNAVAILABLE, readiness.obstacle()));
+      return Optional.of(
+          refusal(offer, RefusalReason.UNAVAILABLE, readiness.obstacle(), readiness.code()));
     }
     Attributes attributes = attributes(readiness);
     return offer.requirements().stream()
         .filter(requirement -> !requirement.isMetBy(attributes))
         .findFirst()
-        .map(missed -> refusal(offer, RefusalReason.UNSUITABLE, describe(missed, attributes)));
+        .map(
+            missed ->
+                refusal(
+                    offer,
+                    RefusalReason.UNSUITABLE,
+                    describe(missed, attributes),
+                    missed.attribute()));
   }
 
   private static String describe(Requirement missed, Attributes attributes) {
@@ -274,8 +281,12 @@ final class Bidder {
   }
 
   private Refusal refusal(Offer offer, RefusalReason reason, String detail) {
+    return refusal(offer, reason, detail, "");
+  }
+
+  private Refusal refusal(Offer offer, RefusalReason reason, String detail, String code) {
     String text = WellFormedText.shortened(detail, DETAIL_LENGTH_MAX);
-    return new Refusal(offer.id(), context.self, reason, text);
+    return new Refusal(offer.id(), context.self, reason, text, code);
   }
 
   /** Those of the worker, with those of the handler. */

@@ -13,6 +13,7 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Job;
 import io.grapevine.rest.RestTest;
+import io.grapevine.run.rest.RunSlice;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.FakeFiles;
 import io.grapevine.testing.JobStories;
@@ -31,8 +32,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.context.annotation.Import;
 
 /** The clients for files and streams against the real controllers. */
+@Import(RunSlice.class)
 class FileClientTest extends RestTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 

@@ -12,7 +12,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.models.Model;
-import io.grapevine.work.run.Lending;
+import io.grapevine.run.worker.Lending;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

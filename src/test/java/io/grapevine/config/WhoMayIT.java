@@ -212,7 +212,6 @@ class WhoMayIT {
         user.seesSecret(job + "/payload"),
         user.seesSecret(job + "/result"),
         user.get(job + "/events").statusCode() == 200,
-        user.get(job + "/obstacles").statusCode() == 200,
         user.seesSecret(batch),
         user.seesSecret(batch + "/results"),
         user.seesSecret(JOBS + "/" + work.batch() + "/payload"),

@@ -26,7 +26,7 @@ class EndpointCheckTest {
                       new Server("hung", url, false),
                       new Server("usual port", absent, false),
                       new Server("stopped", absent, true)))
-              .get();
+              .examine();
 
       assertThat(found).extracting(Finding::subject).containsExactly("hung", "stopped");
       assertThat(found.getFirst().message()).contains("does not answer").doesNotContain("secret");

@@ -21,7 +21,7 @@ class MachineCheckTest {
                 data,
                 () -> Optional.of("this machine accepts jobs from 22:00-07:00 only"),
                 Map::of)
-            .get();
+            .examine();
 
     assertThat(found)
         .filteredOn(finding -> finding.message().contains("22:00-07:00"))

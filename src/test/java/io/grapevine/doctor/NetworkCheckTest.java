@@ -69,7 +69,7 @@ class NetworkCheckTest {
 
     List<Finding> examine() {
       FailedJoin join = new FailedJoin(folder);
-      return new NetworkCheck(host, membership, names, List::of, bootstrap, join, clock).get();
+      return new NetworkCheck(host, membership, names, List::of, bootstrap, join, clock).examine();
     }
 
     List<String> faults() {

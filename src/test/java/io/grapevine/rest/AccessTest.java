@@ -88,22 +88,6 @@ class AccessTest extends RestTest {
     assertThat(json(accepted).at("/error/message").asString()).contains("member model");
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"jobs", "jobs/live", "batches"})
-  void commandNeedsTheRightRun(String path) throws Exception {
-    String body =
-        path.equals("batches")
-            ? "{\"type\":\"run\",\"items\":[{}]}"
-            : "{\"type\":\"run\",\"payload\":{}}";
-
-    HttpResponse<String> answer =
-        post("/api/v1/" + path, body, "Authorization", "Bearer " + CLIENT_KEY);
-
-    assertThat(problem(answer, 403, "right-missing", "Right is missing").toString())
-        .contains("the right run");
-    assertThat(service.requests()).isEmpty();
-  }
-
   @Test
   void keyUsesItsTokensAndSeesOnlyItsOwn() throws Exception {
     String usage = "{\"prompt_eval_count\":40,\"eval_count\":30}\n";
@@ -159,14 +143,6 @@ class AccessTest extends RestTest {
                     "Bearer " + OPERATOR)
                 .statusCode())
         .isEqualTo(202);
-  }
-
-  @Test
-  void rightRunSubmitsCommandsButDoesNotLend() throws Exception {
-    String[] key = {"Authorization", "Bearer " + RUNNER};
-
-    assertThat(submit("{\"type\":\"run\",\"payload\":{}}", key).statusCode()).isEqualTo(202);
-    assertThat(get("/api/v1/lending", key).statusCode()).isEqualTo(403);
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.grapevine.rest.access.AccessRules;
 import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.OptionsView;
 import io.grapevine.rest.model.RawJson;
@@ -23,6 +24,7 @@ import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.core.ResolvableType;
@@ -35,9 +37,7 @@ import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandl
 import tools.jackson.databind.JsonNode;
 
 /** Holds the controllers and their records against the contract, in both directions. */
-class ContractAgreementTest extends RestTest {
-  private static final JsonNode CONTRACT = Contract.json("/");
-
+public class ContractAgreementTest extends RestTest {
   /** Query parameters that calls read from the request, so that their signatures lack them. */
   private static final Map<String, String> READ_BY_HAND =
       Map.of(
@@ -72,6 +72,15 @@ class ContractAgreementTest extends RestTest {
 
   @Autowired RequestMappingHandlerMapping requestMappingHandlerMapping;
 
+  @Autowired AccessRules rules;
+  private JsonNode contract = JSON.nullNode();
+
+  /** The served contract has the paths of the features that a subclass has added. */
+  @BeforeEach
+  void readContract() throws Exception {
+    contract = json(get("/v3/api-docs"));
+  }
+
   @AfterEach
   void reportDifferences() {
     softly.assertAll();
@@ -80,7 +89,7 @@ class ContractAgreementTest extends RestTest {
   @Test
   void routesAreThoseOfTheContract() {
     List<String> described = new ArrayList<>();
-    CONTRACT
+    contract
         .path("paths")
         .forEachEntry(
             (path, calls) ->
@@ -114,7 +123,7 @@ class ContractAgreementTest extends RestTest {
   @Test
   void rightsAreThoseOfTheContract() {
     for (Route route : routes()) {
-      Right needed = Right.neededFor(route.method(), route.path());
+      Right needed = rules.neededFor(route.method(), route.path());
       softly
           .assertThat(texts(route.operation().at("/security/0/key")))
           .as(route.name())
@@ -127,7 +136,7 @@ class ContractAgreementTest extends RestTest {
     compare(
         "Problem",
         ResolvableType.forClass(Problem.class),
-        CONTRACT.at("/components/schemas/Problem"));
+        contract.at("/components/schemas/Problem"));
     for (Route route : routes()) {
       ResolvableType returned = ResolvableType.forMethodReturnType(route.handler().getMethod());
       ResolvableType body =
@@ -224,20 +233,20 @@ class ContractAgreementTest extends RestTest {
               for (RequestMethod method : mapping.getMethodsCondition().getMethods()) {
                 mapping.getPatternValues().stream()
                     .filter(path -> Api.ofPath(path) == Api.GRAPEVINE)
-                    .filter(path -> !path.matches("/(v3/api-docs|swagger-ui).*"))
-                    .forEach(path -> routes.add(new Route(method.name(), path, handler)));
+                    .filter(path -> !path.matches("/(v3/api-docs|swagger-ui|page/).*"))
+                    .forEach(path -> routes.add(new Route(method.name(), path, handler, contract)));
               }
             });
     return routes;
   }
 
-  private record Route(String method, String path, HandlerMethod handler) {
+  private record Route(String method, String path, HandlerMethod handler, JsonNode contract) {
     String name() {
       return method + " " + path;
     }
 
     JsonNode operation() {
-      return CONTRACT.path("paths").path(path).path(method.toLowerCase(Locale.ROOT));
+      return contract.path("paths").path(path).path(method.toLowerCase(Locale.ROOT));
     }
   }
 }

@@ -19,16 +19,26 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.yaml.snakeyaml.Yaml;
 import tools.jackson.databind.JsonNode;
 
 class OpenApiContractTest extends RestTest {
   private static final Path COMMITTED = Path.of("openapi", "grapevine.yaml");
+  private static final Set<String> FEATURES = Set.of("run", "models", "web");
 
   @Test
   void committedContractEqualsTheServedOne() throws Exception {
     HttpResponse<String> response = get("/v3/api-docs.yaml");
     assertThat(response.statusCode()).isEqualTo(200);
-    assertThat(response.body()).isEqualTo(Files.readString(COMMITTED, UTF_8));
+    assertThat(response.body()).isEqualTo(Contract.yaml("/", Set.of()));
+    assertThat(Contract.yaml("/", FEATURES)).isEqualTo(Files.readString(COMMITTED, UTF_8));
+  }
+
+  @Test
+  void yamlAndJsonLeaveOutTheSamePaths() {
+    JsonNode yaml = JSON.valueToTree(new Yaml().load(Contract.yaml("/", Set.of())));
+
+    assertThat(yaml).isEqualTo(Contract.json("/", Set.of()));
   }
 
   @Test
@@ -152,7 +162,7 @@ class OpenApiContractTest extends RestTest {
   }
 
   private JsonNode contract() throws Exception {
-    return json(get("/v3/api-docs"));
+    return Contract.json("/", FEATURES);
   }
 
   private void assertValid(String schema, String json) {

@@ -9,15 +9,12 @@ import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.Spool;
 import io.grapevine.coordination.UsageStore;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.storage.jobs.SqlUsageStore;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeFiles;
 import io.grapevine.testing.Settings;
-import io.grapevine.work.run.Lenders;
-import io.grapevine.work.run.Lending;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -29,7 +26,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -191,18 +187,6 @@ public abstract class RestTest {
     @Bean
     FakeMembers networkMembers() {
       return new FakeMembers();
-    }
-
-    @Bean
-    Lending lending(AccessProperties access) throws IOException {
-      return new Lending(Path.of(KEY_FILE).resolveSibling("lending.json"), access.open());
-    }
-
-    @Bean
-    Lenders lenders() throws IOException {
-      return new Lenders(
-          Files.createTempDirectory(Path.of("target"), "lenders").resolve("lenders"),
-          InstantSource.system());
     }
 
     @Bean

@@ -9,19 +9,14 @@ import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.test.context.TestPropertySource;
-import org.yaml.snakeyaml.Yaml;
 
 /**
  * Tries every call of the committed contract as a stranger would, and with each right. The peer
@@ -63,33 +58,31 @@ class StrangersTourTest extends RestTest {
       if (path.startsWith("/actuator")) {
         return "metrics";
       }
-      if (method.equals("POST") && path.matches(".*/(blocks|trees|stdin)(/.*)?")) {
+      if (method.equals("POST") && path.matches(".*/(blocks|trees)(/.*)?")) {
         return "run";
       }
       if (SUBMITTING.contains(operation)) {
         return "submit";
       }
-      return method.equals("GET") && !operation.matches("verifyOutcomes|getLending")
-          ? "read"
-          : "admin";
+      return method.equals("GET") ? "read" : "admin";
     }
   }
 
-  static Stream<Call> calls() throws IOException {
+  static Stream<Call> calls() {
     List<Call> calls = new ArrayList<>();
-    Map<String, Map<String, Map<String, Map<String, Object>>>> contract =
-        new Yaml().load(Files.readString(Path.of("openapi", "grapevine.yaml"), UTF_8));
-    Objects.requireNonNull(contract.get("paths"))
-        .forEach(
+    // Each feature holds the rights of its calls against the contract.
+    Contract.json("/", Set.of())
+        .path("paths")
+        .forEachEntry(
             (path, operations) ->
-                operations.forEach(
+                operations.forEachEntry(
                     (method, operation) ->
                         calls.add(
                             new Call(
                                 method.toUpperCase(java.util.Locale.ROOT),
                                 path.replaceAll(
                                     "\\{[^}]*}", "00000000-0000-7000-8000-000000000000"),
-                                String.valueOf(operation.get("operationId"))))));
+                                operation.path("operationId").asString()))));
     assertThat(calls).hasSizeGreaterThan(20);
     for (String path :
         List.of(

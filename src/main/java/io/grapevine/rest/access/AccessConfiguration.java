@@ -39,6 +39,11 @@ class AccessConfiguration {
   }
 
   @Bean
+  AccessRules accessRules(ObjectProvider<AccessRule> ofFeatures) {
+    return new AccessRules(ofFeatures.stream().toList());
+  }
+
+  @Bean
   AuthenticationManager keyCheck(
       Access access,
       ObjectProvider<JwtDecoder> issuer,
@@ -54,9 +59,13 @@ class AccessConfiguration {
   }
 
   @Bean
-  SecurityFilterChain accessRules(
-      HttpSecurity http, Access access, AuthenticationManager keyCheck, UnknownKeys unknownKeys) {
-    AccessProblems problems = new AccessProblems();
+  SecurityFilterChain securityFilters(
+      HttpSecurity http,
+      Access access,
+      AccessRules rules,
+      AuthenticationManager keyCheck,
+      UnknownKeys unknownKeys) {
+    AccessProblems problems = new AccessProblems(rules);
     http
         // Browsers send no key by themselves, and ForeignRequestFilter refuses other sites.
         .csrf(AbstractHttpConfigurer::disable)
@@ -76,7 +85,7 @@ class AccessConfiguration {
                     .anyRequest()
                     .access(
                         (caller, call) -> {
-                          Right needed = Right.neededFor(call.getRequest());
+                          Right needed = rules.neededFor(call.getRequest());
                           // The rule for jobs decides these, by the proofs that they have.
                           boolean isForwarded =
                               Access.isForwarded(call.getRequest())

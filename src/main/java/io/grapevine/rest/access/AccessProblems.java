@@ -17,6 +17,11 @@ import org.springframework.security.web.access.AccessDeniedHandler;
 
 /** Answers calls without a key, with a wrong key, or without the needed right. */
 final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHandler {
+  private final AccessRules rules;
+
+  AccessProblems(AccessRules rules) {
+    this.rules = rules;
+  }
 
   @Override
   public void commence(
@@ -64,7 +69,7 @@ final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHand
   public void handle(
       HttpServletRequest request, HttpServletResponse response, AccessDeniedException cause)
       throws IOException {
-    Right missing = Right.neededFor(request);
+    Right missing = rules.neededFor(request);
     ProblemWriter.write(
         request,
         response,

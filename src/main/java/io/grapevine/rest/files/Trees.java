@@ -28,7 +28,7 @@ import org.springframework.stereotype.Component;
 
 /** Reads trees and their files for clients, and fetches those that are at other peers. */
 @Component
-final class Trees {
+public final class Trees {
   private static final int FETCHES_MAX = 64;
 
   /**
@@ -36,7 +36,7 @@ final class Trees {
    *
    * @param totalBytes grows once the list of files is here
    */
-  record Fetched(boolean complete, long presentBytes, long totalBytes) {}
+  public record Fetched(boolean complete, long presentBytes, long totalBytes) {}
 
   private final FileExchange exchange;
   private final BlockStore store;
@@ -52,7 +52,7 @@ final class Trees {
    * One at a time, since a tree can be large. Empty also for a blob that is no tree, so that a
    * client cannot test whether a file is here.
    */
-  synchronized Optional<Tree> find(BlobId id) {
+  public synchronized Optional<Tree> find(BlobId id) {
     Map.Entry<BlobId, Tree> known = last.get();
     try {
       if (known == null || !known.getKey().equals(id)) {
@@ -69,7 +69,7 @@ final class Trees {
    * Whether a job may show a tree. Another peer can hand over a finished job with any result, so of
    * its jobs only those count whose files this peer has fetched itself.
    */
-  boolean isResultOf(Job job, BlobId tree) {
+  public boolean isResultOf(Job job, BlobId tree) {
     return Optional.ofNullable(job.spec().client())
         .flatMap(Client::handedOverBy)
         .map(client -> store.isKeptFor(tree, String.valueOf(client.peer())))
@@ -77,7 +77,7 @@ final class Trees {
   }
 
   /** Whether all blocks of a file are here. */
-  boolean has(BlobId file) {
+  public boolean has(BlobId file) {
     try {
       return Blobs.blocks(store, file).stream().allMatch(store::has);
     } catch (IOException absent) {
@@ -86,7 +86,7 @@ final class Trees {
   }
 
   /** The bytes of a file, which are read with no block on the heap. */
-  Bytes bytes(BlobId file) throws IOException {
+  public Bytes bytes(BlobId file) throws IOException {
     return store.bytes(Blobs.blocks(store, file));
   }
 
@@ -96,7 +96,8 @@ final class Trees {
    * @param limit longest wait for its end
    * @throws ProblemException if it fails
    */
-  Fetched fetch(BlobId id, List<PeerId> sources, Duration limit) throws InterruptedException {
+  public Fetched fetch(BlobId id, List<PeerId> sources, Duration limit)
+      throws InterruptedException {
     Fetch fetch = start(id, sources);
     try {
       fetch.task.get(limit.toMillis(), TimeUnit.MILLISECONDS);
@@ -132,7 +133,7 @@ final class Trees {
     return fresh;
   }
 
-  static ProblemException notFound() {
+  public static ProblemException notFound() {
     return ProblemException.of(
         ProblemType.NOT_FOUND,
         "This peer does not have these files. Fetch their tree from the peer that has it, or upload"

@@ -1,4 +1,4 @@
-/** The front door for the files of commands: blocks, trees, and the standard streams of a job. */
+/** The HTTP calls for the files of jobs: blocks, and trees of files. */
 @NullMarked
 package io.grapevine.rest.files;
 

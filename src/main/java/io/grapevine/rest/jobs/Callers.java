@@ -7,6 +7,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.AccessRules;
 import io.grapevine.rest.access.KeyProofs;
 import io.grapevine.rest.access.Right;
 import jakarta.servlet.http.HttpServletRequest;
@@ -31,9 +32,11 @@ final class Callers {
   private static final String BEARER = "Bearer ";
 
   private final Access access;
+  private final AccessRules rules;
   private final PeerId self;
 
-  Callers(Access access, PeerId self) {
+  Callers(Access access, AccessRules rules, PeerId self) {
+    this.rules = rules;
     this.access = access;
     this.self = self;
   }
@@ -86,7 +89,7 @@ final class Callers {
       }
       names.add(new Client(stated, forwarder));
     }
-    Right needed = Right.neededFor(request.getMethod(), request.getServletPath());
+    Right needed = rules.neededFor(request.getMethod(), request.getServletPath());
     Optional<Authentication> proven =
         new KeyProofs(self, forwarder, job)
             .check(access, List.of(proofs.split(",", -1)), stated)

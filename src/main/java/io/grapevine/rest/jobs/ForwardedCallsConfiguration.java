@@ -5,6 +5,7 @@ import io.grapevine.coordination.PeerHttp;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.AccessRules;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -26,8 +27,8 @@ import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 class ForwardedCallsConfiguration {
 
   @Bean
-  Callers callers(Access access, CoordinationService service) {
-    return new Callers(access, service.names().self());
+  Callers callers(Access access, AccessRules rules, CoordinationService service) {
+    return new Callers(access, rules, service.names().self());
   }
 
   @Bean

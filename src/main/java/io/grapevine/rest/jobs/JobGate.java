@@ -66,7 +66,7 @@ public final class JobGate implements HandlerInterceptor {
 
   /** Peers forward no hand-over, and no call with a body. */
   private static boolean canForward(HttpServletRequest request) {
-    return !request.getMethod().equals("PUT") && !request.getServletPath().endsWith("/stdin");
+    return !request.getMethod().matches("PUT|POST") || request.getServletPath().endsWith("/cancel");
   }
 
   private static ProblemException notFound(String id, HttpServletRequest request) {

@@ -10,7 +10,8 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
-import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.models.InferenceHandler;
+import io.grapevine.models.PullHandler;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.Access;
@@ -18,14 +19,8 @@ import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.models.InferenceHandler;
-import io.grapevine.models.PullHandler;
-import io.grapevine.work.run.Lenders;
-import io.grapevine.work.run.Lending;
 import io.grapevine.web.CrawlPlan;
 import jakarta.servlet.http.HttpServletRequest;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -34,6 +29,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.security.core.Authentication;
@@ -62,7 +58,7 @@ public final class Submissions {
   private final CoordinationService service;
   private final RequesterForwarding forwarding;
   private final Access access;
-  private final Lenders lenders;
+  private final List<SubmissionPolicy> policies;
   private final Duration waitMax;
   private final String clientHeader;
 
@@ -71,8 +67,8 @@ public final class Submissions {
       RequesterForwarding forwarding,
       RestProperties properties,
       Access access,
-      Lenders lenders) {
-    this.lenders = lenders;
+      ObjectProvider<SubmissionPolicy> policies) {
+    this.policies = policies.orderedStream().toList();
     this.forwarding = forwarding;
     this.access = access;
     this.service = service;
@@ -230,25 +226,13 @@ public final class Submissions {
       throw ProblemException.of(
           ProblemType.RIGHT_MISSING, "This key has a limit of tokens. Use the calls below /v1.");
     }
-    if (request.type().equals(Lending.TYPE)) {
-      requireRightToRun();
-      return service.submit(request.options().workers().isEmpty() ? toLenders(request) : request);
+    JobRequest admitted = request;
+    for (SubmissionPolicy policy : policies) {
+      if (policy.type().equals(request.type())) {
+        admitted = policy.admit(admitted, client);
+      }
     }
-    return service.submit(request);
-  }
-
-  /** The workers are part of the job, so they also bind a peer to which it is handed over. */
-  private JobRequest toLenders(JobRequest run) {
-    List<PeerId> lending =
-        service.workers().stream()
-            .filter(worker -> worker.announcement().workTypes().contains(Lending.TYPE))
-            .map(worker -> worker.announcement().peer())
-            .toList();
-    try {
-      return run.withDefault(lenders.workers(service.names().self(), lending));
-    } catch (IOException unwritable) {
-      throw new UncheckedIOException(unwritable);
-    }
+    return service.submit(admitted);
   }
 
   private static Job accepted(Submission answer, JobRequest request) {
@@ -297,21 +281,6 @@ public final class Submissions {
           throw ProblemException.temporary(
               ProblemType.NOT_ACCEPTING, not.detail(), not.retryAfter());
     };
-  }
-
-  /** The right depends on the body, so the filters cannot check it. */
-  private void requireRightToRun() {
-    if (access.isOpen()) {
-      throw ProblemException.of(
-          ProblemType.RIGHT_MISSING,
-          "This peer needs no key, so it accepts no commands. Remove grapevine.access.open.");
-    }
-    Authentication client = SecurityContextHolder.getContext().getAuthentication();
-    if (client == null || !Right.RUN.isHeldBy(client)) {
-      throw ProblemException.of(
-          ProblemType.RIGHT_MISSING,
-          "A command needs the right run. Use another key, or give this one the right.");
-    }
   }
 
   private Job awaited(Job job, Duration limit) {

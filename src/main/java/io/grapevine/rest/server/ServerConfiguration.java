@@ -22,7 +22,6 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
 import org.springframework.boot.web.server.WebServerFactoryCustomizer;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
-import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -164,11 +163,6 @@ class ServerConfiguration {
       throw new UncheckedIOException(
           "The directory for temporary files cannot be written. Set java.io.tmpdir.", full);
     }
-  }
-
-  @Bean
-  ServletRegistrationBean<PythonPackage> pythonPackage() {
-    return new ServletRegistrationBean<>(new PythonPackage(), "/python.zip");
   }
 
   @Bean

@@ -20,6 +20,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -35,6 +36,7 @@ public final class HandlerCatalog implements WorkCatalog {
 
   private final SortedMap<WorkType, Entry> entries = new TreeMap<>();
   private final Set<WorkType> longRunning;
+  private final Set<WorkType> oncePerMachine;
 
   /**
    * @throws IllegalArgumentException with a sentence that names the work type, if two handlers
@@ -54,16 +56,26 @@ public final class HandlerCatalog implements WorkCatalog {
                     handler.getClass().getName()));
       }
     }
-    longRunning =
-        handlers.stream()
-            .filter(WorkHandler::isLongRunning)
-            .map(WorkHandler::type)
-            .collect(Collectors.toUnmodifiableSet());
+    longRunning = types(handlers, WorkHandler::isLongRunning);
+    oncePerMachine = types(handlers, WorkHandler::isOncePerMachine);
+  }
+
+  private static Set<WorkType> types(
+      Collection<? extends WorkHandler> handlers, Predicate<WorkHandler> wanted) {
+    return handlers.stream()
+        .filter(wanted)
+        .map(WorkHandler::type)
+        .collect(Collectors.toUnmodifiableSet());
   }
 
   @Override
   public Set<WorkType> longRunning() {
     return longRunning;
+  }
+
+  /** The work types that only one peer of a process may offer. */
+  public Set<WorkType> oncePerMachine() {
+    return oncePerMachine;
   }
 
   @Override

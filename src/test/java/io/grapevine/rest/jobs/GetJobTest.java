@@ -105,15 +105,6 @@ class GetJobTest extends RestTest {
         .contains("grapevine.jobs.active-max");
   }
 
-  @Test
-  void obstaclesOfAJobThatIsNoRunAdviseNoLending() throws Exception {
-    Job job = service.given("echo", "1", Map.of());
-    service.waits(job.id(), new WaitReason(Cause.NO_WORKER, List.of(), List.of(), 1));
-
-    assertThat(json(get("/api/v1/jobs/" + job.id() + "/obstacles")).toString())
-        .isEqualTo("{\"text\":\"\",\"remedy\":\"\",\"lacksProgram\":false}");
-  }
-
   private String waitsFor(WaitReason reason) throws Exception {
     Job job = service.given("echo", "1", Map.of());
     service.waits(job.id(), reason);

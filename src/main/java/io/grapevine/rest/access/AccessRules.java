@@ -1,0 +1,98 @@
+package io.grapevine.rest.access;
+
+import static io.grapevine.rest.access.Right.ADMIN;
+import static io.grapevine.rest.access.Right.METRICS;
+import static io.grapevine.rest.access.Right.READ;
+import static io.grapevine.rest.access.Right.RUN;
+import static io.grapevine.rest.access.Right.SUBMIT;
+
+import io.grapevine.rest.problem.Api;
+import jakarta.servlet.http.HttpServletRequest;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** The right that each HTTP call needs: the service's own rules, and those of its features. */
+public final class AccessRules {
+  private static final Pattern SUBMISSION =
+      Pattern.compile("/api/v1/(jobs(/live)?|(jobs|batches|crawls)(/[^/]+/cancel)?)");
+
+  private static final Pattern HAND_OVER = Pattern.compile("/api/v1/jobs/[^/]+/requester/[^/]+");
+
+  /** A client that can make a tree can name any block of this peer in it. */
+  private static final Pattern FOR_FILES = Pattern.compile("/api/v1/(blocks|trees)(/.*)?");
+
+  /** Actuator's endpoints without those that show settings or memory, which have keys. */
+  private static final Pattern OBSERVATION =
+      Pattern.compile("/actuator(/(health|info|metrics|prometheus|sbom)(/.*)?)?");
+
+  private static final Pattern FILE = Pattern.compile("(/[A-Za-z0-9_-]+)+(\\.[A-Za-z0-9_-]+)+");
+  private static final Pattern FEATURE_PAGE =
+      Pattern.compile("/page/(features\\.json|[a-z0-9-]+/[\\w-]+\\.(js|css|svg))");
+  private static final Pattern SWAGGER_UI =
+      Pattern.compile("/swagger-ui(\\.html|/[\\w.-]+)|/v3/api-docs(\\.yaml|/swagger-config)?");
+  private static final List<String> PROBES =
+      List.of("/actuator/health/liveness", "/actuator/health/readiness");
+
+  private final List<AccessRule> rules;
+
+  AccessRules(List<AccessRule> rules) {
+    this.rules = List.copyOf(rules);
+  }
+
+  /**
+   * The right that a call needs.
+   *
+   * @return null if every client may make the call
+   */
+  @Nullable Right neededFor(HttpServletRequest request) {
+    String path = request.getServletPath();
+    return isReading(request.getMethod()) && (PROBES.contains(path) || isPage(path))
+        ? null
+        : neededFor(request.getMethod(), path);
+  }
+
+  /**
+   * The right that a call of the contract needs.
+   *
+   * @param path below the context path, decoded or as a template
+   * @return null if every client may make the call
+   */
+  public @Nullable Right neededFor(String method, String path) {
+    if (path.startsWith("/actuator")) {
+      return isReading(method) && OBSERVATION.matcher(path).matches() ? METRICS : ADMIN;
+    }
+    Optional<Right> ofFeature =
+        rules.stream()
+            .flatMap(rule -> rule.neededFor(isReading(method) ? "GET" : method, path).stream())
+            .max(Comparator.naturalOrder());
+    if (ofFeature.isPresent()) {
+      return ofFeature.get();
+    }
+    if (isReading(method)) {
+      return READ;
+    }
+    if (method.equals("POST") && FOR_FILES.matcher(path).matches()) {
+      return RUN;
+    }
+    boolean isSubmission =
+        (method.equals("POST") && SUBMISSION.matcher(path).matches())
+            || (method.equals("PUT") && HAND_OVER.matcher(path).matches());
+    return isSubmission || Api.ofPath(path) != Api.GRAPEVINE ? SUBMIT : ADMIN;
+  }
+
+  /** The page and the contract are the same at every peer, so they need no key. */
+  private boolean isPage(String path) {
+    return path.equals("/")
+        || rules.stream().anyMatch(rule -> rule.isPublic(path))
+        || FEATURE_PAGE.matcher(path).matches()
+        || SWAGGER_UI.matcher(path).matches()
+        || (FILE.matcher(path).matches() && Right.class.getResource("/static" + path) != null);
+  }
+
+  private static boolean isReading(String method) {
+    return method.equals("GET") || method.equals("HEAD") || method.equals("OPTIONS");
+  }
+}

@@ -1,0 +1,41 @@
+package io.grapevine.rest.server;
+
+import io.grapevine.rest.Feature;
+import java.util.List;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.http.MediaType;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.servlet.config.annotation.ResourceHandlerRegistry;
+import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
+
+/** Serves the page modules of the features, and tells the page which of them to load. */
+@RestController
+final class FeaturePages implements WebMvcConfigurer {
+  private final List<Feature> features;
+
+  FeaturePages(ObjectProvider<Feature> features) {
+    this.features = features.stream().filter(one -> file(one, "index.js").exists()).toList();
+  }
+
+  @GetMapping(path = "/page/features.json", produces = MediaType.APPLICATION_JSON_VALUE)
+  List<String> names() {
+    return features.stream().map(Feature::name).sorted().toList();
+  }
+
+  @Override
+  public void addResourceHandlers(ResourceHandlerRegistry registry) {
+    for (Feature feature : features) {
+      registry
+          .addResourceHandler("/page/" + feature.name() + "/**")
+          .addResourceLocations(file(feature, ""))
+          // All files of a reproducible build have the same date.
+          .setUseLastModified(false);
+    }
+  }
+
+  private static ClassPathResource file(Feature feature, String name) {
+    return new ClassPathResource("static/" + name, feature.anchor());
+  }
+}

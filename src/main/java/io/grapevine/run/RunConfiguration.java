@@ -1,0 +1,104 @@
+package io.grapevine.run;
+
+import io.grapevine.config.ConditionalOnFeature;
+import io.grapevine.config.IdentityProperties;
+import io.grapevine.config.NetworkProperties;
+import io.grapevine.config.Peer;
+import io.grapevine.config.SettingsFiles;
+import io.grapevine.config.StartupException;
+import io.grapevine.config.StorageProperties;
+import io.grapevine.config.WorkerProperties;
+import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.rest.access.AccessProperties;
+import io.grapevine.run.rest.RunApi;
+import io.grapevine.run.worker.Lending;
+import io.grapevine.run.worker.RunHandler;
+import io.grapevine.run.worker.RunPeer;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.env.ConfigTreePropertySource;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.PropertySource;
+
+/** The beans of the feature while it is on. Their files are beside the identity of the peer. */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnFeature("run")
+@Import(RunApi.class)
+class RunConfiguration {
+  @Bean
+  Lending grapevineLending(IdentityProperties identity, ObjectProvider<AccessProperties> access) {
+    try {
+      PrivateFiles.createDirectoryOf(identity.keyFile());
+      boolean isOpen = access.stream().anyMatch(AccessProperties::open);
+      return new Lending(identity.keyFile().resolveSibling("lending.json"), isOpen);
+    } catch (IOException unusable) {
+      throw new StartupException(String.valueOf(unusable.getMessage()), unusable);
+    }
+  }
+
+  @Bean
+  RunHandler grapevineRunHandler(
+      Lending lending,
+      IdentityProperties identity,
+      ObjectProvider<AccessProperties> access,
+      NetworkProperties network,
+      StorageProperties storage,
+      WorkerProperties worker,
+      ConfigurableEnvironment environment) {
+    Path data = Objects.requireNonNull(identity.keyFile().toAbsolutePath().getParent());
+    List<Path> secrets = new ArrayList<>(List.of(data, Path.of("/etc/default/grapevine")));
+    access.ifAvailable(keys -> secrets.add(keys.keyFile()));
+    Optional.ofNullable(network.keyFile()).ifPresent(secrets::add);
+    // The command grapevine: its records of runs, and the peer that it starts.
+    secrets.add(userFolder(environment, "XDG_STATE_HOME", ".local/state"));
+    secrets.add(userFolder(environment, "XDG_CACHE_HOME", ".cache"));
+    secrets.add(userFolder(environment, "XDG_DATA_HOME", ".local/share"));
+    secrets.addAll(SettingsFiles.of(environment));
+    for (PropertySource<?> source : environment.getPropertySources()) {
+      if (source instanceof ConfigTreePropertySource tree) {
+        secrets.add(tree.getSource());
+      }
+    }
+    Stream.of("", "-wal", "-shm")
+        .map(storage.url().replaceAll("^jdbc:sqlite:|\\?.*", "")::concat)
+        .filter(name -> new File(name).exists())
+        .forEach(name -> secrets.add(Path.of(name)));
+    Stream.of("server.ssl.key-store", "server.ssl.certificate-private-key")
+        .map(setting -> environment.getProperty(setting, "").replaceFirst("^file:", ""))
+        .filter(name -> new File(name).exists())
+        .forEach(name -> secrets.add(Path.of(name)));
+    return new RunHandler(lending, data.resolve("runs"), secrets, worker.onlyWhenIdle());
+  }
+
+  private static Path userFolder(
+      ConfigurableEnvironment environment, String variable, String standard) {
+    String base = environment.getProperty(variable, "");
+    String home = environment.getProperty("HOME", System.getProperty("user.home"));
+    return (base.isEmpty() ? Path.of(home, standard) : Path.of(base)).resolve("grapevine");
+  }
+
+  /** The peer needs its handlers, so the handler gets its peer only here. */
+  @Bean
+  CheckpointExchange grapevineCheckpoints(
+      Peer peer, PeerNames names, IdentityProperties identity, RunHandler handler) {
+    CheckpointExchange checkpoints =
+        new CheckpointExchange(
+            peer.host(),
+            peer.files(),
+            identity.keyFile().resolveSibling("checkpoints"),
+            id -> peer.journal().find(id).filter(job -> job.spec().type().equals(Lending.TYPE)));
+    handler.start(new RunPeer(peer.peerId(), names.own(), peer.files(), checkpoints));
+    return checkpoints;
+  }
+}

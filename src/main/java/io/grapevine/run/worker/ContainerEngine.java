@@ -1,0 +1,24 @@
+package io.grapevine.run.worker;
+
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Docker or Podman.
+ *
+ * @param isRootless whether root in a container is the user of this process outside
+ */
+record ContainerEngine(String program, boolean isRootless) {
+  private static final Pattern ROOTLESS = Pattern.compile("(?m)^ *rootless(: true)?$");
+
+  /** The first engine that answers. May take seconds. */
+  static Optional<ContainerEngine> find() {
+    return Stream.of("docker", "podman")
+        .flatMap(
+            program ->
+                Programs.ask(program, "info").stream()
+                    .map(info -> new ContainerEngine(program, ROOTLESS.matcher(info).find())))
+        .findFirst();
+  }
+}

@@ -1,0 +1,398 @@
+package io.grapevine.run.worker;
+
+import io.grapevine.files.Blobs;
+import io.grapevine.files.BlockStore;
+import io.grapevine.files.Folder;
+import io.grapevine.files.Tree;
+import io.grapevine.job.JobId;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.work.Console;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkResult;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * One attempt at this machine: its command from the start to the result. Its {@link State} is in a
+ * file, so that the next process of the peer can go on with it. For one thread, except for {@link
+ * #evict} and {@link #checkpointNow}.
+ */
+final class Execution {
+  private static final Logger LOG = LoggerFactory.getLogger(Execution.class);
+  private static final String STATE = "state.json";
+  private static final int KILLED = 137;
+  private static final String DISK_FULL = "The disk of this machine is full.";
+  private static final String TAKEN_BACK = "The owner has taken this machine back.";
+  private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+
+  private final Path folder;
+  private final RunResources machine;
+  private final Supervisor supervisor;
+  private final CompletableFuture<Boolean> savedAtStop = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
+  private State state;
+  private boolean isChild;
+  private boolean isEnded;
+  private boolean isOutOfMemory;
+  private @Nullable Thread saving;
+  private volatile List<Tree.Entry> checkpointed = List.of();
+  private volatile @Nullable Duration eviction;
+  private volatile boolean isStopping;
+
+  /**
+   * What a later process needs. It has nothing of the command.
+   *
+   * @param boot id of this start of the system; marks and times mean nothing after another one
+   * @param engine the program that runs its container; empty if it has none
+   * @param process id of the supervisor; 0 before the start
+   * @param startNanos on the system's clock that stands while the machine sleeps
+   */
+  record State(
+      String boot,
+      long mark,
+      List<String> folders,
+      List<Integer> gpus,
+      String engine,
+      long bytesFetched,
+      int starts,
+      int process,
+      long startNanos) {
+    State started(int supervisor) {
+      long since = starts == 0 ? System.nanoTime() : startNanos;
+      return new State(
+          boot, mark, folders, gpus, engine, bytesFetched, starts + 1, supervisor, since);
+    }
+  }
+
+  private Execution(Path folder, RunResources machine, State state) {
+    this.folder = folder;
+    this.machine = machine;
+    this.state = state;
+    this.isEnded = state.starts() == 0;
+    this.supervisor = new Supervisor(folder);
+  }
+
+  /** Takes folders and GPUs. The caller must {@link #close} it. */
+  static Execution create(
+      Path folder, RunResources machine, PeerId requester, RunPayload payload, long bytesFetched)
+      throws InterruptedException {
+    List<Integer> gpus = machine.gpus().take(payload.gpus());
+    List<String> folders = machine.folders().take(requester, payload.with());
+    String engine = payload.image().flatMap(_ -> machine.lending().containers()).orElse("");
+    long mark = Processes.create().mark();
+    return new Execution(
+        folder,
+        machine,
+        new State(Processes.boot(), mark, folders, gpus, engine, bytesFetched, 0, 0, 0));
+  }
+
+  /** One that an earlier process has left, with its folders and GPUs; empty if it never started. */
+  static Optional<Execution> adopt(Path folder, RunResources machine) {
+    try {
+      State state =
+          JsonMapper.shared().readValue(Files.readAllBytes(folder.resolve(STATE)), State.class);
+      machine.folders().adopt(state.folders());
+      machine.gpus().adopt(state.gpus());
+      return Optional.of(new Execution(folder, machine, state));
+    } catch (IOException | JacksonException incomplete) {
+      WorkFolders.delete(folder);
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Whether an adopted command runs or has ended by itself. A signal while no peer watched came
+   * most likely from a service manager, which ends all processes of a service.
+   */
+  boolean hasSurvived() throws IOException {
+    boolean isAlive = processes().contains(state.process());
+    return state.boot().equals(Processes.boot())
+        && supervisor.status().orElse(isAlive ? 0 : KILLED) <= 128;
+  }
+
+  /** Ends the command within a time, so that another machine goes on. The future ends then. */
+  CompletableFuture<Boolean> evict(Duration grace) {
+    eviction = grace;
+    return closed;
+  }
+
+  /** Asks for a last checkpoint before the peer stops. The future ends after it. */
+  CompletableFuture<?> checkpointNow() {
+    isStopping = true;
+    return CompletableFuture.anyOf(savedAtStop, closed);
+  }
+
+  /**
+   * Starts the command unless it runs, and waits for its end.
+   *
+   * @param pin owner of the blocks that the run needs
+   */
+  WorkResult run(JobContext job, RunPayload payload, RunPeer peer, Object pin)
+      throws IOException, InterruptedException, WorkException {
+    Workspace space =
+        new Workspace(payload, machine.folders(), state.folders(), peer.files().store());
+    JobId awarded = job.share().orElse(job.attempt().job());
+    if (state.starts() == 0) {
+      space.prepare(
+          payload.keep().isEmpty()
+              ? Optional.empty()
+              : peer.checkpoints().load(job.requester(), awarded, pin));
+      if (!machine.lending().allows(job)) {
+        throw WorkException.retryable(TAKEN_BACK);
+      }
+      start(payload, space);
+    }
+    Runnable checkpoint = () -> checkpoint(payload, space, peer, job.requester(), awarded);
+    OutputStream stdin = payload.stdin() ? supervisor.stdin() : null;
+    job.attach(new Console(supervisor.stdout(), supervisor.stderr(), stdin));
+    while (true) {
+      int status;
+      try {
+        status = await(job, payload, checkpoint);
+      } finally {
+        stopSaving();
+      }
+      long nanos = System.nanoTime() - state.startNanos() - supervisor.sinceEnd().toNanos();
+      endProcesses(isOutOfMemory ? Duration.ZERO : machine.times().grace());
+      if (status != 0 && machine.folders().isDiskFull()) {
+        throw WorkException.retryable(DISK_FULL);
+      }
+      if (status == 0 || isOutOfMemory || state.starts() > payload.retries()) {
+        explain(status, payload, space);
+        return result(status, Math.max(0, nanos), space, peer);
+      }
+      supervisor.note(
+          "exit code %d; retry %d of %d".formatted(status, state.starts(), payload.retries()));
+      start(payload, space);
+    }
+  }
+
+  private Processes processes() {
+    return new Processes(state.mark());
+  }
+
+  private String container() {
+    return "grapevine-" + state.mark();
+  }
+
+  private void start(RunPayload payload, Workspace space) throws IOException {
+    Files.createDirectories(folder);
+    int process;
+    if (payload.image().isPresent()) {
+      ContainerEngine engine = machine.lending().engine().orElseThrow();
+      Path variables = folder.resolve("variables");
+      process =
+          supervisor.start(
+              Launches.inContainer(payload, space, state.gpus(), engine, container(), variables),
+              processes());
+    } else {
+      List<Path> read = machine.lending().terms().read();
+      try (Sandbox sandbox = new Sandbox(machine.hidden())) {
+        process =
+            supervisor.start(
+                Launches.inSandbox(payload, space, state.gpus(), read, sandbox), processes());
+      }
+    }
+    isChild = true;
+    isEnded = false;
+    state = state.started(process);
+    Path draft = folder.resolve(STATE + ".new");
+    Files.write(draft, JsonMapper.shared().writeValueAsBytes(state));
+    Files.move(draft, folder.resolve(STATE), StandardCopyOption.ATOMIC_MOVE);
+    supervisor.release();
+    if (!payload.stdin() || state.starts() > 1) {
+      supervisor.endInput();
+    }
+  }
+
+  /** Returns the exit status. Looks often at first, since most commands are short. */
+  private int await(JobContext job, RunPayload payload, Runnable checkpoint)
+      throws IOException, InterruptedException, WorkException {
+    long begun = System.nanoTime();
+    long checked = begun;
+    long saved = begun;
+    while (true) {
+      boolean isAlive = processes().contains(state.process());
+      OptionalInt status = supervisor.status();
+      if (status.isPresent() || !isAlive) {
+        return status.orElse(KILLED);
+      }
+      long now = System.nanoTime();
+      if (now - checked > SECOND) {
+        checked = now;
+        supervisor.trimOutput(job);
+        requireWelcome(job, checkpoint);
+        isOutOfMemory = usesTooMuchMemory(payload);
+        if (isOutOfMemory) {
+          return KILLED;
+        }
+      }
+      if (saving != null && saving.isAlive()) {
+        saved = now;
+      } else if (isStopping && !savedAtStop.isDone()) {
+        startSaving(
+            () -> {
+              checkpoint.run();
+              savedAtStop.complete(true);
+            });
+      } else if (now - saved > machine.times().checkpoint().toNanos()) {
+        startSaving(checkpoint);
+        saved = now;
+      }
+      TimeUnit.NANOSECONDS.sleep(Math.clamp((now - begun) / 50, SECOND / 500, SECOND / 4));
+    }
+  }
+
+  /** The command and its requester can both stall a checkpoint, and the watch must go on. */
+  private void startSaving(Runnable checkpoint) {
+    saving = Thread.ofPlatform().daemon().name("grapevine-checkpoint").start(checkpoint);
+  }
+
+  private void stopSaving() throws InterruptedException {
+    if (saving != null) {
+      saving.interrupt();
+      boolean _ = saving.join(Duration.ofSeconds(5));
+    }
+  }
+
+  /** Ends the command, and leaves the job to another machine, if it may not stay here. */
+  private void requireWelcome(JobContext job, Runnable checkpoint)
+      throws WorkException, InterruptedException {
+    if (machine.folders().isDiskFull()) {
+      machine.folders().trim(true);
+    }
+    if (machine.folders().isDiskFull()) {
+      endProcesses(Duration.ZERO);
+      throw WorkException.retryable(DISK_FULL);
+    }
+    Duration grace = eviction;
+    if (grace != null || !machine.lending().allows(job)) {
+      endProcesses(Objects.requireNonNullElse(grace, machine.times().grace()));
+      stopSaving();
+      checkpoint.run();
+      throw WorkException.retryable(grace == null ? TAKEN_BACK : "This machine is shutting down.");
+    }
+  }
+
+  /** A command that names no amount may pass its share while the machine has memory left. */
+  private boolean usesTooMuchMemory(RunPayload payload) {
+    if (payload.memoryMb() > 0) {
+      return payload.image().isEmpty() && processes().useMoreThan((long) payload.memoryMb() << 20);
+    }
+    long share = Processes.memory() / Runtime.getRuntime().availableProcessors() * payload.cpus();
+    return Processes.isMemoryShort() && processes().useMoreThan(share);
+  }
+
+  /** A failure does not end the command: the requester may sleep. */
+  private void checkpoint(
+      RunPayload payload, Workspace space, RunPeer peer, PeerId requester, JobId job) {
+    try {
+      Tree tree = payload.keep().isEmpty() ? null : space.checkpoint();
+      if (tree != null && !tree.entries().equals(checkpointed)) {
+        peer.checkpoints().save(requester, job, tree.write(peer.files().store()));
+        checkpointed = tree.entries();
+      }
+    } catch (IOException | IllegalArgumentException failed) {
+      LOG.info("The checkpoint of job {} was not saved. The next one may be.", job);
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void explain(int status, RunPayload payload, Workspace space) throws IOException {
+    String program = payload.command().getFirst().replaceFirst("^\\./", "");
+    if (isOutOfMemory) {
+      supervisor.note("the command was ended for lack of memory. Ask for more with --memory.");
+    } else if (status == 127 && space.beginning(program, 256).matches("(?s)#![^\n]*\r\n.*")) {
+      supervisor.note("the first line of the script ends with \\r. Save it with Unix line ends.");
+    } else if (status == 126 && space.isPlainFile(program)) {
+      supervisor.note("the script is not executable. Use chmod +x, or name its interpreter.");
+    }
+  }
+
+  private WorkResult result(int status, long nanos, Workspace space, RunPeer peer)
+      throws IOException {
+    BlockStore store = peer.files().store();
+    Folder.Changes changes = space.changes();
+    for (Map.Entry<String, String> left :
+        changes.leftOut().entrySet().stream()
+            .filter(left -> !left.getValue().isEmpty())
+            .limit(20)
+            .toList()) {
+      supervisor.note(left.getKey() + " is left out: " + left.getValue());
+    }
+    List<Tree.Entry> entries = new ArrayList<>();
+    if (!changes.tree().isEmpty()) {
+      entries.addAll(changes.tree().under("files").entries());
+    }
+    for (Path output : List.of(supervisor.stdout(), supervisor.stderr())) {
+      if (Files.size(output) > 0) {
+        Blobs.Output blob = new Blobs.Output(store);
+        Supervisor.copy(output, Supervisor.HEAD, Supervisor.TAIL, blob);
+        long modified = output.toFile().lastModified();
+        entries.add(Tree.Entry.file(output.toFile().getName(), blob.finish(), modified));
+      }
+    }
+    ObjectNode result = JsonMapper.shared().createObjectNode().put("exitCode", status);
+    result.put("seconds", TimeUnit.NANOSECONDS.toMillis(nanos) / 1e3);
+    result.put("machine", peer.name()).put("peerId", peer.id().toString());
+    result.put("bytesFetched", state.bytesFetched()).put("outOfMemory", isOutOfMemory);
+    if (!entries.isEmpty()) {
+      result.put("outputs", Tree.of(entries).write(store).toString());
+    }
+    return WorkResult.json(result);
+  }
+
+  private void endProcesses(Duration grace) {
+    if (isEnded) {
+      return;
+    }
+    isEnded = true;
+    supervisor.endInput();
+    processes().end(grace);
+    if (isChild) {
+      Linux.call("waitpid", state.process(), 0, /* WNOHANG */ 1);
+      isChild = false;
+    }
+    if (!state.engine().isEmpty()) {
+      isOutOfMemory |=
+          Programs.ask(state.engine(), "inspect", "--format={{.State.OOMKilled}}", container())
+              .filter(answer -> answer.startsWith("true"))
+              .isPresent();
+      Optional<String> _ = Programs.ask(state.engine(), "kill", container());
+      Optional<String> _ = Programs.ask(state.engine(), "rm", "--force", "--volumes", container());
+    }
+  }
+
+  /** Ends what is left of the command, and frees all that it had. */
+  void close() {
+    try {
+      endProcesses(machine.times().grace());
+      WorkFolders.delete(machine.folders().temporary(state.folders().getFirst()));
+      WorkFolders.delete(folder);
+    } finally {
+      machine.folders().release(state.folders());
+      machine.gpus().release(state.gpus());
+      closed.complete(true);
+    }
+  }
+}

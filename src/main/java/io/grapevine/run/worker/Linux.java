@@ -1,0 +1,73 @@
+package io.grapevine.run.worker;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Calls of the C library for which Java has no API. The constants are those of x86-64 and Arm. */
+@SuppressWarnings("restricted") // the manifest of the jar allows native access
+final class Linux {
+  static final boolean IS_X86 = "amd64".equals(System.getProperty("os.arch"));
+
+  /** Whether this machine is one that the class knows. */
+  static final boolean IS_HERE =
+      "Linux".equals(System.getProperty("os.name"))
+          && (IS_X86 || "aarch64".equals(System.getProperty("os.arch")));
+
+  private static final int ARGUMENTS = 6;
+  private static final int O_CLOEXEC = 0x80000;
+  private static final Map<String, MemorySegment> FUNCTIONS = new ConcurrentHashMap<>();
+
+  private Linux() {}
+
+  /** Both processors pass integers and pointers in registers, so one signature fits all calls. */
+  private static final class Call {
+    static final MethodHandle HANDLE =
+        Linker.nativeLinker()
+            .downcallHandle(
+                FunctionDescriptor.of(
+                    JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG),
+                Linker.Option.firstVariadicArg(ARGUMENTS))
+            .asSpreader(long[].class, ARGUMENTS);
+  }
+
+  /** Calls a function that returns an integer. */
+  static int call(String function, long... arguments) {
+    MemorySegment address =
+        FUNCTIONS.computeIfAbsent(function, Linker.nativeLinker().defaultLookup()::findOrThrow);
+    try {
+      return (int) Call.HANDLE.invokeExact(address, Arrays.copyOf(arguments, ARGUMENTS));
+    } catch (Throwable impossible) {
+      throw new IllegalStateException(function + " cannot be called", impossible);
+    }
+  }
+
+  /** Calls a function that returns 0 if it succeeds. */
+  static void require(String function, long... arguments) throws IOException {
+    if (call(function, arguments) != 0) {
+      throw new IOException("the system refused the call " + function);
+    }
+  }
+
+  /** Returns a file descriptor, or a negative number. */
+  static int open(Path file, int flags) {
+    try (Arena memory = Arena.ofConfined()) {
+      return call("open", memory.allocateFrom(file.toString()).address(), flags | O_CLOEXEC);
+    }
+  }
+
+  /** The user of this process. */
+  static int user() {
+    return call("geteuid");
+  }
+}

@@ -1,0 +1,382 @@
+package io.grapevine.run.worker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.files.DiskFullException;
+import io.grapevine.files.FileExchange;
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.Attributes;
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Content;
+import io.grapevine.job.Readiness;
+import io.grapevine.job.Requirement;
+import io.grapevine.job.Requirements;
+import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkHandler;
+import io.grapevine.work.WorkResult;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Runs a command with the requester's files, and returns its exit code, its output and the files
+ * that it has changed. A command that fails is a job that succeeds.
+ *
+ * <p>Failures and refusals reach all peers, so their texts quote nothing of the command but the
+ * name of a missing program.
+ */
+public final class RunHandler implements WorkHandler, AutoCloseable {
+  /** The worker counts processors, memory and GPUs, so this only has to be enough. */
+  private static final int CONCURRENCY = 1_000;
+
+  private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(30);
+  private static final Duration CHECKPOINT_LIMIT = Duration.ofSeconds(30);
+
+  /** A cancelled handler has five seconds to return. */
+  private static final Duration CLOSE_WAIT = Duration.ofSeconds(3);
+
+  private final Path attempts;
+  private final RunResources machine;
+  private final boolean onlyWhenIdle;
+  private final CompletableFuture<RunPeer> peer = new CompletableFuture<>();
+  private final Map<Path, Execution> unclaimed = new ConcurrentHashMap<>();
+  private final Set<Execution> running = ConcurrentHashMap.newKeySet();
+  private final ScheduledExecutorService timer =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofVirtual().name("grapevine-runs").factory());
+
+  /**
+   * Finds the commands that an earlier process has left. Runs wait for {@link #start}.
+   *
+   * @param folder for all files of runs
+   * @param hidden files and folders that no command may read, besides that one
+   * @param onlyWhenIdle whether no run begins while another program uses a GPU
+   */
+  public RunHandler(Lending lending, Path folder, List<Path> hidden, boolean onlyWhenIdle) {
+    this(
+        folder.toAbsolutePath().resolve("attempts"),
+        new RunResources(
+            lending,
+            new WorkFolders(
+                folder.toAbsolutePath(),
+                folder.toAbsolutePath().toFile().getParentFile()::getUsableSpace),
+            Gpus.ofThisMachine(),
+            Stream.concat(hidden.stream(), Stream.of(folder)).toList(),
+            RunResources.Times.DEFAULT),
+        onlyWhenIdle);
+  }
+
+  RunHandler(Path attempts, RunResources machine, boolean onlyWhenIdle) {
+    this.attempts = attempts;
+    this.machine = machine;
+    this.onlyWhenIdle = onlyWhenIdle;
+    for (File left : WorkFolders.list(attempts)) {
+      Execution.adopt(left.toPath(), machine).ifPresent(it -> unclaimed.put(left.toPath(), it));
+    }
+  }
+
+  /** Begins to work for a peer. Call it once. */
+  public void start(RunPeer own) {
+    Future<?> _ = timer.submit(machine.gpus()::measure);
+    Future<?> _ = timer.scheduleWithFixedDelay(this::measureLoad, 10, 10, TimeUnit.SECONDS);
+    Future<?> _ =
+        timer.scheduleWithFixedDelay(
+            this::tidy,
+            machine.times().adoption().toMillis(),
+            TimeUnit.HOURS.toMillis(1),
+            TimeUnit.MILLISECONDS);
+    peer.complete(own);
+  }
+
+  private void measureLoad() {
+    if (onlyWhenIdle && machine.gpus().count() > 0 && !machine.lending().terms().to().isEmpty()) {
+      machine.gpus().measure();
+    }
+  }
+
+  private void tidy() {
+    for (Path folder : List.copyOf(unclaimed.keySet())) {
+      Optional.ofNullable(unclaimed.remove(folder)).ifPresent(Execution::close);
+    }
+    machine.folders().trim(false);
+  }
+
+  @Override
+  public WorkType type() {
+    return Lending.TYPE;
+  }
+
+  @Override
+  public String description() {
+    return "Runs a command on a machine that lends to this one, and returns its exit code, output"
+        + " and new files.";
+  }
+
+  @Override
+  public String payloadSchema() {
+    try (InputStream schema = RunHandler.class.getResourceAsStream("payload.json")) {
+      return new String(Objects.requireNonNull(schema).readAllBytes(), UTF_8);
+    } catch (IOException unreadable) {
+      throw new UncheckedIOException(unreadable);
+    }
+  }
+
+  @Override
+  public String example() {
+    return "{\"command\": [\"uname\", \"-a\"]}";
+  }
+
+  @Override
+  public int concurrency() {
+    return CONCURRENCY;
+  }
+
+  @Override
+  public boolean isLongRunning() {
+    return true;
+  }
+
+  @Override
+  public boolean isOncePerMachine() {
+    return true;
+  }
+
+  @Override
+  public Set<String> files() {
+    return Set.of("files", "with", "own", "outputs");
+  }
+
+  @Override
+  public Set<String> secrets() {
+    return Set.of("env");
+  }
+
+  /** A payload that cannot run has none; its worker says why. */
+  @Override
+  public Requirements requirements(Content payload) {
+    try {
+      return RunPayload.of(JsonMapper.shared().readTree(payload.bytes().array())).requirements();
+    } catch (IllegalArgumentException | NoSuchElementException | JacksonException unfit) {
+      return Requirements.NONE;
+    }
+  }
+
+  @Override
+  public Readiness readiness(Requirements wanted) {
+    return machine.lending().terms().to().isEmpty()
+        ? Readiness.unequipped("is not lent")
+        : obstacle().orElse(Readiness.READY);
+  }
+
+  @Override
+  public Readiness readiness(Requirements wanted, PeerId requester) {
+    if (!machine.lending().isLentTo(requester)) {
+      return Lack.NOT_LENT.readiness();
+    }
+    return lack(wanted)
+        .or(this::obstacle)
+        .orElseGet(() -> new Readiness(null, attributes(wanted, requester)));
+  }
+
+  private Optional<Readiness> obstacle() {
+    if (machine.folders().isDiskFull()) {
+      return Optional.of(Readiness.unavailable("has a full disk"));
+    }
+    return onlyWhenIdle && machine.gpus().isUsedByOthers()
+        ? Optional.of(Readiness.unequipped("has a GPU that another program uses"))
+        : Optional.empty();
+  }
+
+  /** By {@code requester}, a job that is handed over can wait until its new peer has it. */
+  private Attributes attributes(Requirements wanted, PeerId requester) {
+    Map<String, String> values = new HashMap<>();
+    values.put("requester", requester.toString());
+    values.put("gpus", Integer.toString(machine.gpus().count()));
+    values.put(RunPayload.CONTAINERS, Boolean.toString(machine.lending().engine().isPresent()));
+    valueOf(RunPayload.PROGRAM, wanted).ifPresent(name -> values.put(RunPayload.PROGRAM, name));
+    return Attributes.of(values);
+  }
+
+  private static Optional<String> valueOf(String attribute, Requirements wanted) {
+    return wanted.hard().stream()
+        .filter(requirement -> requirement.attribute().equals(attribute))
+        .map(Requirement::value)
+        .findFirst();
+  }
+
+  /** What this machine lacks for such commands. */
+  private Optional<Readiness> lack(Requirements wanted) {
+    Lending lending = machine.lending();
+    boolean wantsContainer = valueOf(RunPayload.CONTAINERS, wanted).isPresent();
+    if (wantsContainer && lending.engine().isEmpty()) {
+      return Optional.of(Lack.NO_CONTAINERS.readiness());
+    }
+    if (!wantsContainer && lending.isContainersOnly()) {
+      return Optional.of(Lack.ONLY_CONTAINERS.readiness());
+    }
+    if (valueOf("gpus", wanted).isPresent() && machine.gpus().count() == 0) {
+      return Optional.of(Lack.NO_GPU.readiness());
+    }
+    return valueOf(RunPayload.PROGRAM, wanted)
+        .filter(
+            name ->
+                !RunPayload.isProgramName(name)
+                    || !Programs.isInSandbox(name, lending.terms().read()))
+        .map(Lack.NO_PROGRAM::readiness);
+  }
+
+  @Override
+  public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+    RunPayload payload = read(job);
+    AttemptId attempt = job.attempt();
+    String name =
+        WorkFolders.nameOf(job.requester()) + "-" + attempt.job() + "-" + attempt.number();
+    Execution execution = job.isResumed() ? unclaimed.remove(attempts.resolve(name)) : null;
+    RunPeer own = peer.join();
+    Object pin = new Object();
+    try {
+      if (job.isResumed() && (execution == null || !execution.hasSurvived())) {
+        throw WorkException.retryable("The command did not survive a restart of this machine.");
+      }
+      if (execution == null) {
+        requireFit(job, payload);
+      }
+      long fetched = fetch(job, payload, own.files(), pin);
+      if (execution == null) {
+        execution =
+            Execution.create(attempts.resolve(name), machine, job.requester(), payload, fetched);
+      }
+      running.add(execution);
+      return execution.run(job, payload, own, pin);
+    } catch (IOException | IllegalArgumentException failed) {
+      throw failure(failed, job);
+    } finally {
+      if (execution != null) {
+        running.remove(execution);
+        if (!job.isSuspended()) {
+          close(execution);
+        }
+      }
+      own.files().release(pin);
+    }
+  }
+
+  private static RunPayload read(JobContext job) throws WorkException {
+    try {
+      return RunPayload.of(job.payloadTree());
+    } catch (IllegalArgumentException unfit) {
+      throw WorkException.badInput(String.valueOf(unfit.getMessage()));
+    }
+  }
+
+  /** The offer was only a claim of the requester, so the payload is checked again. */
+  private void requireFit(JobContext job, RunPayload payload) throws WorkException {
+    Optional<String> lack =
+        !machine.lending().allows(job)
+            ? Optional.of("does not lend to the machine that has accepted the job")
+            : payload.gpus() > machine.gpus().count()
+                ? Optional.of("has too few GPUs")
+                : lack(payload.requirements()).map(Readiness::obstacle);
+    if (lack.isPresent()) {
+      throw WorkException.unreachable("This machine " + lack.get() + ".").after(Duration.ofDays(1));
+    }
+  }
+
+  private static long fetch(JobContext job, RunPayload payload, FileExchange files, Object pin)
+      throws IOException, InterruptedException {
+    List<BlobId> trees = new ArrayList<>(payload.with());
+    payload.files().ifPresent(trees::add);
+    payload.own().ifPresent(trees::add);
+    long bytes = 0;
+    for (BlobId tree : trees) {
+      bytes +=
+          files.fetch(
+              pin,
+              tree,
+              List.of(job.requester()),
+              (present, total) ->
+                  job.progress((int) (100 * present / Math.max(1, total)), "fetching files"));
+    }
+    if (bytes > 0) {
+      job.progress(0, "running");
+    }
+    return bytes;
+  }
+
+  private static WorkException failure(Exception failed, JobContext job)
+      throws InterruptedException {
+    if (job.isCancelled()) {
+      throw new InterruptedException("the run was stopped");
+    }
+    return WorkException.retryable(
+            failed instanceof DiskFullException
+                ? "The disk of this machine is too full for the files."
+                : "This machine cannot move the files or start the command. Its log says why.")
+        .causedBy(failed);
+  }
+
+  /** Ending may take longer than a cancelled handler has, and must not be interrupted. */
+  private static void close(Execution execution) throws InterruptedException {
+    boolean isInterrupted = Thread.interrupted();
+    Thread closing = Thread.ofPlatform().name("grapevine-run-end").start(execution::close);
+    boolean _ = closing.join(CLOSE_WAIT);
+    if (isInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /**
+   * Prepares a stop of the peer, while the network still works: checkpoints go to the requesters.
+   * If the whole machine shuts down, the commands get SIGTERM and 30 seconds before that. Returns
+   * within a minute.
+   */
+  @Override
+  public void drain() throws InterruptedException {
+    String[] query = {"-c", "systemctl is-system-running || true"};
+    drain(!running.isEmpty() && Programs.ask("sh", query).orElse("").startsWith("stopping"));
+  }
+
+  void drain(boolean isShutdown) throws InterruptedException {
+    CompletableFuture<?>[] saved =
+        running.stream()
+            .map(it -> isShutdown ? it.evict(SHUTDOWN_GRACE) : it.checkpointNow())
+            .toArray(CompletableFuture<?>[]::new);
+    Duration limit = isShutdown ? SHUTDOWN_GRACE.plus(CHECKPOINT_LIMIT) : CHECKPOINT_LIMIT;
+    try {
+      CompletableFuture.allOf(saved).get(limit.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException late) {
+      // The earlier checkpoints stay.
+    }
+  }
+
+  /** Leaves the commands running. */
+  @Override
+  public void close() {
+    timer.shutdownNow();
+  }
+}

@@ -1,0 +1,139 @@
+package io.grapevine.run.worker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Comparison;
+import io.grapevine.job.Requirement;
+import io.grapevine.job.Requirements;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * A command and what it needs. The schema in {@code payload.json} describes the members.
+ *
+ * @param memoryMb 0 for the share of its processors
+ */
+record RunPayload(
+    List<String> command,
+    Optional<BlobId> files,
+    List<BlobId> with,
+    Optional<BlobId> own,
+    Map<String, String> env,
+    List<String> out,
+    List<String> keep,
+    int cpus,
+    int memoryMb,
+    int gpus,
+    Optional<String> os,
+    Optional<String> arch,
+    boolean stdin,
+    Optional<String> image,
+    int retries) {
+  /** Attribute of a worker that has the program which an offer names. */
+  static final String PROGRAM = "program";
+
+  /** Attribute of a worker with a container engine. */
+  static final String CONTAINERS = "containers";
+
+  /** All peers see an offer. Any other first word may be a whole line with its arguments. */
+  private static final Pattern PROGRAM_NAME = Pattern.compile("[\\w.+-]{1,99}|/[\\w.+/-]{1,200}");
+
+  /** Linux takes 128 KiB for one argument or variable, and at least as much for all. */
+  private static final int TEXT_MAX = 120_000;
+
+  /**
+   * Reads a payload that satisfies the schema.
+   *
+   * @throws IllegalArgumentException if it cannot run; the text quotes nothing of it
+   */
+  static RunPayload of(JsonNode json) {
+    Map<String, String> env = new TreeMap<>();
+    json.path("env").forEachEntry((name, value) -> env.put(name, value.asString()));
+    List<String> command = texts(json.path("command"));
+    if (size(command) > TEXT_MAX || size(env.entrySet()) > TEXT_MAX) {
+      throw new IllegalArgumentException(
+          "The arguments or the variables have more than 120 kB. Put them into a file.");
+    }
+    if (json.has("image") && env.values().stream().anyMatch(value -> value.contains("\n"))) {
+      throw new IllegalArgumentException(
+          "A container takes no variable with several lines. Put the value into a file.");
+    }
+    return new RunPayload(
+        command,
+        text(json, "files").map(BlobId::parse),
+        texts(json.path("with")).stream().map(BlobId::parse).distinct().toList(),
+        text(json, "own").map(BlobId::parse),
+        env,
+        paths(json.path("out")),
+        paths(json.path("keep")),
+        json.path("cpus").asInt(1),
+        json.path("memoryMb").asInt(0),
+        json.path("gpus").asInt(0),
+        text(json, "os"),
+        text(json, "arch"),
+        json.path("stdin").asBoolean(false),
+        text(json, "image"),
+        json.path("retries").asInt(0));
+  }
+
+  private static long size(Collection<?> texts) {
+    return texts.stream()
+        .mapToLong(text -> text.toString().replace("'", "''''").getBytes(UTF_8).length + 12)
+        .sum();
+  }
+
+  private static Optional<String> text(JsonNode json, String name) {
+    return json.path(name).stringValueOpt();
+  }
+
+  private static List<String> texts(JsonNode list) {
+    return list.valueStream().map(JsonNode::asString).toList();
+  }
+
+  /** In the form of a tree's paths; empty for the working folder itself. */
+  private static List<String> paths(JsonNode list) {
+    return texts(list).stream()
+        .map(path -> Stream.of(path.split("/", -1)).filter(name -> !name.matches("\\.?")))
+        .map(names -> names.collect(Collectors.joining("/")))
+        .toList();
+  }
+
+  /** What a worker must have. It has the name of the program, but no argument. */
+  Requirements requirements() {
+    List<Requirement> hard = new ArrayList<>();
+    new TreeMap<>(Map.of("cpus", cpus, "memory-mb", memoryMb, "gpus", gpus))
+        .forEach(
+            (name, amount) -> {
+              if (amount > 0) {
+                hard.add(new Requirement(name, Comparison.USES, amount.toString()));
+              }
+            });
+    os.ifPresent(name -> hard.add(new Requirement("os", Comparison.EQUALS, name)));
+    arch.ifPresent(name -> hard.add(new Requirement("arch", Comparison.EQUALS, name)));
+    if (image.isPresent()) {
+      hard.add(new Requirement(CONTAINERS, Comparison.EQUALS, "true"));
+    } else if (isProgramName(command.getFirst())) {
+      hard.add(new Requirement(PROGRAM, Comparison.EQUALS, command.getFirst()));
+    }
+    return new Requirements(hard, List.of());
+  }
+
+  static boolean isProgramName(String word) {
+    return PROGRAM_NAME.matcher(word).matches();
+  }
+
+  /** Without arguments and variables, which may be secret. */
+  @Override
+  public String toString() {
+    return "a command";
+  }
+}

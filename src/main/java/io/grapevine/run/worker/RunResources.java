@@ -1,0 +1,23 @@
+package io.grapevine.run.worker;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * What all runs of this machine share.
+ *
+ * @param hidden the peer's files, which no command may read
+ */
+record RunResources(
+    Lending lending, WorkFolders folders, Gpus gpus, List<Path> hidden, Times times) {
+  /**
+   * @param grace between SIGTERM and SIGKILL
+   * @param checkpoint between two checkpoints
+   * @param adoption after which a command of an earlier process ends if its job is not resumed
+   */
+  record Times(Duration grace, Duration checkpoint, Duration adoption) {
+    static final Times DEFAULT =
+        new Times(Duration.ofSeconds(10), Duration.ofMinutes(5), Duration.ofMinutes(1));
+  }
+}

@@ -1,8 +1,0 @@
-package io.grapevine.work.run;
-
-import io.grapevine.files.Checkpoints;
-import io.grapevine.files.FileExchange;
-import io.grapevine.libp2p.peer.PeerId;
-
-/** The peer that runs commands, with its ways to other peers. */
-public record RunPeer(PeerId id, String name, FileExchange files, Checkpoints checkpoints) {}

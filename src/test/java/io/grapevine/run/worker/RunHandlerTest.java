@@ -1,0 +1,669 @@
+package io.grapevine.run.worker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.grapevine.files.Blobs;
+import io.grapevine.files.BlockStore;
+import io.grapevine.files.Tree;
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Client;
+import io.grapevine.job.Content;
+import io.grapevine.job.JobId;
+import io.grapevine.job.Requirements;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.testing.NoFiles;
+import io.grapevine.work.Console;
+import io.grapevine.work.JobContext;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
+
+/** Runs real commands. The test's user counts as a normal one, also if it is root. */
+@Tag("slow")
+@Timeout(120)
+class RunHandlerTest {
+  private static final PeerId LAPTOP = PeerId.ofPublicKey(new byte[] {1});
+  private static final PeerId STRANGER = PeerId.ofPublicKey(new byte[] {2});
+  private static final JsonMapper JSON = JsonMapper.shared();
+  private static final Duration LONG = Duration.ofHours(1);
+
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final AtomicLong freeBytes = new AtomicLong(Long.MAX_VALUE / 2);
+  private final Map<JobId, BlobId> checkpoints = new ConcurrentHashMap<>();
+  private final AtomicBoolean isNextSaveStalled = new AtomicBoolean();
+  private final List<RunHandler> handlers = new ArrayList<>();
+  private Path data;
+  private BlockStore store;
+  private Lending lending;
+  private RunHandler handler;
+  @TempDir private Path machine;
+
+  @BeforeEach
+  void lend() throws Exception {
+    assumeTrue(Sandbox.VERSION >= Sandbox.USABLE, "this system has no Landlock");
+    data = Files.createDirectory(machine.resolve("data"));
+    Files.writeString(data.resolve("peer.key"), "the key");
+    Files.writeString(machine.resolve("corpus"), "words");
+    store = new BlockStore(data.resolve("blocks"));
+    Files.writeString(
+        data.resolve("lending.json"),
+        JSON.writeValueAsString(
+            Map.of("to", List.of(LAPTOP.toString()), "read", List.of(machine.toString()))));
+    lending = new Lending(data.resolve("lending.json"), false, false, Optional::empty);
+    handler = handler(new RunResources.Times(LONG, LONG, LONG));
+  }
+
+  @AfterEach
+  void endAll() {
+    threads.shutdownNow();
+    threads.close();
+    handlers.forEach(RunHandler::close);
+  }
+
+  @Test
+  void commandGetsItsFilesAndReturnsOutputAndChanges() throws Exception {
+    ObjectNode payload = sh("cat in >copy; echo out; echo err >/dev/stderr; mkdir .venv; exit 3");
+    payload.put("files", tree("in", "hello", "same", "untouched"));
+
+    JsonNode result = run(payload);
+
+    assertThat(result.path("exitCode").asInt()).isEqualTo(3);
+    assertThat(result.path("machine").asString()).isEqualTo("gpu-box");
+    assertThat(outputs(result))
+        .isEqualTo(Map.of("stdout", "out\n", "stderr", "err\n", "files/copy", "hello"));
+  }
+
+  @Test
+  void signalAddsNothingToTheOutput() throws Exception {
+    JsonNode result = run(sh("echo last >&2; kill $$"));
+
+    assertThat(result.path("exitCode").asInt()).isEqualTo(143);
+    assertThat(outputs(result)).isEqualTo(Map.of("stderr", "last\n"));
+  }
+
+  @Test
+  void argumentsAndVariablesArriveUnchanged() throws Exception {
+    String odd = "it's $HOME * \"é\" `id`\n\\";
+    ObjectNode payload = sh("printf '%s|%s|%s' \"$1\" \"$ODD\" \"$CUDA_VISIBLE_DEVICES\"");
+    payload.withArray("command").add("sh").add(odd);
+    payload.putObject("env").put("ODD", odd).put("CUDA_VISIBLE_DEVICES", "0");
+
+    assertThat(stdout(payload)).isEqualTo(odd + "|" + odd + "|");
+  }
+
+  @Test
+  void nextRunFindsTheHomeButNoFileOfTheLast() throws Exception {
+    run(sh("touch ~/cache $TMPDIR/temporary left; chmod 0 $TMPDIR"));
+
+    assertThat(stdout(sh("ls -A ~; ls -A $TMPDIR; ls -A"))).isEqualTo("cache\n");
+  }
+
+  @Test
+  void lockedWorkingFolderDoesNotStopTheNextRun() throws Exception {
+    run(sh("mkdir -p a/b; chmod 0 a/b a ."));
+
+    assertThat(stdout(sh("touch new; ls"))).isEqualTo("new\n");
+  }
+
+  @Test
+  void variablesReachNoProgramButTheCommand() throws Exception {
+    ObjectNode payload = sh("tr '\\0' '\\n' </proc/$PPID/environ | grep -c ^LD_PRELOAD");
+    payload.putObject("env").put("LD_PRELOAD", "");
+
+    assertThat(stdout(payload)).isEqualTo("0\n");
+  }
+
+  @Test
+  void sharedTreeIsReadOnlyAndOutLimitsWhatReturns() throws Exception {
+    ObjectNode payload = sh("mkdir a; cat big >a/b; touch a/c d; echo x 2>/dev/null >>big");
+    payload.putArray("with").add(tree("big", "shared"));
+    payload.putArray("out").add("./a/b");
+
+    JsonNode result = run(payload);
+
+    assertThat(result.path("exitCode").asInt()).isNotZero();
+    assertThat(outputs(result)).isEqualTo(Map.of("files/a/b", "shared"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "cat $DATA/peer.key",
+        "cat /proc/$PEER/root/$DATA/peer.key",
+        "ln $DATA/peer.key key",
+        "ls $DATA/runs",
+        "echo x >$DATA/lending.json",
+        "echo x >$DATA/../corpus",
+        "echo 0 >$DATA/runs/attempts/x",
+        "mv $PWD $HOME/moved",
+        "readlink /proc/$PEER/fd/1",
+        "test -e /proc/self/fd/3 || test -e /proc/self/fd/6 || test -e /proc/self/fd/11",
+        "env | grep -q JAVA_",
+        "prlimit --pid $PEER --core=0:",
+        "prlimit --locks=1 true"
+      })
+  void commandCannotReachThePeer(String attack) throws Exception {
+    assertThat(stdout(attack("cat $DATA/../corpus; (" + attack + ") || echo , denied")))
+        .isEqualTo("words, denied\n");
+  }
+
+  @Test
+  void commandCannotSignalAThreadOfThePeer() throws Exception {
+    assumeTrue(Sandbox.VERSION >= Sandbox.SCOPED);
+
+    String attack = "for t in $(ls /proc/$PEER/task); do kill -0 $t && echo $t; done; echo none";
+
+    assertThat(stdout(attack(attack))).isEqualTo("none\n");
+  }
+
+  @Test
+  void commandCannotOpenAUnixSocketOutside() throws Exception {
+    assumeTrue(Sandbox.VERSION >= Sandbox.COMPLETE && Programs.isInSandbox("curl", List.of()));
+    try (ServerSocketChannel bus = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+      bus.bind(UnixDomainSocketAddress.of(machine.resolve("bus")));
+
+      assertThat(stdout(attack("curl -sm5 --unix-socket $DATA/../bus http://x; echo $?")))
+          .isEqualTo("7\n");
+    }
+  }
+
+  @Test
+  void linkToTheKeyBringsNoKeyBack() throws Exception {
+    assertThat(outputs(run(attack("ln -s $DATA/peer.key key; ln -s $DATA .grapevineignore"))))
+        .containsOnlyKeys("stderr");
+  }
+
+  @Test
+  void pythonHasItsProcessesAndSockets() throws Exception {
+    assumeTrue(Files.exists(Path.of("/usr/bin/python3")));
+    String script = "import multiprocessing as m; m.Manager(); print(m.Pool(2).map(abs, [-1]))";
+
+    assertThat(stdout(sh("/usr/bin/python3 -c '" + script + "'"))).isEqualTo("[1]\n");
+  }
+
+  @Test
+  void cancelEndsEveryProcessEvenIfItHidesAndIgnoresTheSignal() throws Exception {
+    handler = handler(new RunResources.Times(Duration.ofMillis(100), LONG, LONG));
+    Context job =
+        new Context(
+            sh(
+                """
+                sleep 999 & echo $!
+                (setsid env -i sleep 999 & echo $!)
+                trap '' TERM
+                (setsid sh -c 'env -i sleep 999 & echo $!' &)
+                echo $$; sleep 999
+                """));
+    Future<?> run = start(job);
+    List<String> processes = lines(job, 4);
+
+    run.cancel(true);
+
+    await().until(() -> processes.stream().noneMatch(RunHandlerTest::isAlive));
+    await().until(() -> WorkFolders.list(data.resolve("runs/attempts")).isEmpty());
+  }
+
+  /** The grace is an hour, so only SIGTERM can have ended them. */
+  @Test
+  void backgroundChildEndsWithTheCommand() throws Exception {
+    String child =
+        stdout(
+            sh("setsid sh -c 'echo $$; touch up; exec sleep 999' & until [ -e up ]; do :; done"));
+
+    assertThat(isAlive(child.strip())).isFalse();
+  }
+
+  @Test
+  void commandSurvivesARestartAndKeepsItsInput() throws Exception {
+    Context job = new Context(sh("echo begun; cat /dev/stdin").put("stdin", true));
+    Future<?> first = start(job);
+    lines(job, 1);
+    stdin(job).write("one ".getBytes(UTF_8));
+    suspend(job, first);
+
+    handler = handler(new RunResources.Times(LONG, LONG, LONG));
+    job.isResumed = true;
+    Future<JsonNode> second = start(job);
+    lines(job, 1);
+    stdin(job).write("x".repeat(300_000).getBytes(UTF_8));
+    stdin(job).close();
+
+    assertThat(outputs(second.get())).containsEntry("stdout", "begun\none " + "x".repeat(300_000));
+  }
+
+  @Test
+  void commandThatNoJobResumesIsEnded() throws Exception {
+    Context job = new Context(sh("echo $$; exec sleep 999"));
+    Future<?> first = start(job);
+    String process = lines(job, 1).getFirst();
+    suspend(job, first);
+    assertThat(isAlive(process)).isTrue();
+
+    handler = handler(new RunResources.Times(LONG, LONG, Duration.ZERO));
+
+    await().until(() -> !isAlive(process));
+    job.isResumed = true;
+    assertThatThrownBy(() -> handler.run(job)).hasMessageContaining("did not survive");
+  }
+
+  @Test
+  void commandThatWasKilledWithItsPeerGoesToAnotherMachine() throws Exception {
+    Context job = new Context(sh("echo $$; exec sleep 999"));
+    Future<?> first = start(job);
+    long process = Long.parseLong(lines(job, 1).getFirst());
+    suspend(job, first);
+    ProcessHandle.of(process).orElseThrow().destroy();
+    Path attempt = WorkFolders.list(data.resolve("runs/attempts")).getFirst().toPath();
+    await().until(() -> new Supervisor(attempt).status().isPresent());
+
+    handler = handler(new RunResources.Times(LONG, LONG, LONG));
+    job.isResumed = true;
+
+    assertThatThrownBy(() -> handler.run(job)).hasMessageContaining("did not survive");
+  }
+
+  @Test
+  void shutdownSavesACheckpointThatTheNextAttemptFinds() throws Exception {
+    ObjectNode payload =
+        sh(
+            """
+            cat saved/step 2>/dev/null && exit
+            trap 'mkdir saved; echo 7 >saved/step; exit' TERM
+            echo begun; sleep 999 & wait
+            """);
+    payload.putArray("keep").add("saved");
+    Context job = new Context(payload);
+    Future<?> first = start(job);
+    lines(job, 1);
+
+    handler.drain(true);
+
+    assertThatThrownBy(first::get).hasMessageContaining("is shutting down");
+    assertThat(outputs(start(job).get()))
+        .isEqualTo(Map.of("stdout", "7\n", "files/saved/step", "7\n"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void checkpointIsSavedRegularlyAndAtAStop(boolean isStop) throws Exception {
+    handler = handler(new RunResources.Times(LONG, isStop ? LONG : Duration.ZERO, LONG));
+    ObjectNode payload = sh("mkdir saved; touch saved/step other; echo begun; exec sleep 999");
+    payload.putArray("keep").add("saved/");
+    Context job = new Context(payload);
+    Future<?> _ = start(job);
+    lines(job, 1);
+
+    if (isStop) {
+      handler.drain(false);
+    }
+
+    await()
+        .ignoreExceptions()
+        .until(
+            () -> files(checkpoints.values().iterator().next()), Map.of("saved/step", "")::equals);
+  }
+
+  @Test
+  void failedCommandRunsAgainAsOftenAsAsked() throws Exception {
+    assertThat(stdout(sh("echo try; false").put("retries", 2))).isEqualTo("try\n".repeat(3));
+    assertThat(stdout(sh("echo try").put("retries", 2))).isEqualTo("try\n");
+  }
+
+  @Test
+  void commandAboveItsMemoryIsEnded() throws Exception {
+    JsonNode result = run(sh("x=$(yes | head -c 9000000); sleep 999; :").put("memoryMb", 4));
+
+    assertThat(result.path("outOfMemory").asBoolean()).isTrue();
+    assertThat(result.path("exitCode").asInt()).isEqualTo(137);
+  }
+
+  @Test
+  void fullDiskLeavesTheJobToAnotherMachine() throws Exception {
+    Context job = new Context(sh("echo begun; exec sleep 999"));
+    Future<?> run = start(job);
+    lines(job, 1);
+
+    freeBytes.set(0);
+
+    assertThatThrownBy(run::get).hasMessageContaining("disk");
+    assertThat(handler.readiness(Requirements.NONE, LAPTOP).obstacle()).contains("full disk");
+  }
+
+  @Test
+  void takingTheMachineBackEndsItsCommands() throws Exception {
+    Context job = new Context(sh("echo begun; exec sleep 999"));
+    Future<?> run = start(job);
+    lines(job, 1);
+
+    lending.set(Lending.Terms.NONE);
+
+    assertThatThrownBy(run::get).hasMessageContaining("taken this machine back");
+  }
+
+  @Test
+  void takingTheMachineBackEndsACommandWhoseCheckpointHangs() throws Exception {
+    handler = handler(new RunResources.Times(LONG, Duration.ZERO, LONG));
+    isNextSaveStalled.set(true);
+    ObjectNode payload = sh("touch saved; exec sleep 999");
+    payload.putArray("keep").add("saved");
+    Future<?> run = start(new Context(payload));
+    await().atMost(Duration.ofMinutes(1)).untilFalse(isNextSaveStalled);
+
+    lending.set(Lending.Terms.NONE);
+
+    assertThatThrownBy(() -> run.get(30, TimeUnit.SECONDS))
+        .hasMessageContaining("taken this machine back");
+  }
+
+  @Test
+  void runsGetDifferentGpus() throws Exception {
+    await().until(() -> obstacle(sh("").put("gpus", 1)) == null);
+    Context first = new Context(sh("echo $CUDA_VISIBLE_DEVICES; exec sleep 999").put("gpus", 1));
+    Future<?> _ = start(first);
+
+    assertThat(lines(first, 1)).containsExactly("1");
+    assertThat(stdout(sh("echo $CUDA_VISIBLE_DEVICES").put("gpus", 2))).isEqualTo("0,2\n");
+  }
+
+  @Test
+  void scriptWithCarriageReturnIsExplained() throws Exception {
+    ObjectNode payload = command("./go").put("files", tree("go", "#!/bin/sh\r\ntrue\r\n"));
+
+    assertThat(outputs(run(payload)).get("stderr")).contains("ends with \\r");
+  }
+
+  @Test
+  void scriptThatIsNotExecutableIsExplained() throws Exception {
+    BlobId script = Blobs.write(store, new ByteArrayInputStream("true\n".getBytes(UTF_8)));
+    BlobId files = Tree.of(List.of(Tree.Entry.file("go", script, 0))).write(store);
+
+    JsonNode result = run(command("./go").put("files", files.toString()));
+
+    assertThat(outputs(result).get("stderr")).contains("chmod +x");
+  }
+
+  @Test
+  void peerWithoutConsentGetsNothingToRun() {
+    Context direct = new Context(sh("true"));
+    direct.requester = STRANGER;
+    Context handedOver = new Context(sh("true"));
+    handedOver.acceptedBy = STRANGER;
+
+    assertThat(handler.readiness(Requirements.NONE, STRANGER).obstacle()).contains("not lend");
+    assertThatThrownBy(() -> handler.run(direct)).hasMessageContaining("not lend");
+    assertThatThrownBy(() -> handler.run(handedOver)).hasMessageContaining("not lend");
+  }
+
+  @Test
+  void rootRunsNothingOutsideOfAContainer() throws Exception {
+    lending = new Lending(data.resolve("lending.json"), false, true, Optional::empty);
+    handler = handler(RunResources.Times.DEFAULT);
+
+    assertThat(obstacle(sh("true"))).isEqualTo("lends only containers");
+    assertThatThrownBy(() -> handler.run(new Context(sh("true"))))
+        .hasMessageContaining("only containers");
+  }
+
+  @Test
+  void offerNamesTheProgramButNoArgument() {
+    assertThat(obstacle(command("no-such-program"))).isEqualTo("has no program no-such-program");
+    assertThat(obstacle(command("./inside"))).isNull();
+    assertThat(requirements(sh("secret")).toString()).contains("=sh").doesNotContain("secret");
+    assertThat(requirements(command("login secret")).toString()).doesNotContain("secret");
+  }
+
+  @Test
+  void endlessOutputKeepsItsBeginningAndItsEnd() throws IOException {
+    ByteArrayOutputStream kept = new ByteArrayOutputStream();
+
+    Supervisor.copy(Files.writeString(machine.resolve("log"), "abcdefghij"), 2, 3, kept);
+
+    assertThat(kept.toString(UTF_8)).isEqualTo("ab\ngrapevine: 5 bytes are left out here\nhij");
+  }
+
+  private RunHandler handler(RunResources.Times times) {
+    WorkFolders folders = new WorkFolders(data.resolve("runs"), freeBytes::get);
+    Gpus gpus = new Gpus(() -> "0, 9\n1, 0\n2, 50\n");
+    RunHandler started =
+        new RunHandler(
+            data.resolve("runs/attempts"),
+            new RunResources(lending, folders, gpus, List.of(data), times),
+            false);
+    OneStore peers = new OneStore();
+    started.start(new RunPeer(STRANGER, "gpu-box", peers, peers));
+    handlers.add(started);
+    return started;
+  }
+
+  private static ObjectNode command(String... words) {
+    return JSON.valueToTree(Map.of("command", words));
+  }
+
+  private static ObjectNode sh(String script) {
+    return command("sh", "-c", script);
+  }
+
+  private ObjectNode attack(String script) {
+    return sh("DATA=%s PEER=%d; %s".formatted(data, ProcessHandle.current().pid(), script));
+  }
+
+  private Requirements requirements(JsonNode payload) {
+    return handler.requirements(new Context(payload).payload());
+  }
+
+  private @Nullable String obstacle(JsonNode payload) {
+    return handler.readiness(requirements(payload), LAPTOP).obstacle();
+  }
+
+  private Future<JsonNode> start(Context job) {
+    RunHandler current = handler;
+    return threads.submit(() -> JSON.readTree(current.run(job).content().bytes().array()));
+  }
+
+  private void suspend(Context job, Future<?> run) {
+    job.isSuspended = true;
+    run.cancel(true);
+    await().until(() -> job.wasSuspended);
+    job.isSuspended = false;
+    job.console = null;
+  }
+
+  private JsonNode run(JsonNode payload) throws Exception {
+    return start(new Context(payload)).get();
+  }
+
+  private String stdout(JsonNode payload) throws Exception {
+    return outputs(run(payload)).getOrDefault("stdout", "");
+  }
+
+  private static OutputStream stdin(Context job) {
+    return Objects.requireNonNull(Objects.requireNonNull(job.console).stdin());
+  }
+
+  /** Waits for lines of output. */
+  private static List<String> lines(Context job, int count) {
+    return await()
+        .atMost(Duration.ofMinutes(1))
+        .ignoreExceptions()
+        .until(
+            () -> Files.readAllLines(Objects.requireNonNull(job.console).stdout()),
+            lines -> lines.size() >= count);
+  }
+
+  private static boolean isAlive(String process) {
+    try {
+      return !Files.readString(Path.of("/proc", process, "status")).contains("zombie");
+    } catch (IOException gone) {
+      return false;
+    }
+  }
+
+  private String tree(String... pathsAndTexts) throws IOException {
+    List<Tree.Entry> entries = new ArrayList<>();
+    for (int i = 0; i < pathsAndTexts.length; i += 2) {
+      BlobId blob =
+          Blobs.write(store, new ByteArrayInputStream(pathsAndTexts[i + 1].getBytes(UTF_8)));
+      entries.add(new Tree.Entry(pathsAndTexts[i], Tree.Type.EXECUTABLE, 0, blob, null));
+    }
+    return Tree.of(entries).write(store).toString();
+  }
+
+  private Map<String, String> outputs(JsonNode result) throws IOException {
+    return result.has("outputs")
+        ? files(BlobId.parse(result.path("outputs").asString()))
+        : Map.of();
+  }
+
+  private Map<String, String> files(BlobId tree) throws IOException {
+    Map<String, String> texts = new TreeMap<>();
+    for (Tree.Entry entry : Tree.read(store, tree).entries()) {
+      if (entry.content() != null) {
+        texts.put(
+            entry.path(), new String(Blobs.read(store, entry.content()).readAllBytes(), UTF_8));
+      }
+    }
+    return texts;
+  }
+
+  /** Requester and worker have the same blocks. */
+  private final class OneStore extends NoFiles implements Checkpoints {
+    @Override
+    public BlockStore store() {
+      return store;
+    }
+
+    @Override
+    public void shareTree(Object owner, BlobId tree) {}
+
+    @Override
+    public long fetch(Object owner, BlobId tree, List<PeerId> sources, Listener listener) {
+      return 0;
+    }
+
+    @Override
+    public void release(Object owner) {}
+
+    @Override
+    public void save(PeerId requester, JobId job, BlobId tree) throws InterruptedException {
+      if (isNextSaveStalled.getAndSet(false)) {
+        new CountDownLatch(1).await();
+      }
+      checkpoints.put(job, tree);
+    }
+
+    @Override
+    public Optional<BlobId> load(PeerId requester, JobId job, Object owner) {
+      return Optional.ofNullable(checkpoints.get(job));
+    }
+  }
+
+  private static final class Context implements JobContext {
+    private final AttemptId attempt = new AttemptId(new JobId(UUID.randomUUID()), 1);
+    private final JsonNode payload;
+    PeerId requester = LAPTOP;
+    PeerId acceptedBy = LAPTOP;
+    volatile @Nullable Console console;
+    volatile boolean isResumed;
+    volatile boolean isSuspended;
+    volatile boolean wasSuspended;
+
+    Context(JsonNode payload) {
+      this.payload = payload;
+    }
+
+    @Override
+    public AttemptId attempt() {
+      return attempt;
+    }
+
+    @Override
+    public Content payload() {
+      return Content.of(Content.JSON, JSON.writeValueAsBytes(payload));
+    }
+
+    @Override
+    public PeerId requester() {
+      return requester;
+    }
+
+    @Override
+    public Optional<Client> submitter() {
+      // As an heir names the client of another peer.
+      return Optional.of(
+          new Client(acceptedBy.equals(requester) ? "admin" : "admin@" + acceptedBy, requester));
+    }
+
+    @Override
+    public Duration timeLeft() {
+      return LONG;
+    }
+
+    @Override
+    public boolean isCancelled() {
+      return Thread.currentThread().isInterrupted();
+    }
+
+    @Override
+    public boolean isSuspended() {
+      wasSuspended = isSuspended;
+      return wasSuspended;
+    }
+
+    @Override
+    public boolean isResumed() {
+      return isResumed;
+    }
+
+    @Override
+    public void attach(Console streams) {
+      console = streams;
+    }
+
+    @Override
+    public void progress(int percent, String message) {}
+
+    @Override
+    public OutputStream output(String mediaType) {
+      return OutputStream.nullOutputStream();
+    }
+  }
+}
