@@ -29,34 +29,50 @@
     <quickJvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</quickJvm>
     <!-- Older versions load the tests in Maven's own JVM to share them out, which fails if that Java is older than 25. -->
     <maven-surefire-plugin.version>3.6.1</maven-surefire-plugin.version>
+    <!-- Files that are in target/grapevine.jar and not in the plain jar: settings and start-up hooks, content, generated bean definitions. -->
+    <service.settings>application*.yaml,META-INF/spring.factories,META-INF/spring/*ManagementContext*</service.settings>
+    <service.content>static/**,python/**,META-INF/build-info.properties,META-INF/sbom/**</service.content>
+    <service.beans>org/**,**/*__*.class,**/*SpringCGLIB*.class</service.beans>
   </properties>
 
+  <!--
+    The main artifact is a library for Spring Boot applications: docs/use/spring-boot.md. What only the service or a feature needs
+    is optional, and so is everything that changes an application by being on its class path. target/grapevine.jar has it all.
+  -->
   <dependencies>
+    <!-- The peer: settings, JSON, meters -->
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-autoconfigure</artifactId></dependency>
+    <dependency><groupId>org.hibernate.validator</groupId><artifactId>hibernate-validator</artifactId></dependency>
+    <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
+    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+
     <!-- HTTP. No library here logs with Log4j, and its bridge slows each start. -->
-    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc</artifactId></dependency>
-    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-validation</artifactId></dependency>
-    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-security-oauth2-resource-server</artifactId></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-validation</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-security-oauth2-resource-server</artifactId><optional>true</optional></dependency>
     <dependency>
-      <groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-logging</artifactId>
+      <groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-logging</artifactId><optional>true</optional>
       <exclusions><exclusion><groupId>org.apache.logging.log4j</groupId><artifactId>log4j-to-slf4j</artifactId></exclusion></exclusions>
     </dependency>
-    <dependency><groupId>org.springdoc</groupId><artifactId>springdoc-openapi-starter-webmvc-ui</artifactId><version>3.1.1</version></dependency>
+    <dependency><groupId>org.springdoc</groupId><artifactId>springdoc-openapi-starter-webmvc-ui</artifactId><version>3.1.1</version><optional>true</optional></dependency>
 
     <!-- Metrics and traces. The JDK's HTTP client sends the traces, which saves OkHttp and Kotlin. -->
-    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>
-    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-micrometer-tracing-opentelemetry</artifactId></dependency>
-    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId></dependency>
-    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-tracing-bridge-otel</artifactId></dependency>
-    <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-sender-jdk</artifactId></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-micrometer-tracing-opentelemetry</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-tracing-bridge-otel</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-sender-jdk</artifactId><optional>true</optional></dependency>
     <dependency>
-      <groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-otlp</artifactId>
+      <groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-otlp</artifactId><optional>true</optional>
       <exclusions><exclusion><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-sender-okhttp</artifactId></exclusion></exclusions>
     </dependency>
 
-    <!-- Network: signatures, multicast DNS, messages -->
+    <!-- Network: signatures, multicast DNS, messages, HTTP between peers -->
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcprov-jdk18on</artifactId><version>1.87</version></dependency>
     <dependency><groupId>org.jmdns</groupId><artifactId>jmdns</artifactId><version>3.6.5</version></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
+    <dependency><groupId>org.apache.httpcomponents.core5</groupId><artifactId>httpcore5</artifactId></dependency>
 
     <!-- Storage -->
     <dependency><groupId>org.springframework</groupId><artifactId>spring-jdbc</artifactId></dependency>
@@ -66,15 +82,20 @@
     <dependency><groupId>org.flywaydb</groupId><artifactId>flyway-database-postgresql</artifactId></dependency>
 
     <!-- Work types: payload schemas, HTTP calls to a checked address, HTML, character sets, PDF, Zstandard, Brotli, robots.txt -->
-    <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><version>3.0.9</version></dependency>
-    <dependency><groupId>org.apache.httpcomponents.client5</groupId><artifactId>httpclient5</artifactId></dependency>
-    <dependency><groupId>org.jsoup</groupId><artifactId>jsoup</artifactId><version>1.24.1</version></dependency>
-    <dependency><groupId>com.github.albfernandez</groupId><artifactId>juniversalchardet</artifactId><version>2.5.0</version></dependency>
-    <dependency><groupId>org.apache.pdfbox</groupId><artifactId>pdfbox</artifactId><version>3.0.7</version></dependency>
-    <dependency><groupId>io.airlift</groupId><artifactId>aircompressor</artifactId><version>2.0.3</version></dependency>
-    <dependency><groupId>org.brotli</groupId><artifactId>dec</artifactId><version>0.1.2</version></dependency>
     <dependency>
-      <groupId>com.github.crawler-commons</groupId><artifactId>crawler-commons</artifactId><version>1.6</version>
+      <groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><version>3.0.9</version>
+      <!-- With it, Spring MVC would read and write YAML in every controller of an application. -->
+      <exclusions><exclusion><groupId>tools.jackson.dataformat</groupId><artifactId>jackson-dataformat-yaml</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency><groupId>tools.jackson.dataformat</groupId><artifactId>jackson-dataformat-yaml</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>org.apache.httpcomponents.client5</groupId><artifactId>httpclient5</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>org.jsoup</groupId><artifactId>jsoup</artifactId><version>1.24.1</version><optional>true</optional></dependency>
+    <dependency><groupId>com.github.albfernandez</groupId><artifactId>juniversalchardet</artifactId><version>2.5.0</version><optional>true</optional></dependency>
+    <dependency><groupId>org.apache.pdfbox</groupId><artifactId>pdfbox</artifactId><version>3.0.7</version><optional>true</optional></dependency>
+    <dependency><groupId>io.airlift</groupId><artifactId>aircompressor</artifactId><version>2.0.3</version><optional>true</optional></dependency>
+    <dependency><groupId>org.brotli</groupId><artifactId>dec</artifactId><version>0.1.2</version><optional>true</optional></dependency>
+    <dependency>
+      <groupId>com.github.crawler-commons</groupId><artifactId>crawler-commons</artifactId><version>1.6</version><optional>true</optional>
       <exclusions><exclusion><groupId>commons-io</groupId><artifactId>commons-io</artifactId></exclusion></exclusions>
     </dependency>
 
@@ -92,7 +113,7 @@
   </dependencies>
 
   <build>
-    <finalName>grapevine</finalName>
+    <finalName>grapevine-plain</finalName>
     <resources>
       <resource><directory>src/main/resources</directory></resource>
       <!-- A feature is one folder, so its page modules and schemas are beside its classes. -->
@@ -191,9 +212,17 @@
         <configuration><archive><manifestEntries><Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access></manifestEntries></archive></configuration>
         <executions>
           <execution>
-            <!-- Work types in Java compile against this jar, and so does a test. -->
-            <id>api</id><phase>process-test-classes</phase><goals><goal>jar</goal></goals>
-            <configuration><classifier>api</classifier><includes>io/grapevine/work/*.class,io/grapevine/job/*.class</includes></configuration>
+            <!-- The plain jar has nothing that Spring Boot would take for the application's own. Tests build against it, so it comes early. -->
+            <id>default-jar</id><phase>process-test-classes</phase>
+            <configuration><excludes>${service.settings},${service.content},${service.beans}</excludes></configuration>
+          </execution>
+          <execution>
+            <!-- The rest, which goes into target/grapevine.jar. -->
+            <id>service</id><phase>package</phase><goals><goal>jar</goal></goals>
+            <configuration>
+              <classifier>service</classifier><attach>false</attach><outputDirectory>${project.build.directory}/service</outputDirectory>
+              <includes>${service.settings},${service.content},${service.beans}</includes>
+            </configuration>
           </execution>
         </executions>
       </plugin>
@@ -202,7 +231,10 @@
         <executions>
           <execution>
             <configuration>
+              <!-- The plain jar and this pom stay the ones that are installed. -->
               <createDependencyReducedPom>false</createDependencyReducedPom>
+              <outputFile>${project.build.directory}/grapevine.jar</outputFile>
+              <extraJars>${project.build.directory}/service/${project.build.finalName}-service.jar</extraJars>
               <filters>
                 <filter>
                   <artifact>*:*</artifact>

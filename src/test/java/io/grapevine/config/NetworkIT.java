@@ -137,7 +137,7 @@ class NetworkIT {
     Path target = Path.of("target");
     try {
       return DocumentedCode.workTypeJar(
-          Files.createTempDirectory(target, "jar"), target.resolve("grapevine-api.jar"));
+          Files.createTempDirectory(target, "jar"), target.resolve("grapevine-plain.jar"));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
