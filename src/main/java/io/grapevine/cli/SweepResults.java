@@ -253,7 +253,8 @@ final class SweepResults {
   }
 
   private static String cell(String value) {
-    String text = Terminal.printable(value.replace('\t', ' '));
+    // CSV has no escapes, and some readers end a row at Unicode's line separators.
+    String text = Terminal.printable(value.replaceAll("[\\t\\x85\\p{Zl}\\p{Zp}]", " "));
     return text.contains(",") || text.contains("\"") || text.contains("\n")
         ? '"' + text.replace("\"", "\"\"") + '"'
         : text;

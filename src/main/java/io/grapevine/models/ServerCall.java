@@ -3,6 +3,7 @@ package io.grapevine.models;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.Failure;
+import io.grapevine.job.LineSeparators;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkResult;
@@ -43,6 +44,13 @@ final class ServerCall {
   private static final int OK = 200;
   private static final Set<Integer> KEY_REFUSED = Set.of(401, 403);
 
+  /** The statuses with which an HTTP server refuses a path or method that it does not know. */
+  private static final Set<Integer> NO_ROUTE = Set.of(404, 405, 501);
+
+  /** The streams in which model servers send JSON, line by line. Others have audio. */
+  private static final Pattern JSON_LINES =
+      Pattern.compile("(?i)text/event-stream|application/(?:x-nd)?json");
+
   /** An answer that begins with an error, although its status is 200. */
   private static final Pattern ERROR =
       Pattern.compile("^(?:event: ?error\\s+(?:data: ?)|(?:data: ?)?(?=\\{\"error\":))");
@@ -56,6 +64,7 @@ final class ServerCall {
   private final JobContext job;
   private final int answerSizeMax;
   private final @Nullable OllamaAnswer translation;
+  private final LineSeparators separators = new LineSeparators();
   private final long began = System.nanoTime();
   private @Nullable OutputStream output;
 
@@ -179,7 +188,7 @@ final class ServerCall {
       }
       output = job.output(mediaType);
     }
-    output.write(piece);
+    output.write(JSON_LINES.matcher(mediaType).lookingAt() ? separators.escapeNext(piece) : piece);
   }
 
   private WorkResult result(EndpointResponse response) throws WorkException {
@@ -229,7 +238,8 @@ final class ServerCall {
               .formatted(response.status()));
     }
     String body = new String(response.content().bytes().array(), UTF_8);
-    if (body.startsWith("404 page not found")) {
+    // A known call for an unknown model gives 404 too, but with an error in the form of the API.
+    if (NO_ROUTE.contains(response.status()) && error(body).isMissingNode()) {
       return lasting("its model server does not have this call; another kind of server may");
     }
     if (!response.isRetryable()) {
@@ -243,12 +253,17 @@ final class ServerCall {
 
   /** The text of an error, which OpenAI's and Ollama's servers wrap differently. */
   private static String message(String body) {
+    JsonNode error = error(body);
+    String whole = body.isBlank() ? "without a reason" : body.strip();
+    return error.path("message").stringValue(error.stringValue(whole));
+  }
+
+  /** The member {@code error} of a JSON body; a missing node for any other body. */
+  private static JsonNode error(String body) {
     try {
-      JsonNode error =
-          JsonMapper.shared().readTree(ERROR.matcher(body).replaceFirst("")).path("error");
-      return error.path("message").stringValue(error.stringValue(body));
+      return JsonMapper.shared().readTree(ERROR.matcher(body).replaceFirst("")).path("error");
     } catch (JacksonException notJson) {
-      return body.isBlank() ? "without a reason" : body.strip();
+      return JsonMapper.shared().missingNode();
     }
   }
 

@@ -207,6 +207,23 @@ class InferenceHandlerTest {
     assertThat(failure.detail()).contains("grapevine.inference.key").doesNotContain("sk-1");
   }
 
+  @ParameterizedTest
+  @CsvSource({"404, <h1>Not Found</h1>", "404, {\"detail\":\"Not Found\"}", "405, no"})
+  void serverWithoutTheCallMovesTheJobWhateverItsWords(int status, String body) throws Exception {
+    server.answer(CHAT, status, Map.of(), body);
+    Failure failure = failure(streamed());
+    assertThat(failure.rulesOutWorker()).isTrue();
+    assertThat(failure.detail()).contains("does not have this call");
+  }
+
+  @Test
+  void lineSeparatorsOfUnicodeInAStreamAreEscaped() throws Exception {
+    server.stream(CHAT, out -> out.write(EVENT.replace("x", "\u2028").getBytes(UTF_8)));
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    handler(server).run(new TestContext(streamed().payload(), Duration.ofMinutes(1), output));
+    assertThat(output.toString(UTF_8)).isEqualTo(EVENT.replace("x", "\\u2028"));
+  }
+
   @Test
   void modelServerGetsItsKey() throws Exception {
     server.json(CHAT, "{}");

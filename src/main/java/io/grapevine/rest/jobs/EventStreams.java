@@ -10,6 +10,7 @@ import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.LineSeparators;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.model.JobView;
@@ -164,7 +165,7 @@ final class EventStreams {
   private void write(OutputStream out, String id, String name, Object data) throws IOException {
     String text =
         "id: %s\nevent: %s\ndata: %s\n\n".formatted(id, name, json.writeValueAsString(data));
-    out.write(text.getBytes(UTF_8));
+    out.write(LineSeparators.escape(text.getBytes(UTF_8)));
   }
 
   /** The history of one job. */

@@ -2,6 +2,7 @@ package io.grapevine.rest.problem;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.job.LineSeparators;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -56,7 +57,7 @@ public final class ProblemWriter {
     String error =
         JSON.writeValueAsString(api.error(cause.problem().below(request.getContextPath())));
     String text = hasEvents ? "\nevent: error\ndata: " + error + "\n\n" : error + "\n";
-    response.getOutputStream().write(text.getBytes(UTF_8));
+    response.getOutputStream().write(LineSeparators.escape(text.getBytes(UTF_8)));
     return true;
   }
 
