@@ -2186,7 +2186,7 @@ components:
       properties:
         reason:
           type: string
-          description: MAX_ITEMS, MAX_DEPTH or MEMORY; in a crawl also REPETITION or TRUNCATED. Work types can add others.
+          description: MAX_ITEMS, MAX_DEPTH, DUPLICATE or MEMORY; in a crawl also REPETITION or TRUNCATED. Work types can add others.
         count:
           type: integer
           format: int32

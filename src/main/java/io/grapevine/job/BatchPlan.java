@@ -1,6 +1,7 @@
 package io.grapevine.job;
 
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +38,17 @@ public interface BatchPlan {
     return List.of();
   }
 
+  /**
+   * The key that an item turned out to have, if that is another one: for example, the target of a
+   * redirect. The batch adds no item for this key any more. Of several items with the same key, the
+   * client gets only the first line, and the lines of submitted items.
+   *
+   * @param result as a worker sent it, so it may be anything
+   */
+  default Optional<String> alias(String item, String result) {
+    return Optional.empty();
+  }
+
   /** What identifies an item. The keys of a batch have at most 16 Mi characters together. */
   default String key(String item) {
     return item;
@@ -53,10 +65,9 @@ public interface BatchPlan {
    * @param key the item is left out if it has more than {@value #KEY_LENGTH_MAX} characters
    * @param isDeeper false if it has the depth of the item from which it follows, as the next part
    *     of a list has
-   * @param isAlias see {@link #alias}
    * @param omission see {@link #leftOut}
    */
-  record Further(String key, boolean isDeeper, boolean isAlias, @Nullable String omission) {
+  record Further(String key, boolean isDeeper, @Nullable String omission) {
     /** Longest key. */
     public static final int KEY_LENGTH_MAX = 65_536;
 
@@ -71,17 +82,12 @@ public interface BatchPlan {
 
     /** An item to add. */
     public Further(String key, boolean isDeeper) {
-      this(key, isDeeper, false, null);
-    }
-
-    /** Another key of the item that gave the result. The batch adds no item for it any more. */
-    public static Further alias(String key) {
-      return new Further(key, false, true, null);
+      this(key, isDeeper, null);
     }
 
     /** Something that the batch lacks. Its progress counts the key under this reason. */
     public static Further leftOut(String key, String reason) {
-      return new Further(key, false, false, reason);
+      return new Further(key, false, reason);
     }
   }
 

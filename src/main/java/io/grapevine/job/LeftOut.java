@@ -19,6 +19,9 @@ public record LeftOut(String reason, int count, String example) {
   /** The key, or all keys together, are too long. */
   public static final String MEMORY = "MEMORY";
 
+  /** The item turned out to be the same as another one; see {@link BatchPlan#alias}. */
+  public static final String DUPLICATE = "DUPLICATE";
+
   private static final int EXAMPLE_LENGTH_MAX = 500;
   private static final Pattern REASON = Pattern.compile("[A-Z_]{1,40}");
   private static final Pattern ESCAPED = Pattern.compile("[\"\\\\\\p{Cntrl}\\p{Cs}]");

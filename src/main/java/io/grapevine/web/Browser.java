@@ -2,6 +2,7 @@ package io.grapevine.web;
 
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Failure;
+import io.grapevine.web.page.DocumentReader;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.TargetAddresses;
 import java.io.File;
@@ -130,7 +131,8 @@ final class Browser {
           page.statusCode(),
           Map.of("Content-Type", List.of("text/html; charset=utf-8")),
           Bytes.wrap(html),
-          html.length == sizeMax);
+          html.length == sizeMax,
+          DocumentReader.charset(page.body().array(), page.type()));
     } catch (IOException failed) {
       throw WorkException.retryable("Chromium failed: " + failed.getMessage()).causedBy(failed);
     } finally {

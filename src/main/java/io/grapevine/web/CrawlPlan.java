@@ -6,6 +6,8 @@ import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Content;
 import io.grapevine.work.HostPlan;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -28,6 +30,10 @@ import tools.jackson.databind.node.ObjectNode;
  * <p>A start page that redirects to another site brings that site into the scope. The plan keeps no
  * state for that: links within the site of a page are followed, and only such a start page leads
  * out of the scope.
+ *
+ * <p>A robots.txt or a sitemap index may name a sitemap outside of the scope (sitemaps.org, "Cross
+ * Submits"). That sitemap is fetched, but its host does not come into the scope. Its key remembers
+ * which site has named it, as in {@code https://cdn.example/map.xml#sitemap-of=example.com}.
  */
 public final class CrawlPlan extends HostPlan {
   /** Most pages of any crawl. Also more links than any page can be away from a start page. */
@@ -46,6 +52,9 @@ public final class CrawlPlan extends HostPlan {
 
   /** Each page begins with this and its URL, which has no escapes. */
   private static final String HEAD = "{\"url\":\"";
+
+  /** Follows the URL of a sitemap outside of the scope, and precedes the site that named it. */
+  private static final String SITEMAP_OF = "#sitemap-of=";
 
   /** A line of a robots.txt. */
   private static final Pattern SITEMAP_LINE =
@@ -77,12 +86,27 @@ public final class CrawlPlan extends HostPlan {
 
   private final String tailWithoutSecrets;
 
-  /** What a result says about further pages. URLs are in normal form. */
+  /** What a result says about further pages. */
   private static final class Result {
     final List<String> links = new ArrayList<>();
     Optional<String> finalUrl = Optional.empty();
     String kind = "";
     boolean isTruncated;
+    boolean isSitemapIndex;
+    boolean isError;
+
+    /** Whether it is a page in place of a robots.txt or sitemap that the site does not have. */
+    boolean isSubstituteFor(String url) {
+      return kind.equals("HTML")
+          && (url.endsWith(PageUrl.ROBOTS)
+              || url.endsWith(PageUrl.SITEMAP)
+              || url.contains(SITEMAP_OF));
+    }
+
+    /** The normal form of the address that answered the request for this URL. */
+    String address(String url) {
+      return SessionIds.removedFrom(List.of(finalUrl.orElse(url))).getFirst();
+    }
   }
 
   private CrawlPlan(Matcher form, List<String> start) {
@@ -165,39 +189,65 @@ public final class CrawlPlan extends HostPlan {
     return HEAD + url + (isTrusted ? tail : tailWithoutSecrets);
   }
 
+  /** Broken links often redirect to one error page. They have no alias, so each keeps its line. */
+  @Override
+  public Optional<String> alias(String page, String json) {
+    String url = key(page);
+    Result result = read(json, false);
+    return Optional.of(result.address(url))
+        .filter(address -> !address.equals(url) && !result.isError && !result.isSubstituteFor(url));
+  }
+
   /** The links of a page. Those of a sitemap are no deeper than the sitemap. */
   @Override
   public List<Further> further(String page, String json) {
     String url = key(page);
-    boolean isRobots = url.endsWith(PageUrl.ROBOTS);
+    boolean isRobots = url.equals(PageUrl.origin(url) + PageUrl.ROBOTS);
     Result result = read(json, isRobots);
     boolean isSitemap = isRobots || result.kind.equals("SITEMAP");
-    String address = SessionIds.removedFrom(List.of(result.finalUrl.orElse(url))).getFirst();
-    // A site without these files may redirect to any page.
-    boolean isMissing = (isRobots || url.endsWith(PageUrl.SITEMAP)) && result.kind.equals("HTML");
-    boolean isStart = starts.contains(url) && !isMissing;
-    String home = PageUrl.site(isStart ? address : url);
+    boolean namesSitemaps = (isRobots && !result.isSubstituteFor(url)) || result.isSitemapIndex;
+    String address = result.address(url);
+    String home = home(url, result);
+    List<String> normal =
+        result.links.stream().flatMap(link -> PageUrl.normalised(link).stream()).toList();
     List<String> links =
-        SessionIds.removedFrom(result.links).stream()
+        SessionIds.removedFrom(normal).stream()
             .map(link -> secured(link, address))
-            .filter(link -> isInScope(PageUrl.site(link), home))
+            .filter(link -> namesSitemaps || isInScope(PageUrl.site(link), home))
             .filter(
                 link ->
                     !MEDIA.matcher(link).matches() || (isSitemap && PACKED.matcher(link).matches()))
             .toList();
     List<Further> further = new ArrayList<>();
-    if (isStart && !address.equals(url)) {
-      further.add(Further.alias(address));
-    }
     if (result.isTruncated) {
       further.add(Further.leftOut(url, TRUNCATED));
     }
     Predicate<String> isEndless = Repetitions.in(address, links);
-    for (String link : links) {
+    for (String link : withFoldersFirst(links)) {
+      String key = isInScope(PageUrl.site(link), home) ? link : link + SITEMAP_OF + home;
       further.add(
-          isEndless.test(link) ? Further.leftOut(link, REPETITION) : new Further(link, !isSitemap));
+          isEndless.test(link) ? Further.leftOut(link, REPETITION) : new Further(key, !isSitemap));
     }
     return further;
+  }
+
+  /** The site that is in the scope for the links of this page, besides those of the start pages. */
+  private String home(String url, Result result) {
+    int owner = url.indexOf(SITEMAP_OF);
+    if (owner >= 0) {
+      return url.substring(owner + SITEMAP_OF.length());
+    }
+    boolean movesScope = starts.contains(url) && !result.isSubstituteFor(url);
+    return PageUrl.site(movesScope ? result.address(url) : url);
+  }
+
+  /**
+   * Moves {@code /docs} to the end if there is also {@code /docs/}. The former usually redirects to
+   * the latter, and the results keep the line that comes first.
+   */
+  private static List<String> withFoldersFirst(List<String> links) {
+    Set<String> all = new HashSet<>(links);
+    return links.stream().sorted(Comparator.comparing(link -> all.contains(link + "/"))).toList();
   }
 
   private static Result read(String text, boolean isRobots) {
@@ -210,7 +260,7 @@ public final class CrawlPlan extends HostPlan {
         JsonToken value = json.nextToken();
         if (name.equals("links") && value == JsonToken.START_ARRAY) {
           while (json.nextToken() != JsonToken.END_ARRAY) {
-            PageUrl.normalised(json.getString()).ifPresent(result.links::add);
+            result.links.add(json.getString());
             json.skipChildren();
           }
         } else if (name.equals("kind")) {
@@ -219,11 +269,15 @@ public final class CrawlPlan extends HostPlan {
           result.finalUrl = PageUrl.normalised(json.getString());
         } else if (name.equals("truncated")) {
           result.isTruncated = value == JsonToken.VALUE_TRUE;
+        } else if (name.equals("sitemapIndex")) {
+          result.isSitemapIndex = value == JsonToken.VALUE_TRUE;
+        } else if (name.equals("statusCode")) {
+          result.isError = !json.getString().startsWith("2");
         } else if (name.equals("text") && isRobots) {
           SITEMAP_LINE
               .matcher(json.getString())
               .results()
-              .forEach(line -> PageUrl.normalised(line.group(1)).ifPresent(result.links::add));
+              .forEach(line -> result.links.add(line.group(1)));
         }
         json.skipChildren();
       }

@@ -4,11 +4,13 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.Bytes;
-import io.grapevine.work.http.HttpUrl;
-import io.grapevine.work.http.Responses;
 import io.grapevine.web.page.Body;
 import io.grapevine.web.page.ContentCodings;
 import io.grapevine.web.page.MediaType;
+import io.grapevine.web.page.Refresh;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.http.HttpUrl;
+import io.grapevine.work.http.Responses;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,6 +18,7 @@ import java.io.PushbackInputStream;
 import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +30,7 @@ import java.util.stream.Collectors;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpHeaders;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The response of a target: a page, or a redirect to one. Any status is valid: a page that says
@@ -36,19 +40,32 @@ import org.apache.hc.core5.http.HttpHeaders;
  * @param headers the values of each header, by its name in any case
  * @param body decompressed; empty for a redirect, and for media, which are not downloaded
  * @param truncated whether a part of the body is missing
+ * @param sentCharset the character set in which the site sent the page, if a browser has rewritten
+ *     it
  */
 record FetchedPage(
     HttpUrl address,
     int statusCode,
     Map<String, List<String>> headers,
     Bytes body,
-    boolean truncated) {
+    boolean truncated,
+    @Nullable Charset sentCharset) {
   private static final Set<Integer> REDIRECTS = Set.of(301, 302, 303, 307, 308);
 
   FetchedPage {
     Map<String, List<String>> byName = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     byName.putAll(headers);
     headers = byName;
+  }
+
+  /** A response as the site sent it. */
+  FetchedPage(
+      HttpUrl address,
+      int statusCode,
+      Map<String, List<String>> headers,
+      Bytes body,
+      boolean truncated) {
+    this(address, statusCode, headers, body, truncated, null);
   }
 
   /**
@@ -121,6 +138,20 @@ record FetchedPage(
         .filter(location -> REDIRECTS.contains(statusCode) && !location.isEmpty())
         .findFirst()
         .map(FetchedPage::sentText);
+  }
+
+  /** The other page that replaces this one by a {@link Refresh}, if there is one. */
+  Optional<HttpUrl> refresh() {
+    String header = sentText(header("Refresh"));
+    Optional<String> target =
+        Refresh.target(header, body.array(), type(), address.toString(), statusCode / 100 == 2);
+    try {
+      return target.isEmpty()
+          ? Optional.empty()
+          : Optional.of(address.resolve(target.get())).filter(url -> !url.equals(address));
+    } catch (WorkException noPage) {
+      return Optional.empty();
+    }
   }
 
   /** The text of a header whose bytes were read as ISO 8859-1. Other bytes than UTF-8 are kept. */

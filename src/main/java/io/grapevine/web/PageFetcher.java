@@ -3,6 +3,7 @@ package io.grapevine.web;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.grapevine.job.SharedPace;
+import io.grapevine.web.page.PlainText;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.BoundedHttpClient;
@@ -10,8 +11,6 @@ import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.http.NameResolver;
 import io.grapevine.work.http.TargetAddresses;
 import io.grapevine.work.http.TargetPolicy;
-import io.grapevine.web.page.PlainText;
-import io.grapevine.web.page.Refresh;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -37,6 +36,10 @@ import org.apache.hc.core5.http.HttpHeaders;
  */
 final class PageFetcher implements AutoCloseable {
   private static final int REDIRECTS_MAX = 20;
+
+  /** Pages that refresh more often than this in a row take turns, and lead nowhere. */
+  private static final int REFRESHES_MAX = 5;
+
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final int REASON_LENGTH_MAX = 200;
 
@@ -123,13 +126,23 @@ final class PageFetcher implements AutoCloseable {
     long timeLeft = config.fetchTimeout().toNanos();
     Cookies cookies = new Cookies();
     HttpUrl target = HttpUrl.parse(request.url());
+    FetchedPage firstRefreshing = null;
+    int refreshes = 0;
     for (int redirects = 0; redirects <= redirectsMax; redirects++) {
       gate.pass(target);
       long start = System.nanoTime();
       FetchedPage page = get(target, request, larger, cookies, start + timeLeft);
-      Optional<HttpUrl> next = next(page, Boolean.TRUE.equals(request.render()));
+      Optional<HttpUrl> next = redirect(page);
       if (next.isEmpty()) {
-        return page;
+        // A browser follows refreshes itself, and with scripts they may lead elsewhere.
+        next = Boolean.TRUE.equals(request.render()) ? Optional.empty() : page.refresh();
+        if (next.isEmpty()) {
+          return page;
+        }
+        firstRefreshing = firstRefreshing == null ? page : firstRefreshing;
+        if (++refreshes > REFRESHES_MAX) {
+          return firstRefreshing;
+        }
       }
       target = next.get();
       timeLeft -= System.nanoTime() - start;
@@ -148,33 +161,16 @@ final class PageFetcher implements AutoCloseable {
     manners.checkRefusal(page, seen);
   }
 
-  /**
-   * Where a page sends its reader.
-   *
-   * @param renders whether a browser follows the rest, which may lead elsewhere without scripts
-   */
-  private static Optional<HttpUrl> next(FetchedPage page, boolean renders) throws WorkException {
-    if (page.redirect().isPresent()) {
-      try {
-        return Optional.of(page.address().resolve(page.redirect().get()));
-      } catch (WorkException noPage) {
-        throw WorkException.badInput(
-            "%s redirects elsewhere: %s".formatted(page.address(), noPage.getMessage()));
-      }
-    }
-    if (renders) {
-      return Optional.empty();
-    }
-    Optional<String> refresh =
-        Refresh.target(page.header("Refresh"))
-            .or(() -> Refresh.in(page.body().array(), page.type(), page.address().toString()));
+  /** The target of an HTTP redirect; empty for other responses. */
+  private static Optional<HttpUrl> redirect(FetchedPage page) throws WorkException {
+    Optional<String> location = page.redirect();
     try {
-      return refresh.isEmpty()
+      return location.isEmpty()
           ? Optional.empty()
-          : Optional.of(page.address().resolve(refresh.get()))
-              .filter(url -> !url.equals(page.address()));
+          : Optional.of(page.address().resolve(location.get()));
     } catch (WorkException noPage) {
-      return Optional.empty();
+      throw WorkException.badInput(
+          "%s redirects elsewhere: %s".formatted(page.address(), noPage.getMessage()));
     }
   }
 

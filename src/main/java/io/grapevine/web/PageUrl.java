@@ -1,15 +1,22 @@
 package io.grapevine.web;
 
-import io.grapevine.work.http.HostName;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.http.HttpUrl;
+import java.net.URI;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * URLs in one form, so that a page is fetched once (RFC 3986 section 6.2): scheme and host in lower
- * case and ASCII, without a default port and a fragment. Such a URL needs no escapes in JSON.
+ * The normal form of URLs, by which a crawl recognises a page (RFC 3986 section 6.2). Scheme and
+ * host are in lower case and ASCII. There is no default port, dot segment, empty query or fragment.
+ * Unreserved characters such as {@code ~} are not escaped, and other escapes are in upper case.
+ * Such a URL needs no escapes in JSON.
+ *
+ * <p>Spellings that a server may tell apart stay apart: {@code /a} and {@code /a/}, {@code /A},
+ * {@code %2F} and {@code /}, or another order of the query.
  */
 public final class PageUrl {
   /** Path of the file that names the sitemaps of a site. */
@@ -21,12 +28,8 @@ public final class PageUrl {
   /** Longest URL that {@code web-scrape} fetches. */
   private static final int LENGTH_MAX = 2_048;
 
-  /** Groups: scheme, host, port, path and query. */
-  private static final Pattern FORM =
-      Pattern.compile(
-          "(?i)(https?)://([^/?#\\\\:@\\[\"\\s]++|\\[[0-9a-f:.]+])(?::([0-9]{0,5}))?"
-              + "((?:[/?\\\\][^#]*)?)(?:#.*)?");
-
+  private static final Pattern ESCAPE = Pattern.compile("%\\p{XDigit}{2}");
+  private static final Pattern UNRESERVED = Pattern.compile("[A-Za-z0-9._~-]");
   private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
   private static final Pattern LABEL_OF_WEB = Pattern.compile("^www\\.");
 
@@ -35,21 +38,30 @@ public final class PageUrl {
   /** The normal form; empty if the text is not an absolute http or https URL that can be used. */
   public static Optional<String> normalised(String text) {
     String trimmed = text.strip();
-    Matcher form = FORM.matcher(trimmed);
-    if (trimmed.length() > LENGTH_MAX || CONTROL.matcher(trimmed).find() || !form.matches()) {
+    if (trimmed.length() > LENGTH_MAX || CONTROL.matcher(trimmed).find()) {
       return Optional.empty();
     }
-    String scheme = form.group(1).toLowerCase(Locale.ROOT);
-    String port = form.group(3) == null ? "" : form.group(3);
-    boolean isDefault = port.isEmpty() || port.equals(scheme.equals("http") ? "80" : "443");
-    String rest = form.group(4).replace('\\', '/').replace("\"", "%22").replace(" ", "%20");
-    String tail = (isDefault ? "" : ":" + port) + (rest.startsWith("/") ? "" : "/") + rest;
-    String host = form.group(2);
-    return (host.startsWith("[")
-            ? Optional.of(host.toLowerCase(Locale.ROOT))
-            : HostName.ascii(host))
-        .map(name -> scheme + "://" + name + tail)
-        .filter(url -> url.length() <= LENGTH_MAX);
+    try {
+      return Optional.of(normalised(HttpUrl.parse(trimmed)))
+          .filter(url -> url.length() <= LENGTH_MAX);
+    } catch (WorkException malformed) {
+      return Optional.empty();
+    }
+  }
+
+  private static String normalised(HttpUrl url) {
+    URI uri = url.uri();
+    String host = url.host().contains(":") ? "[" + url.host() + "]" : url.host();
+    boolean isDefaultPort = url.port() == (uri.getScheme().equals("http") ? 80 : 443);
+    String query = uri.getRawQuery();
+    String target = uri.getRawPath() + (query == null || query.isEmpty() ? "" : "?" + query);
+    return (uri.getScheme() + "://" + host + (isDefaultPort ? "" : ":" + url.port()))
+        + ESCAPE.matcher(target).replaceAll(escape -> normalEscape(escape.group()));
+  }
+
+  private static String normalEscape(String escape) {
+    String character = Character.toString(HexFormat.fromHexDigits(escape, 1, 3));
+    return UNRESERVED.matcher(character).matches() ? character : escape.toUpperCase(Locale.ROOT);
   }
 
   /** The host and port of a URL in normal form, without a leading {@code www.}. */

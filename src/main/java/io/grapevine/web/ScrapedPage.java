@@ -14,7 +14,8 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * The result of {@code web-scrape}: the members of {@link HtmlContent} and {@link WebDocument},
  * beside those of the final response, after redirects. A missing text is empty; only {@code etag},
- * {@code leftOut}, {@code entries} and {@code json} are left out if there are none.
+ * {@code leftOut}, {@code entries}, {@code sitemapIndex} and {@code json} are left out if there are
+ * none.
  */
 final class ScrapedPage {
   private static final int HEADER_LENGTH_MAX = 2_000;
@@ -27,7 +28,7 @@ final class ScrapedPage {
     String address = page.address().toString();
     WebDocument document =
         new DocumentReader(address, page.type(), limits)
-            .read(new Body(page.body().array(), page.truncated()));
+            .read(new Body(page.body().array(), page.truncated()), page.sentCharset());
     ObjectNode result = JsonMapper.shared().createObjectNode();
     result
         .put("url", url)
@@ -55,6 +56,9 @@ final class ScrapedPage {
     }
     if (!page.header(HttpHeaders.ETAG).isEmpty()) {
       result.put("etag", header(page, HttpHeaders.ETAG));
+    }
+    if (document.isSitemapIndex()) {
+      result.put("sitemapIndex", true);
     }
     if (!document.entries().isEmpty()) {
       result.putPOJO("entries", document.entries());

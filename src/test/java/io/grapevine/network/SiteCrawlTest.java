@@ -16,15 +16,15 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.fuzz.Records;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
-import io.grapevine.work.http.AllowedTarget;
-import io.grapevine.work.http.NameResolver;
-import io.grapevine.work.http.RawServer;
-import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.web.CrawlPlan;
 import io.grapevine.web.PageUrl;
 import io.grapevine.web.Scope;
 import io.grapevine.web.ScrapeConfig;
 import io.grapevine.web.WebScrapeHandler;
+import io.grapevine.work.http.AllowedTarget;
+import io.grapevine.work.http.NameResolver;
+import io.grapevine.work.http.RawServer;
+import io.grapevine.work.runner.HandlerCatalog;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -112,6 +112,27 @@ class SiteCrawlTest {
               "/private", code -> assertThat(code.asString()).isEqualTo("WORK_FAILED"));
       fetched.remove("/robots.txt"); // Also read for its rules.
       assertThat(fetched.values()).containsOnly(1);
+    }
+  }
+
+  @Test
+  void pageWithSeveralSpellingsHasOneLine() throws Exception {
+    String page = links("/~ann", "/%7Eann", "/x/y", "/x/z/../y", "/q", "/q?", "/docs", "/docs/");
+    RawServer.Answer site =
+        (request, out) ->
+            out.write(
+                RawServer.response(
+                    request.startsWith("GET /docs ") ? "301 Moved\r\nLocation: /docs/" : "200 OK",
+                    page.getBytes(UTF_8)));
+    try (server;
+        RawServer spelled = new RawServer(site);
+        WebScrapeHandler handler = handler(Duration.ZERO, (_, _, _) -> Duration.ZERO);
+        TestPeer peer = peer(handler, 1)) {
+      JobId crawl =
+          submit(peer, CrawlPlan.payload(9, 60, Scope.HOST, List.of(spelled.url("/")), ""));
+      peer.coordination.await(crawl, PATIENCE);
+      assertThat(pages(peer, crawl, spelled.url("")))
+          .containsOnlyKeys("/", "/~ann", "/x/y", "/q", "/docs/");
     }
   }
 

@@ -408,7 +408,7 @@ class CrawlPlanTest {
         result(2, Map.of("kind", "SITEMAP", "truncated", true, "links", List.of(SITE + "listed"))));
     assertThat(crawl.frontier.leftOut())
         .containsExactly(
-            new LeftOut(LeftOut.MAX_DEPTH, 1, SITE + "ü"),
+            new LeftOut(LeftOut.MAX_DEPTH, 1, SITE + "%C3%BC"),
             new LeftOut(CrawlPlan.TRUNCATED, 1, SITE + "sitemap.xml"));
     BatchProgress progress = new BatchProgress(3, 0, 3, 0, 1, 1, crawl.frontier.leftOut());
     assertThat(BatchProgress.of(progress.toContent())).contains(progress);
@@ -423,6 +423,49 @@ class CrawlPlanTest {
     crawl.endAt(2, moved + "a", moved, moved + "c");
     crawl.endAt(3, other, other + "x");
     assertThat(crawl.pages()).containsExactly(SITE, moved + "a", moved + "b", moved + "c");
+  }
+
+  @Test
+  void targetOfARedirectIsNotFetchedAgain() {
+    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE);
+    crawl.end(1, SITE + "old");
+    crawl.endAt(2, SITE + "new", SITE + "new", SITE + "a");
+    assertThat(crawl.pages()).containsExactly(SITE, SITE + "old", SITE + "a");
+    assertThat(crawl.frontier.leftOut()).isEmpty();
+  }
+
+  @Test
+  void redirectsToAKnownPageAreCountedButNotThoseToAnError() {
+    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE);
+    crawl.end(1, SITE + "a", SITE + "b", SITE + "c", SITE + "d");
+    crawl.endAt(3, SITE);
+    crawl.endAt(2, SITE);
+    crawl.end(result(4, Map.of("finalUrl", SITE + "lost", "statusCode", 404)));
+    crawl.end(result(5, Map.of("finalUrl", SITE + "lost", "statusCode", 404)));
+    assertThat(crawl.frontier.leftOut())
+        .containsExactly(new LeftOut(LeftOut.DUPLICATE, 2, SITE + "a"));
+  }
+
+  @Test
+  void sitemapsOnAnotherHostGiveOnlyPagesOfTheSiteThatNamesThem() {
+    String cdn = "https://cdn.example/";
+    String owner = "#sitemap-of=example.com";
+    Crawl crawl = new Crawl(0, 100, Scope.HOST, SITE + "robots.txt");
+    crawl.end(result(1, Map.of("kind", "TEXT", "text", "Sitemap: " + cdn + "index")));
+    crawl.end(
+        result(2, Map.of("kind", "SITEMAP", "sitemapIndex", true, "links", List.of(cdn + "1.gz"))));
+    crawl.end(3, "SITEMAP", List.of(cdn + "page", SITE + "hidden", "https://other.example/"));
+    assertThat(crawl.pages())
+        .containsExactly(
+            SITE + "robots.txt", cdn + "index" + owner, cdn + "1.gz" + owner, SITE + "hidden");
+  }
+
+  @Test
+  void pageInPlaceOfASitemapOnAnotherHostDoesNotMoveTheScope() {
+    Crawl crawl = new Crawl(9, 100, Scope.HOST, SITE + "robots.txt");
+    crawl.end(result(1, Map.of("text", "Sitemap: https://cdn.example/map.xml")));
+    crawl.endAt(2, "https://cdn.example/", "https://cdn.example/prices");
+    assertThat(crawl.pages()).hasSize(2);
   }
 
   @Test

@@ -107,6 +107,59 @@ class RedirectTest extends ScrapeFixture {
     assertThat(arrival(site("200 OK\r\nContent-Type: text/html", page))).isEqualTo("/start");
   }
 
+  private static final String ARTICLE = "<p>" + "A long text. ".repeat(100);
+
+  private static String refresh(String content) {
+    return "<meta http-equiv=refresh content='%s'>".formatted(content);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0,/next", "0.5,/next", "1,/start", "8,/start"})
+  void fullPageIsLeftOnlyIfItRefreshesAtOnce(String delay, String arrival) throws Exception {
+    String value = delay + "; url=/next";
+    String head = "200 OK\r\nContent-Type: text/html";
+    assertThat(arrival(site(head, refresh(value) + ARTICLE))).isEqualTo(arrival);
+    assertThat(arrival(site(head + "\r\nRefresh: " + value, ARTICLE))).isEqualTo(arrival);
+  }
+
+  @Test
+  void noticeOfAMoveIsLeftHoweverLongItsMenuIs() throws Exception {
+    String page = refresh("5; url=/next") + "<nav>" + ARTICLE + "</nav><p>We have moved.";
+    assertThat(arrival(site("200 OK\r\nContent-Type: text/html", page))).isEqualTo("/next");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "404 Not Found\r\nContent-Type: text/html",
+        "200 OK\r\nContent-Type: image/png",
+        "200 OK\r\nContent-Type: application/json"
+      })
+  void errorsAndDataAreKeptIfTheyRefreshLater(String head) throws Exception {
+    assertThat(arrival(site(head + "\r\nRefresh: 5; url=/next", "[1]"))).isEqualTo("/start");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 8})
+  void endlessRefreshesGiveThePageThatWasAskedFor(int delay) throws Exception {
+    AtomicInteger requests = new AtomicInteger();
+    RawServer site =
+        server(
+            (line, out) -> {
+              String page = refresh(delay + "; url=/slide" + requests.incrementAndGet());
+              out.write(
+                  RawServer.response("200 OK\r\nContent-Type: text/html", page.getBytes(UTF_8)));
+            });
+    assertThat(arrival(site)).isEqualTo("/start");
+    assertThat(requests).hasValue(6);
+  }
+
+  @Test
+  void queryOfARefreshHasTheEncodingOfItsPage() throws Exception {
+    String head = "200 OK\r\nContent-Type: text/html; charset=windows-1252";
+    assertThat(arrival(site(head, refresh("0; url=/&uuml;?q=&uuml;")))).isEqualTo("/%C3%BC?q=%FC");
+  }
+
   private static String redirect(String location, String... cookies) {
     return "302 Found\r\nLocation: "
         + location

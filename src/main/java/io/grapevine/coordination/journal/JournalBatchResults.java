@@ -1,5 +1,7 @@
 package io.grapevine.coordination.journal;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.job.BatchItem;
@@ -9,15 +11,19 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
+import io.grapevine.job.LineSeparators;
 import io.grapevine.job.Outcome;
 import io.grapevine.scheduler.batch.ItemTally;
 import io.grapevine.scheduler.batch.ShareResult;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
 
 /**
  * Reads the results of a batch from the journal, one share at a time, so that a slow client costs
@@ -35,6 +41,11 @@ public final class JournalBatchResults implements BatchResults {
 
   /** Keys of the items that have no line yet, if the batch grows. */
   private final Map<Integer, String> keys = new HashMap<>();
+
+  /** Fingerprints of the keys that have a result, if the batch grows. Keys would take 16 MB. */
+  private final Set<Long> delivered = new HashSet<>();
+
+  private final int submitted;
 
   private final BatchPlan plan;
   private int place;
@@ -55,6 +66,7 @@ public final class JournalBatchResults implements BatchResults {
     this.journal = journal;
     this.batch = batch;
     this.items = plan.growth().isAllowed() ? 0 : items;
+    this.submitted = items;
     this.shares = shares;
     this.plan = plan;
     this.tally = new ItemTally(batch.spec(), this.items);
@@ -99,6 +111,7 @@ public final class JournalBatchResults implements BatchResults {
     place = 0;
     over = false;
     keys.clear();
+    delivered.clear();
     tally = new ItemTally(batch.spec(), items);
   }
 
@@ -138,8 +151,12 @@ public final class JournalBatchResults implements BatchResults {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (ItemResult line : lines) {
       String key = keys.remove(line.item());
+      boolean isDuplicate = key != null && isDuplicate(line, key);
       if (after > 0) {
         after = sameOrder && line.item() == after ? 0 : after;
+        continue;
+      }
+      if (isDuplicate) {
         continue;
       }
       if (plan.growth().isAllowed() && key == null) {
@@ -152,6 +169,19 @@ public final class JournalBatchResults implements BatchResults {
               : line.lineWith(plan.growth().keyName(), key));
       out.write('\n');
     }
-    return out.toByteArray();
+    return LineSeparators.escape(out.toByteArray());
+  }
+
+  /** Records the result of a line, and returns whether an earlier line had it under another key. */
+  private boolean isDuplicate(ItemResult line, String key) {
+    return line.json()
+        .map(result -> plan.alias(plan.item(key), result).orElse(key))
+        .map(known -> !delivered.add(fingerprint(known)) && line.item() > submitted)
+        .orElse(false);
+  }
+
+  private static long fingerprint(String key) {
+    UUID hash = UUID.nameUUIDFromBytes(key.getBytes(UTF_8));
+    return hash.getMostSignificantBits() ^ hash.getLeastSignificantBits();
   }
 }

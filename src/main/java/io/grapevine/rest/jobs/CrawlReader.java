@@ -5,19 +5,16 @@ import io.grapevine.job.Content;
 import io.grapevine.rest.Contract;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.work.WorkException;
-import io.grapevine.work.http.HttpUrl;
-import io.grapevine.work.runner.JsonSchema;
 import io.grapevine.web.CrawlPlan;
 import io.grapevine.web.PageUrl;
 import io.grapevine.web.Scope;
 import io.grapevine.web.WebScrapeHandler;
+import io.grapevine.work.runner.JsonSchema;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.springframework.http.MediaType;
@@ -129,21 +126,12 @@ final class CrawlReader {
         : JsonBody.VALUES.getNodeFactory().stringNode(text);
   }
 
-  /** The normal form, with the host as the worker will report it. */
-  private static Optional<String> normalised(String url) {
-    try {
-      return PageUrl.normalised(HttpUrl.parse(url).toString());
-    } catch (WorkException invalid) {
-      return Optional.empty();
-    }
-  }
-
   /** The start pages, each once. Sitemaps come first, so that their pages have the least depth. */
   private static Set<String> pages(ObjectNode crawl, List<PayloadError> errors) {
     Set<String> pages = new LinkedHashSet<>();
     JsonNode urls = crawl.path("urls");
     for (int i = 0; i < urls.size(); i++) {
-      String url = normalised(urls.get(i).asString()).orElse(null);
+      String url = PageUrl.normalised(urls.get(i).asString()).orElse(null);
       if (url == null) {
         errors.add(new PayloadError("/urls/" + i, "must be an absolute http or https URL"));
       } else {

@@ -18,6 +18,8 @@ public record LeftOutView(String reason, int count, String example, String detai
                   : "These items are too many steps away from the submitted ones.";
           case LeftOut.MEMORY ->
               "More was found than the peer keeps in memory. Submit the work in smaller parts.";
+          case LeftOut.DUPLICATE ->
+              "These addresses lead to the same result as another one. The results have it once.";
           case CrawlPlan.REPETITION ->
               "These links repeat parts of their page's address, as endless ones do. Add the real"
                   + " pages among them to urls.";

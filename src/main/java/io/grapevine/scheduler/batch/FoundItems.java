@@ -31,8 +31,10 @@ public final class FoundItems {
   private final BatchPlan plan;
   private final NavigableMap<Long, Found> byPlace = new TreeMap<>();
   private final Map<Found, Long> places = new LinkedHashMap<>();
+  private final Map<Integer, String> aliases = new TreeMap<>();
   private final LeftOutKeys dropped = new LeftOutKeys();
   private long length;
+  private long aliasesLength;
 
   private record Found(Further item, String parentGroup) {
     int length() {
@@ -61,6 +63,7 @@ public final class FoundItems {
   private void add(BatchItem parent, String result) {
     String payload = parent.payload().text();
     String group = plan.group(payload);
+    plan.alias(payload, result).ifPresent(alias -> putAlias(parent.number(), alias));
     long place = firstPlace(parent.number());
     for (Further item : plan.further(payload, result)) {
       if (item.key().length() <= Further.KEY_LENGTH_MAX) {
@@ -73,7 +76,22 @@ public final class FoundItems {
 
   void addAll(FoundItems others) {
     others.byPlace.forEach(this::put);
+    others.aliases.forEach(this::putAlias);
     others.dropped.drain(dropped::add);
+  }
+
+  /** An alias that finds no room is forgotten, which at worst makes one item run twice. */
+  private void putAlias(int item, String alias) {
+    if (aliasesLength < LENGTH_MAX && aliases.putIfAbsent(item, alias) == null) {
+      aliasesLength += alias.length();
+    }
+  }
+
+  /** Removes the {@linkplain BatchPlan#alias alias} of an item. */
+  Optional<String> removeAlias(int item) {
+    Optional<String> alias = Optional.ofNullable(aliases.remove(item));
+    aliasesLength -= alias.map(String::length).orElse(0);
+    return alias;
   }
 
   /** The keys for which there was no room. */

@@ -35,6 +35,7 @@ public final class Frontier {
   private final List<String> groups = new ArrayList<>();
   private final List<Integer> depths = new ArrayList<>();
   private final Map<String, Integer> numbers = new LinkedHashMap<>();
+  private final int submitted;
   private final FoundItems waiting;
   private final LeftOutKeys leftOut = new LeftOutKeys();
 
@@ -49,6 +50,7 @@ public final class Frontier {
    */
   public Frontier(BatchPlan plan, List<Bytes> start) {
     this.plan = plan;
+    this.submitted = start.size();
     this.waiting = new FoundItems(plan);
     start.forEach(item -> add(item, 0));
   }
@@ -122,11 +124,10 @@ public final class Frontier {
   /** Follows the result of an item; returns the next item of its group. */
   private Optional<Integer> follow(int item) {
     int depth = depths.get(item - 1);
+    waiting.removeAlias(item).ifPresent(alias -> addAlias(alias, item));
     for (BatchPlan.Further next : waiting.removeOf(item)) {
       if (next.omission() != null) {
         leftOut.add(next.omission(), next.key());
-      } else if (next.isAlias()) {
-        name(next.key(), item);
       } else {
         visit(next.key(), next.isDeeper() ? depth + 1 : depth);
       }
@@ -138,6 +139,14 @@ public final class Frontier {
       unfollowed.remove(group);
     }
     return Optional.ofNullable(rest.peek());
+  }
+
+  private void addAlias(String alias, int item) {
+    if (numbers.getOrDefault(alias, item) != item && item > submitted) {
+      leftOut.add(LeftOut.DUPLICATE, plan.key(items.get(item - 1).text()));
+    } else if (length + alias.length() <= FoundItems.LENGTH_MAX) {
+      name(alias, item);
+    }
   }
 
   private void visit(String key, int depth) {

@@ -1,5 +1,6 @@
 package io.grapevine.web.page;
 
+import java.nio.charset.Charset;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
@@ -83,6 +84,20 @@ public final class DocumentReader {
 
   /** Reads a document; whatever it holds is valid. */
   public WebDocument read(Body body) throws InterruptedException {
+    return read(body, null);
+  }
+
+  /** The character set of a document. */
+  public static Charset charset(byte[] body, MediaType type) {
+    return TextDecoder.charset(body, type);
+  }
+
+  /**
+   * Reads a document that a browser may have rewritten.
+   *
+   * @param sentCharset the character set in which the site sent it; null if the body is as sent
+   */
+  public WebDocument read(Body body, @Nullable Charset sentCharset) throws InterruptedException {
     if (PdfText.isPdf(body.bytes(), type)) {
       return pdf(body);
     }
@@ -90,13 +105,15 @@ public final class DocumentReader {
       return document(DocumentKind.OTHER, shell(), "");
     }
     note(Omission.BYTES, body.truncated());
-    String text = TextDecoder.decode(body.bytes(), type);
+    Charset charset = TextDecoder.charset(body.bytes(), type);
+    String text = TextDecoder.decode(body.bytes(), charset);
+    QueryEncoding queries = new QueryEncoding(sentCharset == null ? charset : sentCharset);
     DocumentKind kind = DocumentKind.of(type, text);
     return switch (kind) {
-      case HTML -> html(text);
+      case HTML -> html(text, queries);
       case FEED -> feed(Feed.of(xml(text)));
       case SITEMAP -> sitemap(text, body.truncated());
-      case JSON -> json(text);
+      case JSON -> json(text, queries);
       case MARKDOWN -> document(kind, outline(text), text.strip());
       default -> document(kind, shell(), text.strip());
     };
@@ -130,7 +147,7 @@ public final class DocumentReader {
     leftOut.addAll(content.leftOut());
     note(Omission.TEXT, text.length() > limits.textLength());
     String kept = PlainText.shorten(text, limits.textLength());
-    return new WebDocument(kind, content, kept, leftOut, entries, json);
+    return new WebDocument(kind, content, kept, leftOut, entries, json, false);
   }
 
   private WebDocument pdf(Body body) throws InterruptedException {
@@ -174,10 +191,11 @@ public final class DocumentReader {
     return document;
   }
 
-  private WebDocument html(String text) {
+  private WebDocument html(String text, QueryEncoding queries) {
     String parsed = firstTags(text);
-    HtmlContent content =
-        HtmlContent.of(type.isXml() ? xhtml(parsed) : Jsoup.parse(parsed, address), limits);
+    Document document = type.isXml() ? xhtml(parsed) : Jsoup.parse(parsed, address);
+    queries.applyTo(document);
+    HtmlContent content = HtmlContent.of(document, limits);
     // A text is cut before a surrogate pair, not within it.
     note(Omission.TEXT, content.text().length() >= limits.textLength() - 1);
     return document(DocumentKind.HTML, content, content.text(), List.of(), null);
@@ -251,10 +269,13 @@ public final class DocumentReader {
     note(Omission.LINKS, addresses.size() > SITEMAP_LINKS_MAX);
     addresses.forEach(url -> link(document, url));
     HtmlContent.Limits wide = new HtmlContent.Limits(limits.textLength(), SITEMAP_LINKS_MAX, 0);
-    return document(DocumentKind.SITEMAP, HtmlContent.of(document, wide), "", List.of(), null);
+    HtmlContent content = HtmlContent.of(document, wide);
+    leftOut.addAll(content.leftOut());
+    return new WebDocument(
+        DocumentKind.SITEMAP, content, "", leftOut, List.of(), null, Sitemap.isIndex(text));
   }
 
-  private WebDocument json(String text) {
+  private WebDocument json(String text, QueryEncoding queries) {
     boolean isLong = text.length() > limits.textLength();
     JsonNode json = isLong && !Feed.isNamedIn(text) ? JSON.missingNode() : parse(text);
     if (Feed.isFeed(json)) {
@@ -265,7 +286,7 @@ public final class DocumentReader {
     }
     if (json.isMissingNode()) {
       return type.essence().equals("text/html")
-          ? html(text)
+          ? html(text, queries)
           : document(DocumentKind.TEXT, shell(), text.strip());
     }
     return document(DocumentKind.JSON, HtmlContent.of(shell(), limits), "", List.of(), json);

@@ -46,6 +46,15 @@ final class Sitemap {
     return addresses;
   }
 
+  /** Whether the entries are further sitemaps, and not pages. */
+  static boolean isIndex(String text) {
+    return TAG.matcher(text)
+        .results()
+        .filter(tag -> tag.group(2) != null)
+        .limit(1)
+        .anyMatch(first -> first.group(2).equalsIgnoreCase("sitemap"));
+  }
+
   private static String unescaped(String text) {
     return text.contains("&") ? Parser.unescapeEntities(text, true) : text;
   }

@@ -40,10 +40,18 @@ final class TextDecoder {
 
   /** Decodes a document; a byte order mark is left out. */
   static String decode(byte[] body, MediaType type) {
-    Charset charset =
-        Encoding.byteOrderMark(body)
-            .or(() -> declared(body, type).filter(named -> !isWrong(named, body)))
-            .orElseGet(() -> detected(body));
+    return decode(body, charset(body, type));
+  }
+
+  /** The character set of a document. */
+  static Charset charset(byte[] body, MediaType type) {
+    return Encoding.byteOrderMark(body)
+        .or(() -> declared(body, type).filter(named -> !isWrong(named, body)))
+        .orElseGet(() -> detected(body));
+  }
+
+  /** Decodes a document whose character set is known. */
+  static String decode(byte[] body, Charset charset) {
     String text = new String(body, charset);
     return text.startsWith("\uFEFF") ? text.substring(1) : text;
   }

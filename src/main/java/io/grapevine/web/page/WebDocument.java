@@ -13,6 +13,7 @@ import tools.jackson.databind.JsonNode;
  * @param leftOut why parts of the document are missing
  * @param entries of a feed
  * @param json the value of a JSON document
+ * @param isSitemapIndex whether the links are further sitemaps
  */
 public record WebDocument(
     DocumentKind kind,
@@ -20,7 +21,8 @@ public record WebDocument(
     String text,
     Set<Omission> leftOut,
     List<FeedEntry> entries,
-    @Nullable JsonNode json) {
+    @Nullable JsonNode json,
+    boolean isSitemapIndex) {
   /** Whether a part of the document is missing. */
   public boolean truncated() {
     return !leftOut.isEmpty();

@@ -80,7 +80,7 @@ public record HttpUrl(URI uri) {
     Deque<String> segments = new ArrayDeque<>();
     String last = "";
     for (String segment : text.substring(0, query).replace('\\', '/').split("/", -1)) {
-      last = segment.replaceAll("(?i)%2e", ".");
+      last = segment.replace("%2e", ".").replace("%2E", ".");
       if (last.equals("..")) {
         segments.pollLast();
       } else if (!last.equals(".")) {

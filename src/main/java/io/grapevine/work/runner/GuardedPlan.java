@@ -7,6 +7,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.WorkType;
 import io.grapevine.work.WorkHandler;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -40,6 +41,13 @@ final class GuardedPlan implements BatchPlan {
   @Override
   public List<Further> further(String item, String result) {
     return guarded(() -> List.copyOf(plan.further(item, result)), List.of());
+  }
+
+  @Override
+  public Optional<String> alias(String item, String result) {
+    return guarded(
+        () -> plan.alias(item, result).filter(key -> key.length() <= Further.KEY_LENGTH_MAX),
+        Optional.empty());
   }
 
   @Override

@@ -81,15 +81,30 @@ class JournalBatchResultsTest {
     assertThat(items(batch, 3)).isEmpty();
   }
 
-  /** Finishes a share with this item. */
+  @Test
+  void lineSeparatorsOfUnicodeAreEscaped() throws Exception {
+    Job batch = submit(BATCH, batchPayload());
+    finish(1, false, "\"a\u2028b\u2029c\u0085d…Å\"");
+    BatchResults lines = new JournalBatchResults(journal, batch, BatchPlan.FIXED, 1, shares, 0);
+    assertThat(new String(lines.next().orElseThrow(), UTF_8))
+        .contains("\"a\\u2028b\\u2029c\\u0085d…Å\"");
+  }
+
   private void finish(int item, boolean again) {
+    finish(item, again, "1");
+  }
+
+  /** Finishes a share with this item. */
+  private void finish(int item, boolean again, String result) {
     JobId share = job(10 + item);
     submit(
         share, ShareFormat.encode(List.of(new BatchItem(item, 1, Bytes.wrap(new byte[] {'1'})))));
     Content line =
         Content.of(
             ShareFormat.RESULT_MEDIA_TYPE,
-            ItemResult.succeeded(item, CoordinationSamples.content("1")).text().array());
+            ItemResult.succeeded(item, Content.of(Content.JSON, result.getBytes(UTF_8)))
+                .text()
+                .array());
     conclude(CoordinationSamples.succeeded(share, peer(1), line), line);
     shares.add(share, again);
   }

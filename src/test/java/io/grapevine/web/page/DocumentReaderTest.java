@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.testing.Randomised;
+import java.nio.charset.Charset;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -288,7 +289,7 @@ class DocumentReaderTest {
   void costlyBodyIsRead(String type, String start, String unit) throws Exception {
     String body = (start == null ? "" : start) + unit.repeat((5 << 20) / unit.length());
     assertThat(read(type, body)).isNotNull();
-    assertThat(Refresh.in(body.getBytes(UTF_8), MediaType.parse(type), "")).isEmpty();
+    assertThat(Refresh.target("", body.getBytes(UTF_8), MediaType.parse(type), "", true)).isEmpty();
   }
 
   /** Each of these would take minutes if the long value were read for every element. */
@@ -407,5 +408,36 @@ class DocumentReaderTest {
             + many(3_000, "{\"id\":\"#\"},")
             + "{}]}";
     assertThat(read("application/json", json).entries()).hasSize(3_001);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "windows-1252, /straße?name=Müller#ü, /straße?name=M%FCller#ü",
+    "iso-8859-1, /?p=€&amp;q=%C3%BC, /?p=%80&q=%C3%BC",
+    "windows-1252, /?q=&#x416;&#x1F347;, /?q=%26%231046%3B%26%23127815%3B",
+    "windows-1252, /#a?ü, /#a?ü",
+    "windows-1251, /?q=Жук, /?q=%C6%F3%EA",
+    "shift_jis, /?q=テスト, /?q=%83e%83X%83g",
+    "iso-2022-jp, /?q=日&amp;a, /?q=%1B$BF|%1B(B&a",
+    "utf-8, /?q=ü, /?q=ü",
+    "utf-16le, /?q=ü, /?q=ü"
+  })
+  void queryHasTheEncodingOfItsPage(String charset, String link, String sent) throws Exception {
+    String page =
+        "<p><a href='http://a.example%1$s'>x</a><img srcset='http://a.example%1$s 2x'>"
+            .formatted(link);
+    Charset bytes = Encoding.of(charset).orElseThrow();
+    HtmlContent content = read("text/html; charset=" + charset, page.getBytes(bytes)).content();
+    assertThat(content.links()).containsExactly("http://a.example" + sent);
+    assertThat(content.images()).isEqualTo(content.links());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "<sitemapindex><sitemap><loc>http://a.example/1</loc></sitemap></sitemapindex>, true",
+    "<urlset><!-- <sitemap> --><url><loc>http://a.example/1</loc></url></urlset>, false"
+  })
+  void sitemapSaysWhetherItIsAnIndex(String text, boolean isIndex) throws Exception {
+    assertThat(read("application/xml", text).isSitemapIndex()).isEqualTo(isIndex);
   }
 }
