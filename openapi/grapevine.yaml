@@ -2246,9 +2246,10 @@ components:
         verdict:
           type: string
           description: >-
-            CHOSEN: has the job, or delivered the result. FAILED: was chosen and failed. BUSY: held no slot for it.
-            REJECTED: another one was better.
-          enum: [CHOSEN, FAILED, BUSY, REJECTED]
+            CHOSEN: has the job, or delivered the result. FAILED: was chosen and failed. OUTBID: held a slot, but another
+            worker was preferred. NO_SLOT_HELD: had room, but its bid had expired or other jobs had used up its reserved
+            slots. BUSY: all its slots were taken. EXCLUDED: had failed lately, was at a rate limit, or may not run this job.
+          enum: [CHOSEN, FAILED, OUTBID, NO_SLOT_HELD, BUSY, EXCLUDED]
         freeSlots:
           type: integer
           format: int32
@@ -2603,7 +2604,7 @@ components:
 
     JobEvent:
       type: object
-      description: An entry in the history of a job. Its kind decides which optional members it has.
+      description: Something that happened to a job. Its kind decides which optional members it has.
       properties:
         sequence:
           type: integer
@@ -2611,17 +2612,58 @@ components:
           description: Counts from 1; the id in the live stream.
         kind:
           type: string
+          description: >-
+            OFFER_ANNOUNCED (step 1): the requester asked for slots. BID_RECEIVED, BID_REFUSED (2): a worker's answer, as
+            far as it had come when a worker was chosen. AWARDED (3): the chosen worker is dialled. ATTEMPT_STARTED (3): it
+            confirmed, or may have begun. PAYLOAD_SENT (4). FAILED_OVER (5): a further attempt follows.
+            RESULT_ACKNOWLEDGED, OUTCOME_BROADCAST (6): sent to the worker and to all peers when the outcome is stored;
+            neither is confirmed. CONCLUDED is always the last event.
           enum:
-            [SUBMITTED, RESUMED, OFFER_ANNOUNCED, BID_REFUSED, AWARDED, ATTEMPT_STARTED, PROGRESS_REPORTED,
-            ATTEMPT_ENDED, CONCLUDED]
-        at: {type: string, format: date-time}
+            [SUBMITTED, RESUMED, OFFER_ANNOUNCED, BID_RECEIVED, BID_REFUSED, AWARDED, ATTEMPT_STARTED, PAYLOAD_SENT,
+            PROGRESS_REPORTED, ATTEMPT_ENDED, FAILED_OVER, RESULT_ACKNOWLEDGED, OUTCOME_BROADCAST, CONCLUDED]
+        step:
+          type: integer
+          format: int32
+          minimum: 1
+          maximum: 6
+          description: The step of the protocol, as masa-oracle issue 507 numbers them; absent if it belongs to none.
+        at:
+          type: string
+          format: date-time
+          description: >-
+            By the requester's clock. Offers and bids are listed before the award that considered them, so their times
+            may lie before those of earlier events. PAYLOAD_SENT has the time of the worker's confirmation; a payload of
+            at most 64 KiB may have left before it.
+        offer:
+          type: integer
+          format: int64
+          description: The id of the offer that was published or answered. Of an award, the offer that won its slot.
+        earlier:
+          type: boolean
+          description: Whether this offer or answer is older than the job, and was made for jobs before it.
         recipients:
           type: integer
           format: int32
-          description: Peers that got the offer; 0 if none could be reached yet.
+          description: Peers that got the offer; 0 if none could be reached yet. Absent if a bid came before this was known.
+        slots:
+          type: integer
+          format: int32
+          description: Slots that the bid reserved.
+        reusedSlot:
+          type: boolean
+          description: Whether an earlier attempt has run in the slot since the bid that won it.
+        confirmed:
+          type: boolean
+          description: False if the worker never confirmed the award, but may have begun.
+        previousWorker:
+          type: string
+          description: Of a fail-over, the worker of the attempt before. It equals worker if the same one tries again.
+        previousWorkerName:
+          type: string
+          description: Name of that worker.
         worker:
           type: string
-          description: The worker that refused, was chosen or delivered.
+          description: The worker that answered, has the attempt, or delivered.
         workerName:
           type: string
           description: Name of that worker.
@@ -2638,7 +2680,7 @@ components:
           description: Of the attempt.
         end:
           type: string
-          description: Why the attempt ended.
+          description: Why the attempt ended. Of a fail-over, why the attempt before it did.
           enum:
             [SUCCEEDED, DIAL_FAILED, DECLINED, CONNECTION_LOST, HEARTBEATS_MISSED, WORK_FAILED, INVALID_RESULT,
             TIMED_OUT, HANDED_BACK, NOT_BEGUN, CANCELLED, EXPIRED]

@@ -122,8 +122,8 @@ export async function show({ element, id, signal, may }) {
   }
 }
 
-const KINDS = ['SUBMITTED', 'RESUMED', 'OFFER_ANNOUNCED', 'BID_REFUSED', 'AWARDED', 'ATTEMPT_STARTED',
-  'PROGRESS_REPORTED', 'ATTEMPT_ENDED', 'CONCLUDED'];
+const KINDS = ['SUBMITTED', 'RESUMED', 'OFFER_ANNOUNCED', 'BID_RECEIVED', 'BID_REFUSED', 'AWARDED', 'ATTEMPT_STARTED', 'PAYLOAD_SENT',
+  'PROGRESS_REPORTED', 'ATTEMPT_ENDED', 'FAILED_OVER', 'RESULT_ACKNOWLEDGED', 'OUTCOME_BROADCAST', 'CONCLUDED'];
 
 const isTemporary = failure => failure.status === 0 || failure.status >= 500;
 

@@ -23,50 +23,78 @@ const END_TEXT = {
 const VERDICT_TEXT = {
   CHOSEN: 'chosen',
   FAILED: 'chosen, failed',
-  BUSY: 'held no slot for it',
-  REJECTED: 'not needed',
+  OUTBID: 'outbid',
+  NO_SLOT_HELD: 'had room, held no slot',
+  BUSY: 'all slots taken',
+  EXCLUDED: 'not eligible',
 };
 
 /** Results that are expected within this factor and these seconds of the first one count as equally soon. */
 const EQUAL_FACTOR = 1.25;
 const EQUAL_SECONDS = 0.02;
 
-/** The history as steps, the oldest first. What an attempt reports is part of the attempt, and each wait has one offer. */
-export function steps(job, events) {
+/** The events as steps, the oldest first. Answers that follow each other are one step, and so is all that an attempt reports. */
+export function steps(job, received) {
+  const events = received.filter(Boolean);
   const shown = [];
-  let isOffered = false;
-  const refusals = events.filter(event => event?.kind === 'BID_REFUSED');
-  for (const event of events.filter(Boolean)) {
+  events.forEach((event, index) => {
     if (event.kind === 'SUBMITTED') {
       shown.push(step(job, event, ['Submitted to ', machine(job.requester, job.requesterName)]));
     } else if (event.kind === 'RESUMED') {
       shown.push(step(job, event, [machine(event.requester, event.requesterName), ' resumed the job']));
-    } else if (event.kind === 'OFFER_ANNOUNCED') {
-      if (event.recipients && !isOffered) {
-        isOffered = true;
-        shown.push(step(job, event, `Offered to ${plural(event.recipients, 'machine')}`));
-      }
-    } else if (event === refusals[0]) {
-      shown.push(step(job, event, `${plural(refusals.length, 'machine')} refused`, {
-        body: h('ul', null, refusals.map(one => h('li', null, machine(one.worker, one.workerName), `: ${one.detail || words(one.reason)}`))),
-      }));
+    } else if (event.kind === 'OFFER_ANNOUNCED' && event.recipients !== 0) {
+      shown.push(offer(job, event));
+    } else if (isAnswer(event) && !isAnswer(events[index - 1])) {
+      const end = events.findIndex((later, place) => place > index && !isAnswer(later));
+      shown.push(answers(job, events.slice(index, end < 0 ? undefined : end)));
+    } else if (event.kind === 'FAILED_OVER') {
+      shown.push(failOver(job, event));
     } else if (event.kind === 'AWARDED') {
-      isOffered = false;
-      shown.push(attempt(job, event));
+      shown.push(attempt(job, event, events.some(one => one.kind === 'PAYLOAD_SENT' && one.attempt === event.attempt)));
+    } else if (event.kind === 'RESULT_ACKNOWLEDGED') {
+      shown.push(step(job, event, ['Result acknowledged to ', machine(event.worker, event.workerName)]));
+    } else if (event.kind === 'OUTCOME_BROADCAST') {
+      shown.push(step(job, event, 'Outcome signed and broadcast to all machines'));
     } else if (event.kind === 'CONCLUDED') {
       shown.push(outcome(job, event));
     }
-  }
+  });
   return shown;
 }
 
-/** The first step has the time of day, the others their distance from it. */
+/** The first step has the time of day, the others their distance from it. An offer or a bid may be older than the job. */
 function step(job, event, title, { tone, body } = {}) {
   const after = Date.parse(event.at) - Date.parse(job.submittedAt);
+  const time = event.kind === 'SUBMITTED' ? clock(event.at) : `${after < 0 ? '\u2212' : '+'}${span(Math.abs(after))}`;
   return h('li', { 'data-tone': tone, 'data-key': event.sequence },
-    h('div', { class: 'title' }, h('span', null, title),
-      h('time', { datetime: event.at, title: event.at }, event.kind === 'SUBMITTED' ? clock(event.at) : `+${span(after)}`)),
+    h('div', { class: 'title' }, h('span', null, title), h('time', { datetime: event.at, title: event.at }, time)),
     body);
+}
+
+function offer(job, event) {
+  const to = event.recipients ? ` to ${plural(event.recipients, 'machine')}` : '';
+  return event.earlier
+    ? step(job, event, `An earlier offer${to} had won a slot`, { body: h('p', { class: 'quiet' }, 'This job needed no offer of its own.') })
+    : step(job, event, `Offered${to}`);
+}
+
+const isAnswer = event => event?.kind === 'BID_RECEIVED' || event?.kind === 'BID_REFUSED';
+
+function answers(job, events) {
+  const bids = events.filter(event => event.kind === 'BID_RECEIVED').length;
+  const title = [bids && `${plural(bids, 'machine')} bid`, bids < events.length && `${plural(events.length - bids, 'machine')} refused`];
+  const said = event => (event.slots ? ` reserved ${plural(event.slots, 'slot')}` : `: ${event.detail || words(event.reason)}`);
+  return step(job, events[0], title.filter(Boolean).join(', '), {
+    body: h('ul', null, events.map(event =>
+      h('li', null, machine(event.worker, event.workerName), said(event), event.earlier && ', before this job came'))),
+  });
+}
+
+function failOver(job, event) {
+  const next = machine(event.worker, event.workerName);
+  return step(job, event, event.previousWorker === event.worker
+    ? [h('strong', null, 'Retry. '), next, ' gets the job again']
+    : [h('strong', null, 'Fail-over. '), 'From ', machine(event.previousWorker, event.previousWorkerName), ' to ', next]);
 }
 
 /** The machines that were considered for an attempt, the chosen one first. */
@@ -81,20 +109,21 @@ function considered(bids) {
       h('td', null, VERDICT_TEXT[bid.verdict]))))));
 }
 
-function attempt(job, event) {
+function attempt(job, event, isSent) {
   const bids = (job.bids ?? []).filter(bid => bid.attempt === event.attempt);
   const made = job.attempts?.find(one => one.number === event.attempt);
   const isOver = Boolean(made?.end);
   const tone = !isOver ? 'now' : made.end === 'SUCCEEDED' ? 'good' : 'bad';
   const who = machine(event.worker, event.workerName);
   const title = !isOver
-    ? [who, made?.startedAt ? ' works on it' : ' was chosen and is being connected']
+    ? [who, made?.startedAt ? ' works on it' : ' was chosen and is being dialled']
     : [who, ` ${END_TEXT[made.end] ?? words(made.end)}`];
   const progress = made?.progress;
   return step(job, event, title, {
     tone,
     body: [
-      h('p', null, event.attempt > 1 && h('strong', null, 'Fail-over. '), why(job, bids),
+      h('p', null, why(job, bids), event.reusedSlot && ' An earlier job had freed the slot.',
+        isSent && ' It was dialled, confirmed the slot and was sent the payload.',
         made && [' ', isOver ? 'It had the job for ' : 'It has had the job for ', duration(made.awardedAt, made.endedAt), '.']),
       bids.length > 1 && considered(bids),
       isOver && made.end !== 'SUCCEEDED' && made.detail && folded(made.detail),
@@ -120,9 +149,9 @@ function why(job, [chosen, ...others]) {
   if (!others.length) {
     return 'Chosen as the only machine that had answered.';
   }
-  const free = others.filter(bid => bid.freeSlots > 0);
+  const free = others.filter(bid => bid.verdict === 'OUTBID');
   if (!free.length) {
-    return 'Chosen as the only one that held a slot.';
+    return 'Chosen as the only eligible machine that held a slot.';
   }
   const among = `Chosen of ${free.length + 1} that held a slot`;
   if (job.policy === 'FAIR') {
@@ -136,7 +165,7 @@ function why(job, [chosen, ...others]) {
   if (free.every(bid => isLater(bid) || usage(chosen) <= usage(bid))) {
     return `${among}: none was expected to be done sooner, and none was less busy.`;
   }
-  return `${among}: the others had failed lately, had done more work, or fit the job less well.`;
+  return `${among}: the others had done more work, or fit the job less well.`;
 }
 
 function outcome(job, event) {

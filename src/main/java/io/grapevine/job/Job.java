@@ -85,7 +85,7 @@ public record Job(
         yield new Job(spec, requester, submittedAt, status, more, attempts, outcome, finishedAt);
       }
       case JobEvent.Awarded awarded -> with(JobStatus.DIALING, plus(attempts, Attempt.of(awarded)));
-      case JobEvent.AttemptStarted(var _, Instant at, AttemptId id) ->
+      case JobEvent.AttemptStarted(var _, Instant at, AttemptId id, var _) ->
           with(JobStatus.RUNNING, change(id, attempt -> attempt.started(at)));
       case JobEvent.ProgressReported(var _, Instant at, AttemptId id, Progress progress) ->
           with(status, change(id, attempt -> attempt.reported(progress, at)));

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An entry in the history of a job. The journal has the history, and {@link Job} is the state after
- * it.
+ * it. Each entry costs a row, so one entry may describe several steps of the protocol: {@link
+ * Awarded} also has the offer and the bids that led to the award.
  */
 public sealed interface JobEvent {
   /** The job to which the entry belongs. */
@@ -45,7 +46,7 @@ public sealed interface JobEvent {
    * The job is the first of its kind in the queue, and an offer was sent to {@code recipients}
    * peers; 0 if no peer could be reached yet. Repeated offers are not recorded.
    */
-  record OfferAnnounced(JobId job, Instant at, int recipients) implements JobEvent {}
+  record OfferAnnounced(JobId job, Instant at, long offer, int recipients) implements JobEvent {}
 
   /** A worker refuses such jobs. Recorded when the job ends without a worker. */
   record BidRefused(JobId job, Instant at, Refusal refusal) implements JobEvent {}
@@ -54,6 +55,7 @@ public sealed interface JobEvent {
    * A slot was chosen; its worker is dialled.
    *
    * @param reservation that of the slot
+   * @param slot the offer and the bid that won the slot
    * @param bids the workers that were considered, this one first; at most {@value Job#BIDS_MAX}
    */
   record Awarded(
@@ -62,6 +64,7 @@ public sealed interface JobEvent {
       AttemptId attempt,
       PeerId worker,
       ReservationId reservation,
+      SlotOrigin slot,
       List<ScoredBid> bids)
       implements JobEvent {
     /** Copies the list. */
@@ -71,10 +74,14 @@ public sealed interface JobEvent {
   }
 
   /**
-   * The worker confirmed the award. Or it did not answer but may have begun, because the payload
-   * was sent before the confirmation.
+   * The attempt counts as started.
+   *
+   * @param confirmed true if the worker confirmed the award and was sent the payload; false if it
+   *     never answered but may have begun, because a small payload is sent ahead of the
+   *     confirmation
    */
-  record AttemptStarted(JobId job, Instant at, AttemptId attempt) implements JobEvent {}
+  record AttemptStarted(JobId job, Instant at, AttemptId attempt, boolean confirmed)
+      implements JobEvent {}
 
   /** The handler reported its progress. */
   record ProgressReported(JobId job, Instant at, AttemptId attempt, Progress progress)

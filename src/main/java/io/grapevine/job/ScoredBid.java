@@ -7,8 +7,32 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the requester knew of a worker when it awarded a job.
  *
- * @param free slots that the worker held for such jobs; 0 if it was busy
+ * @param free the number of slots that the worker held for such jobs
  * @param expectedIn time from the award to the result; absent if no such run is known
  * @param load of the worker by its latest bid, and the awards and results since
+ * @param standing whether the worker could have had the job
+ * @param answer the bid that reserved its slot, or else its latest answer; absent if it has
+ *     answered no offer since the requester started
  */
-public record ScoredBid(PeerId worker, int free, @Nullable Duration expectedIn, Load load) {}
+public record ScoredBid(
+    PeerId worker,
+    int free,
+    @Nullable Duration expectedIn,
+    Load load,
+    Standing standing,
+    @Nullable OfferAnswer answer) {
+
+  /** Whether a worker could have had a job at the moment of its award. */
+  public enum Standing {
+    /** The worker held a slot for the job. */
+    SLOT_HELD,
+    /**
+     * The worker had room, but its bid had expired or other jobs had used up its reserved slots.
+     */
+    NO_SLOT_HELD,
+    /** All slots of the worker were taken. */
+    BUSY,
+    /** The worker had failed lately, was at a rate limit, or may not run this job at all. */
+    EXCLUDED
+  }
+}

@@ -6,7 +6,6 @@ import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Receipt;
-import io.grapevine.job.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class Attempt {
   final AttemptId id;
   final PeerId worker;
-  final ReservationId reservation;
+  final Slot slot;
   final ProgressThrottle progress = new ProgressThrottle();
   Phase phase = Phase.DIALING;
 
@@ -63,10 +62,10 @@ final class Attempt {
     OVER
   }
 
-  Attempt(AttemptId id, PeerId worker, ReservationId reservation) {
+  Attempt(AttemptId id, PeerId worker, Slot slot) {
     this.id = id;
     this.worker = worker;
-    this.reservation = reservation;
+    this.slot = slot;
   }
 
   boolean isLive() {

@@ -9,10 +9,12 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Offer;
+import io.grapevine.job.OfferAnswer;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.ScoredBid;
+import io.grapevine.job.SlotOrigin;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WaitReason.AwaitedWorker;
 import io.grapevine.job.WaitReason.Cause;
@@ -29,11 +31,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Brings waiting jobs and free slots together. It goes through the queue, lets {@link Matching}
@@ -75,8 +78,21 @@ final class Dispatcher {
 
   private boolean isDue;
 
-  /** The jobs for which an offer was made. */
-  private record Asked(Kind kind, JobId first) {}
+  /**
+   * An offer that was published.
+   *
+   * @param first the job at the head of the queue for which it was made
+   * @param recipients absent until gossip has reported them
+   */
+  private record Asked(Kind kind, JobId first, Instant at, @Nullable Integer recipients) {
+    Asked sentTo(int peers) {
+      return new Asked(kind, first, at, peers);
+    }
+
+    SlotOrigin wonBy(Bid bid, Instant now) {
+      return new SlotOrigin(new OfferAnswer(bid.offer(), now, bid.slots()), at, recipients, false);
+    }
+  }
 
   /** Starts a job at the worker that was chosen. */
   @FunctionalInterface
@@ -137,16 +153,19 @@ final class Dispatcher {
   }
 
   void bidReceived(Bid bid, Instant now) {
-    answered(bid.offer(), bid.worker(), pool -> pool.worker(bid.worker()).received(bid, now));
+    answered(
+        bid.offer(),
+        bid.worker(),
+        (offer, pool) -> pool.worker(bid.worker()).received(bid, offer.wonBy(bid, now), now));
   }
 
   void refusalReceived(Refusal refusal, Instant now) {
     answered(
         refusal.offer(),
         refusal.worker(),
-        pool -> {
+        (_, pool) -> {
           if (refusal.reason() == RefusalReason.BUSY) {
-            pool.worker(refusal.worker()).busy(now);
+            pool.worker(refusal.worker()).busy(refusal.offer(), now);
           } else {
             pool.absent(refusal.worker());
             pool.offers().refused(refusal);
@@ -154,11 +173,11 @@ final class Dispatcher {
         });
   }
 
-  private void answered(long offer, PeerId worker, Consumer<WorkerPool> answer) {
+  private void answered(long offer, PeerId worker, BiConsumer<Asked, WorkerPool> answer) {
     Asked known = offers.get(offer);
     if (known != null) {
       pool(known.kind()).offers().answered(worker);
-      answer.accept(pool(known.kind()));
+      answer.accept(known, pool(known.kind()));
       changed();
     }
   }
@@ -166,7 +185,8 @@ final class Dispatcher {
   /** Returns the job for which the offer was made. */
   Optional<JobId> published(long offer, int recipients, int subscribers) {
     changed();
-    Optional<Asked> known = Optional.ofNullable(offers.get(offer));
+    Optional<Asked> known =
+        Optional.ofNullable(offers.computeIfPresent(offer, (_, one) -> one.sentTo(recipients)));
     known.ifPresent(one -> pool(one.kind()).offers().published(recipients, subscribers));
     return known.map(Asked::first);
   }
@@ -233,18 +253,19 @@ final class Dispatcher {
     }
     Optional<KnownWorker> chosen =
         matching.choose(jobs.apply(id), pool, waiting, pool.offers().openSince(), now);
-    chosen.ifPresent(worker -> awarder.award(id, worker, bids(pool, worker, now), waiting - 1));
+    chosen.ifPresent(worker -> awarder.award(id, worker, bids(id, pool, worker, now), waiting - 1));
     return chosen.isPresent();
   }
 
   /** The workers as the decision saw them: the chosen one, then the others by expected time. */
-  private static List<ScoredBid> bids(WorkerPool pool, KnownWorker chosen, Instant now) {
+  private List<ScoredBid> bids(JobId id, WorkerPool pool, KnownWorker chosen, Instant now) {
+    Set<KnownWorker> eligible = new LinkedHashSet<>(matching.eligible(jobs.apply(id), pool, now));
     double usual = pool.usualSeconds();
     List<ScoredBid> bids = new ArrayList<>();
-    bids.add(chosen.scored(usual, now));
+    bids.add(chosen.scored(true, usual, now));
     pool.workers().stream()
         .filter(worker -> worker != chosen && worker.isPresent(now))
-        .map(worker -> worker.scored(usual, now))
+        .map(worker -> worker.scored(eligible.contains(worker), usual, now))
         .sorted(
             Comparator.comparing(
                 ScoredBid::expectedIn, Comparator.nullsLast(Comparator.naturalOrder())))
@@ -269,7 +290,7 @@ final class Dispatcher {
             .ask(count, workers.isEmpty() ? capable.applyAsInt(kind.type()) : 0, now);
     // The clock may have been set back, but ids never repeat.
     latestOffer = Math.max(latestOffer + 1, now.toEpochMilli() * 1_000);
-    offers.put(latestOffer, new Asked(kind, first));
+    offers.put(latestOffer, new Asked(kind, first, now, null));
     int told = Math.min(count, Offer.JOBS_MAX);
     Offer offer =
         new Offer(latestOffer, kind.type(), self, told, rate, kind.requirements(), workers);

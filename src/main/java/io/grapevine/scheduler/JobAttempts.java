@@ -247,11 +247,11 @@ final class JobAttempts extends ActiveJob {
   }
 
   /** An offer for this job and those behind it reached so many peers. */
-  void offered(int recipients) {
+  void offered(long offer, int recipients) {
     Boolean isReached = recipients > 0;
     if (wantsSlot() && !hasWorker() && !isReached.equals(isOffered)) {
       isOffered = isReached;
-      outbox.record(new JobEvent.OfferAnnounced(spec.id(), effects.now(), recipients));
+      outbox.record(new JobEvent.OfferAnnounced(spec.id(), now(), offer, recipients));
     }
   }
 
@@ -356,7 +356,14 @@ final class JobAttempts extends ActiveJob {
         .started(attempt, spec.batch() == null ? 1 : ShareFormat.count(spec.payload()), now());
     attempts.all().add(attempt);
     outbox.record(
-        new JobEvent.Awarded(spec.id(), now(), id, attempt.worker, attempt.reservation, bids));
+        new JobEvent.Awarded(
+            spec.id(),
+            now(),
+            id,
+            attempt.worker,
+            attempt.slot.reservation(),
+            attempt.slot.origin(),
+            bids));
     // A small payload is sent before the worker confirms, if the job may run twice: the worker may
     // begin unheard. That costs no attempt, so it is risked only once, and not for hours of work.
     attempt.isEarly =
@@ -382,7 +389,7 @@ final class JobAttempts extends ActiveJob {
             spec,
             attempt.id,
             attempt.worker,
-            attempt.reservation,
+            attempt.slot.reservation(),
             waiting,
             Duration.between(now(), attempt.dueAt),
             workTime,
@@ -393,7 +400,7 @@ final class JobAttempts extends ActiveJob {
     if (attempt.phase == Phase.RUNNING) {
       return;
     }
-    recordStart(attempt);
+    recordStart(attempt, true);
     // A worker that has the payload ignores another copy; one that has lost it needs it.
     if (attempt.isLost() || !attempt.isEarly) {
       outbox.sendPayload(attempt);
@@ -678,7 +685,7 @@ final class JobAttempts extends ActiveJob {
       backoff.declined(attempt.worker, now(), timeLeft());
     }
     if (mayHaveStarted) {
-      recordStart(attempt);
+      recordStart(attempt, false);
     }
     end(attempt, end, detail);
     KnownWorker worker = pool.worker(attempt.worker);
@@ -715,10 +722,10 @@ final class JobAttempts extends ActiveJob {
   }
 
   /** Only this entry tells a restarted requester that the worker has begun, or may have. */
-  private void recordStart(Attempt attempt) {
+  private void recordStart(Attempt attempt, boolean isConfirmed) {
     if (attempt.startedAt == null) {
       attempt.startedAt = now();
-      outbox.record(new JobEvent.AttemptStarted(spec.id(), now(), attempt.id));
+      outbox.record(new JobEvent.AttemptStarted(spec.id(), now(), attempt.id, isConfirmed));
     }
   }
 
@@ -728,7 +735,7 @@ final class JobAttempts extends ActiveJob {
       if (each != decisive) {
         if (each.mayHaveBegun()) {
           // If the requester dies before it has recorded the decision, this worker may have begun.
-          recordStart(each);
+          recordStart(each, false);
         }
         end(each, AttemptEnd.CANCELLED, "attempt " + decisive.id + " " + what);
       }
@@ -782,7 +789,9 @@ final class JobAttempts extends ActiveJob {
       switch (event) {
         case JobEvent.Resumed resumed -> requester = resumed.requester();
         case JobEvent.Awarded award -> {
-          Attempt attempt = new Attempt(award.attempt(), award.worker(), award.reservation());
+          Attempt attempt =
+              new Attempt(
+                  award.attempt(), award.worker(), new Slot(award.reservation(), award.slot()));
           attempt.phase = Phase.LOST;
           attempts.all().add(attempt);
           if (!requester.equals(config.self())) {
@@ -806,7 +815,7 @@ final class JobAttempts extends ActiveJob {
     }
     for (Attempt attempt : ofOthers.stream().filter(Attempt::isLive).toList()) {
       // Its worker would not answer this requester, and may have begun.
-      recordStart(attempt);
+      recordStart(attempt, false);
       end(attempt, AttemptEnd.CONNECTION_LOST, "its requester is gone");
       endedLast = Optional.of(attempt);
     }

@@ -8,8 +8,10 @@ import io.grapevine.job.Bid;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Load;
 import io.grapevine.job.Offer;
-import io.grapevine.job.ReservationId;
+import io.grapevine.job.OfferAnswer;
 import io.grapevine.job.ScoredBid;
+import io.grapevine.job.ScoredBid.Standing;
+import io.grapevine.job.SlotOrigin;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
 import java.time.Duration;
@@ -59,7 +61,7 @@ final class KnownWorker {
   private static final int REFUSED_CLIENTS_MAX = 1_000;
 
   private final PeerId id;
-  private final Deque<Slot> slots = new ArrayDeque<>();
+  private final Deque<FreeSlot> slots = new ArrayDeque<>();
   private final Map<AttemptId, Stopwatch> running = new LinkedHashMap<>();
 
   /** The runs that succeeded last; about one for each slot. */
@@ -91,7 +93,13 @@ final class KnownWorker {
   private int failures;
   private Instant restsUntil = Instant.MIN;
 
-  private record Slot(ReservationId reservation, Instant until) {}
+  /** Its latest answer to an offer. */
+  private @Nullable OfferAnswer answer;
+
+  /** Whether it answered that it is busy, and no job from here has ended there since. */
+  private boolean saidBusy;
+
+  private record FreeSlot(Slot slot, Instant until) {}
 
   KnownWorker(PeerId id) {
     this.id = id;
@@ -103,8 +111,10 @@ final class KnownWorker {
 
   // What the worker says
 
-  /** The worker has no free slot. */
-  void busy(Instant now) {
+  /** The worker has answered this offer that all its slots are taken. */
+  void busy(long offer, Instant now) {
+    answer = new OfferAnswer(offer, now, 0);
+    saidBusy = true;
     heardAt = now;
     obtainable = 0;
   }
@@ -126,7 +136,10 @@ final class KnownWorker {
     return job.options().accepts(id) && !refusedClients.contains(job.client());
   }
 
-  void received(Bid bid, Instant now) {
+  /** Replaces the free slots by those of a new bid. */
+  void received(Bid bid, SlotOrigin origin, Instant now) {
+    answer = origin.bid();
+    saidBusy = false;
     heardAt = now;
     bidAwaitedSince = null;
     load = bid.load();
@@ -140,7 +153,7 @@ final class KnownWorker {
     int free = bid.slots() - Math.max(0, running.size() - inUse);
     slots.clear();
     for (int i = 0; i < free; i++) {
-      add(bid.reservation(), now.plus(bid.validFor()));
+      add(new Slot(bid.reservation(), origin), now.plus(bid.validFor()));
     }
     if (bid.validFor().compareTo(AWARD_TIME) <= 0) {
       // No job waits for another bid that cannot be used.
@@ -148,9 +161,9 @@ final class KnownWorker {
     }
   }
 
-  private void add(ReservationId reservation, Instant until) {
+  private void add(Slot slot, Instant until) {
     if (slots.size() < Bid.SLOTS_MAX) {
-      slots.addLast(new Slot(reservation, until.minus(AWARD_TIME)));
+      slots.addLast(new FreeSlot(slot, until.minus(AWARD_TIME)));
     }
   }
 
@@ -201,8 +214,8 @@ final class KnownWorker {
   }
 
   /** Uses the slot that was renewed last, so that the others end if they are not needed. */
-  ReservationId useSlot() {
-    return slots.removeLast().reservation();
+  Slot useSlot() {
+    return slots.removeLast().slot();
   }
 
   void started(AttemptId attempt, Stopwatch stopwatch) {
@@ -240,10 +253,10 @@ final class KnownWorker {
    * @param validFor how long its slot is held for the next one; zero if it is not
    * @return its run, to be closed; absent if the attempt had ended before
    */
-  @Nullable Stopwatch ended(
-      AttemptId attempt, ReservationId reservation, Duration validFor, Instant now) {
+  @Nullable Stopwatch ended(AttemptId attempt, Slot slot, Duration validFor, Instant now) {
+    saidBusy = false;
     if (validFor.isPositive()) {
-      add(reservation, now.plus(validFor));
+      add(new Slot(slot.reservation(), slot.origin().afterUse()), now.plus(validFor));
     } else {
       forgetRoom();
     }
@@ -369,12 +382,30 @@ final class KnownWorker {
     return load.cpu();
   }
 
-  ScoredBid scored(double usual, Instant now) {
+  /**
+   * Describes the worker for the history of a job that is being awarded.
+   *
+   * @param isEligible whether {@link Matching} would let it have the job
+   */
+  ScoredBid scored(boolean isEligible, double usual, Instant now) {
     double seconds = expectedSeconds(usual, now);
-    int busy = running.size() + foreign;
-    Load present =
-        new Load(busy, free(now), Math.max(load.slots(), busy), load.cpu(), load.memory());
+    int free = free(now);
+    // The answer "busy" comes without a load, and means that every slot is taken.
+    int taken = Math.max(running.size() + foreign, saidBusy ? load.slots() - free : 0);
+    Standing standing;
+    if (!isEligible) {
+      standing = Standing.EXCLUDED;
+    } else if (free > 0) {
+      standing = Standing.SLOT_HELD;
+    } else {
+      standing = taken >= load.slots() ? Standing.BUSY : Standing.NO_SLOT_HELD;
+    }
     return new ScoredBid(
-        id, free(now), seconds == 0 ? null : Duration.ofMillis(Math.round(seconds * 1e3)), present);
+        id,
+        free,
+        seconds == 0 ? null : Duration.ofMillis(Math.round(seconds * 1e3)),
+        new Load(taken, free, Math.max(load.slots(), taken), load.cpu(), load.memory()),
+        standing,
+        free > 0 ? slots.getLast().slot().origin().bid() : answer);
   }
 }

@@ -165,8 +165,8 @@ final class Matching {
     return Objects.requireNonNullElse(job.options().policy(), defaultPolicy);
   }
 
-  /** The workers that count for this job, free or busy. */
-  private List<Option> options(WaitingJob job, WorkerPool pool, Instant now) {
+  /** The workers that may have this job now, whether they are free or busy. */
+  List<KnownWorker> eligible(WaitingJob job, WorkerPool pool, Instant now) {
     List<KnownWorker> workers = new ArrayList<>(pool.workers());
     workers.removeIf(one -> !(one.isPresent(now) || one.hasRoom()) || !job.mayStartAt(one, now));
     workers.removeIf(one -> isHeldUntil(pool.throttle().nextAt(one.id()), now));
@@ -177,10 +177,14 @@ final class Matching {
         .anyMatch(one -> !job.hasTried(one.id()) && (one.free(now) > 0 || one.hasRoom()))) {
       workers.removeIf(one -> job.hasTried(one.id()));
     }
+    return workers;
+  }
+
+  private List<Option> options(WaitingJob job, WorkerPool pool, Instant now) {
     List<Requirement> soft = job.spec().options().requirements().soft();
     double usual = pool.usualSeconds();
     List<Option> options = new ArrayList<>();
-    for (KnownWorker worker : workers) {
+    for (KnownWorker worker : eligible(job, pool, now)) {
       double seconds = Math.max(worker.expectedSeconds(usual, now), EQUAL_SECONDS);
       long missed = soft.stream().filter(one -> !one.isMetBy(worker.attributes())).count();
       double cost = seconds * (1 + (PREFERENCE - 1) * missed / Math.max(1, soft.size()));

@@ -123,7 +123,10 @@ public final class Scheduler {
               .ifPresent(
                   job ->
                       step(
-                          job, JobAttempts.class, "its offer", first -> first.offered(recipients)));
+                          job,
+                          JobAttempts.class,
+                          "its offer",
+                          first -> first.offered(offer, recipients)));
       case SchedulerEvent.BidReceived(var bid) -> dispatcher.bidReceived(bid, now);
       case SchedulerEvent.RefusalReceived(var refusal) -> dispatcher.refusalReceived(refusal, now);
       case SchedulerEvent.Disconnected(var peer) -> dispatcher.disconnected(peer);

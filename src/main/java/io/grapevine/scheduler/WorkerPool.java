@@ -101,7 +101,7 @@ final class WorkerPool {
   /** An attempt is over, or has left this scheduler. */
   void ended(JobSpec job, Attempt attempt, Instant now) {
     KnownWorker worker = worker(attempt.worker);
-    Stopwatch stopwatch = worker.ended(attempt.id, attempt.reservation, attempt.slotFor, now);
+    Stopwatch stopwatch = worker.ended(attempt.id, attempt.slot, attempt.slotFor, now);
     if (attempt.end == AttemptEnd.SUCCEEDED) {
       Stopwatch measured = isTelling(job) ? stopwatch : null;
       worker.succeeded(measured);

@@ -41,8 +41,14 @@ record JobHistory(JobEvent.Submitted submitted, List<JobEvent> later) {
     PeerId worker = JobSamples.peer(1);
     return List.of(
         new JobEvent.Awarded(
-            job, now, attempt, worker, JobSamples.reservation(1), List.of(bid(1), bid(2), bid(3))),
-        new JobEvent.AttemptStarted(job, now, attempt),
+            job,
+            now,
+            attempt,
+            worker,
+            JobSamples.reservation(1),
+            JobSamples.SLOT_ORIGIN,
+            List.of(bid(1), bid(2), bid(3))),
+        new JobEvent.AttemptStarted(job, now, attempt, true),
         new JobEvent.AttemptEnded(job, now, attempt, AttemptEnd.SUCCEEDED, "", null),
         new JobEvent.Concluded(
             job,
@@ -59,6 +65,12 @@ record JobHistory(JobEvent.Submitted submitted, List<JobEvent> later) {
   }
 
   private static ScoredBid bid(int worker) {
-    return new ScoredBid(JobSamples.peer(worker), 1, Duration.ofMillis(5), JobSamples.load(1));
+    return new ScoredBid(
+        JobSamples.peer(worker),
+        1,
+        Duration.ofMillis(5),
+        JobSamples.load(1),
+        ScoredBid.Standing.SLOT_HELD,
+        JobSamples.SLOT_ORIGIN.bid());
   }
 }

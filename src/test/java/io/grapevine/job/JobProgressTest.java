@@ -6,6 +6,7 @@ import static io.grapevine.testing.JobSamples.reservation;
 import static io.grapevine.testing.JobSamples.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.testing.JobSamples;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -52,7 +53,13 @@ class JobProgressTest {
     job =
         job.apply(
             new JobEvent.Awarded(
-                SPEC.id(), START, attempt(number), peer(number), reservation(number), List.of()));
+                SPEC.id(),
+                START,
+                attempt(number),
+                peer(number),
+                reservation(number),
+                JobSamples.SLOT_ORIGIN,
+                List.of()));
   }
 
   private void report(int number, Progress progress) {

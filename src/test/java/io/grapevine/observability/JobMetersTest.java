@@ -13,6 +13,7 @@ import io.grapevine.job.ReservationId;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeCoordinationService.Peers;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.JobStories;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -181,12 +182,13 @@ class JobMetersTest {
               new AttemptId(id, number),
               Peers.numbered(number),
               ReservationId.NONE,
+              JobSamples.SLOT_ORIGIN,
               List.of()));
     }
 
     void started(int number, long millis) {
       meters.jobEvent(
-          new JobEvent.AttemptStarted(job.id(), at(millis), new AttemptId(job.id(), number)));
+          new JobEvent.AttemptStarted(job.id(), at(millis), new AttemptId(job.id(), number), true));
     }
 
     void ended(int number, AttemptEnd end, long millis) {

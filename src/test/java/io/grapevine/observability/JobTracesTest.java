@@ -12,6 +12,7 @@ import io.grapevine.job.TraceParent;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeCoordinationService.Peers;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.JobStories;
 import io.grapevine.worker.Assignment;
 import io.micrometer.tracing.Span;
@@ -148,6 +149,7 @@ class JobTracesTest {
         new AttemptId(job.id(), attempt),
         Peers.numbered(attempt),
         ReservationId.NONE,
+        JobSamples.SLOT_ORIGIN,
         List.of());
   }
 

@@ -117,7 +117,7 @@ final class JobFixture {
         .as("worker %d may try", worker)
         .isTrue();
     KnownWorker known = pool.worker(peer(worker));
-    known.received(SchedulerFixture.bid(1, worker, 1), now);
+    known.received(SchedulerFixture.bid(1, worker, 1), JobSamples.SLOT_ORIGIN, now);
     return step(() -> attempts.award(known, List.of(), 0));
   }
 

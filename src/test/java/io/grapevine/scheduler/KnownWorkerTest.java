@@ -10,6 +10,7 @@ import io.grapevine.job.Attributes;
 import io.grapevine.job.Bid;
 import io.grapevine.job.Load;
 import io.grapevine.job.ReservationId;
+import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -22,14 +23,14 @@ class KnownWorkerTest {
 
   @Test
   void laterBidReplacesTheEarlierOne() {
-    worker.received(SchedulerFixture.bid(1, 1, 4), START);
-    worker.received(SchedulerFixture.bid(2, 1, 3), START);
+    worker.received(SchedulerFixture.bid(1, 1, 4), JobSamples.SLOT_ORIGIN, START);
+    worker.received(SchedulerFixture.bid(2, 1, 3), JobSamples.SLOT_ORIGIN, START);
     assertThat(worker.free(START)).isEqualTo(3);
   }
 
   @Test
   void slotEndsALittleBeforeItsTime() {
-    worker.received(SchedulerFixture.bid(1, 1, 1), START);
+    worker.received(SchedulerFixture.bid(1, 1, 1), JobSamples.SLOT_ORIGIN, START);
     assertThat(worker.free(START.plusMillis(2_899))).isEqualTo(1);
     assertThat(worker.free(START.plusMillis(2_900))).isZero();
   }
@@ -37,11 +38,11 @@ class KnownWorkerTest {
   @Test
   void endedAttemptFreesItsSlotIfTheWorkerHoldsIt() {
     for (Duration heldFor : List.of(Duration.ZERO, Duration.ofSeconds(3))) {
-      worker.received(SchedulerFixture.bid(1, 1, 1), START);
-      ReservationId reservation = worker.useSlot();
+      worker.received(SchedulerFixture.bid(1, 1, 1), JobSamples.SLOT_ORIGIN, START);
+      Slot slot = worker.useSlot();
       assertThat(worker.free(START)).isZero();
       Instant end = START.plusSeconds(2);
-      worker.ended(ATTEMPT, reservation, heldFor, end);
+      worker.ended(ATTEMPT, slot, heldFor, end);
       assertThat(worker.free(end)).isEqualTo(heldFor.isZero() ? 0 : 1);
     }
   }
@@ -67,9 +68,9 @@ class KnownWorkerTest {
   @Test
   void bidThatCrossedAnAwardDoesNotGrantItsSlotAgain() {
     worker.started(ATTEMPT, new Stopwatch(worker.speed(), START));
-    worker.received(bidWithTwoSlots(0), START);
+    worker.received(bidWithTwoSlots(0), JobSamples.SLOT_ORIGIN, START);
     assertThat(worker.free(START)).isEqualTo(1);
-    worker.received(bidWithTwoSlots(1), START);
+    worker.received(bidWithTwoSlots(1), JobSamples.SLOT_ORIGIN, START);
     assertThat(worker.free(START)).isEqualTo(2);
   }
 
@@ -89,10 +90,10 @@ class KnownWorkerTest {
 
   @Test
   void loadInAHistoryCountsTheAwardsSinceTheBid() {
-    worker.received(bidWithTwoSlots(0), START);
+    worker.received(bidWithTwoSlots(0), JobSamples.SLOT_ORIGIN, START);
     worker.useSlot();
     worker.started(ATTEMPT, new Stopwatch(worker.speed(), START));
-    assertThat(worker.scored(0, START).load()).isEqualTo(new Load(1, 1, 4, 0, 0));
+    assertThat(worker.scored(true, 0, START).load()).isEqualTo(new Load(1, 1, 4, 0, 0));
   }
 
   @Test

@@ -56,23 +56,25 @@ class MatchingTest {
 
   @Test
   void leastUsedOfEquallySoonWorkersWins() {
-    pool.worker(peer(1)).received(bid(1, 2, new Load(2, 0, 4, 0, 0)), now);
-    pool.worker(peer(2)).received(bid(2, 2, new Load(2, 0, 16, 0, 0)), now);
-    pool.worker(peer(3)).received(bid(3, 2, new Load(2, 0, 8, 0, 0)), now);
+    pool.worker(peer(1)).received(bid(1, 2, new Load(2, 0, 4, 0, 0)), JobSamples.SLOT_ORIGIN, now);
+    pool.worker(peer(2)).received(bid(2, 2, new Load(2, 0, 16, 0, 0)), JobSamples.SLOT_ORIGIN, now);
+    pool.worker(peer(3)).received(bid(3, 2, new Load(2, 0, 8, 0, 0)), JobSamples.SLOT_ORIGIN, now);
     assertThat(choose(1)).contains(2);
   }
 
   @Test
   void leastLoadedOfEquallyUsedWorkersWins() {
-    pool.worker(peer(1)).received(bid(1, 2, new Load(0, 0, 4, 0.9, 0)), now);
-    pool.worker(peer(2)).received(bid(2, 2, new Load(0, 0, 4, 0.1, 0)), now);
+    pool.worker(peer(1))
+        .received(bid(1, 2, new Load(0, 0, 4, 0.9, 0)), JobSamples.SLOT_ORIGIN, now);
+    pool.worker(peer(2))
+        .received(bid(2, 2, new Load(0, 0, 4, 0.1, 0)), JobSamples.SLOT_ORIGIN, now);
     assertThat(choose(1)).contains(2);
   }
 
   @Test
   void workerWithoutAFreeSlotGetsNoJob() {
     assertThat(choose(1)).isEmpty();
-    pool.worker(peer(1)).busy(now);
+    pool.worker(peer(1)).busy(1, now);
     assertThat(choose(1)).isEmpty();
     worker(1, 1, null);
     assertThat(choose(1)).contains(1);
@@ -157,7 +159,7 @@ class MatchingTest {
 
   @Test
   void jobWaitsAMomentForTheBidOfALessUsedWorkerThatHasRoom() {
-    pool.worker(peer(1)).received(bid(1, 1, new Load(0, 1, 16, 0, 0)), now);
+    pool.worker(peer(1)).received(bid(1, 1, new Load(0, 1, 16, 0, 0)), JobSamples.SLOT_ORIGIN, now);
     award(1);
     worker(2, 2, null);
     award(2);
@@ -169,7 +171,7 @@ class MatchingTest {
 
   @Test
   void awardsInOtherLinesDoNotProlongTheWaitForABid() {
-    pool.worker(peer(1)).received(bid(1, 1, new Load(0, 1, 16, 0, 0)), now);
+    pool.worker(peer(1)).received(bid(1, 1, new Load(0, 1, 16, 0, 0)), JobSamples.SLOT_ORIGIN, now);
     award(1);
     worker(2, 3, null);
     award(2);
@@ -206,7 +208,7 @@ class MatchingTest {
             idle,
             moment,
             Attributes.NONE);
-    pool.worker(peer(1)).received(useless, now);
+    pool.worker(peer(1)).received(useless, JobSamples.SLOT_ORIGIN, now);
     worker(2, 1, Duration.ofSeconds(1));
     assertThat(choose(1)).contains(2);
   }
@@ -300,6 +302,7 @@ class MatchingTest {
                 plain.load(),
                 runTime,
                 attributes),
+            JobSamples.SLOT_ORIGIN,
             now);
   }
 

@@ -10,8 +10,10 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.KeyedDigest;
 import io.grapevine.job.Load;
+import io.grapevine.job.OfferAnswer;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.ReservationId;
+import io.grapevine.job.SlotOrigin;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -28,6 +30,10 @@ public final class JobSamples {
 
   /** The work type of every sample. */
   public static final WorkType ECHO = new WorkType("echo");
+
+  /** A bid of one slot for offer 1, which went to three peers. */
+  public static final SlotOrigin SLOT_ORIGIN =
+      new SlotOrigin(new OfferAnswer(1, START, 1), START, 3, false);
 
   /** One minute and three attempts. */
   public static final JobOptions OPTIONS =

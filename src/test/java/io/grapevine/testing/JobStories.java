@@ -41,19 +41,21 @@ public final class JobStories {
         Peers.numbered(worker),
         1,
         Duration.ofMillis(500L * worker),
-        new Load(running, 1, 4, 0.5, 0.25));
+        new Load(running, 1, 4, 0.5, 0.25),
+        ScoredBid.Standing.SLOT_HELD,
+        JobSamples.SLOT_ORIGIN.bid());
   }
 
   /** The offer has reached three workers, and the first one has the job. */
   public static void start(FakeCoordinationService service, Job job) {
-    service.happens(new JobEvent.OfferAnnounced(job.id(), NOW, 3));
+    service.happens(new JobEvent.OfferAnnounced(job.id(), NOW, 1, 3));
     award(service, job, 1);
   }
 
   public static void award(FakeCoordinationService service, Job job, int worker) {
     JobEvent.Awarded awarded = awarded(job, worker);
     service.happens(awarded);
-    service.happens(new JobEvent.AttemptStarted(job.id(), NOW, awarded.attempt()));
+    service.happens(new JobEvent.AttemptStarted(job.id(), NOW, awarded.attempt(), true));
   }
 
   public static JobEvent.Awarded awarded(Job job, int worker) {
@@ -63,6 +65,7 @@ public final class JobStories {
         new AttemptId(job.id(), worker),
         Peers.numbered(worker),
         ReservationId.NONE,
+        JobSamples.SLOT_ORIGIN,
         bids(worker));
   }
 

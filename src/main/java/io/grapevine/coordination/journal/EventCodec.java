@@ -3,7 +3,6 @@ package io.grapevine.coordination.journal;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
@@ -34,35 +33,15 @@ import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.NamedType;
 import tools.jackson.databind.module.SimpleModule;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The JSON of an entry in a job's history: the schema {@code JobEvent} of the contract, and further
- * members that a requester needs to resume the job. The store has all members, and clients see the
- * public ones. Payloads are only described. When the form changes after a release, raise {@link
- * #VERSION} and keep the released forms readable.
+ * The stored JSON of an entry in a job's history: the components of its record, and its {@code
+ * kind}. A payload is described by its digest and media type only. Clients never see this form.
+ * When it changes after a release, raise {@link #VERSION} and keep the released forms readable.
  */
 public final class EventCodec {
   /** The version that is written. */
   public static final int VERSION = 1;
-
-  private static final List<String> PUBLIC_MEMBERS =
-      List.of(
-          "kind",
-          "at",
-          "recipients",
-          "worker",
-          "reason",
-          "attempt",
-          "progress",
-          "end",
-          "detail",
-          "requester",
-          "status",
-          "failure");
-
-  /** Components whose members are members of the entry itself. */
-  private static final List<String> INLINED = List.of("refusal", "outcome");
 
   private static final JsonMapper JSON = mapper();
 
@@ -79,48 +58,9 @@ public final class EventCodec {
 
   private EventCodec() {}
 
-  /** The entry with all its members. */
+  /** Encodes an entry. */
   public static String encode(JobEvent event) {
-    return JSON.writeValueAsString(flatten(JSON.valueToTree(event)));
-  }
-
-  /**
-   * The public members of an entry, with the names of its peers.
-   *
-   * @param sequence its place in the history, from 1
-   */
-  public static ObjectNode publicMembers(int sequence, JobEvent event, PeerNames names) {
-    ObjectNode entry = JSON.createObjectNode().put("sequence", sequence);
-    entry.setAll(flatten(JSON.valueToTree(event)).retain(PUBLIC_MEMBERS));
-    for (String role : List.of("worker", "requester")) {
-      entry
-          .optional(role)
-          .flatMap(id -> names.find(peer(id.asString())))
-          .ifPresent(name -> entry.put(role + "Name", name));
-    }
-    if (entry.get("failure") instanceof ObjectNode failure) {
-      failure.remove("retryAfter");
-    }
-    return entry;
-  }
-
-  /** Changes the shape of the records into that of the contract. */
-  private static ObjectNode flatten(ObjectNode entry) {
-    for (String component : INLINED) {
-      if (entry.remove(component) instanceof ObjectNode members) {
-        entry.setAll(members);
-      }
-    }
-    if (entry.remove("verdict") instanceof ObjectNode failure) {
-      entry.set("failure", failure);
-    }
-    if (entry.get("progress") instanceof ObjectNode progress) {
-      progress.set("at", entry.get("at"));
-    }
-    entry
-        .optional("attempt")
-        .ifPresent(id -> entry.put("attempt", attempt(id.asString()).number()));
-    return entry;
+    return JSON.writeValueAsString(event);
   }
 
   /**
@@ -130,22 +70,12 @@ public final class EventCodec {
    */
   public static JobEvent decode(String stored) {
     try {
-      ObjectNode entry = JSON.readValue(stored, ObjectNode.class);
-      restoreComponents(entry);
-      JobEvent event = JSON.treeToValue(entry, JobEvent.class);
-      checkComplete(event);
+      JobEvent event = JSON.readValue(stored, JobEvent.class);
+      checkElement(event);
       return event;
     } catch (JacksonException | IndexOutOfBoundsException | NullPointerException damaged) {
       throw new IllegalArgumentException(damaged.getMessage(), damaged);
     }
-  }
-
-  /** Reverses {@link #flatten}. Each record ignores the members that it does not have. */
-  private static void restoreComponents(ObjectNode entry) {
-    ObjectNode members = JSON.createObjectNode().setAll(entry);
-    INLINED.forEach(component -> entry.set(component, members));
-    entry.set("verdict", entry.get("failure"));
-    entry.put("attempt", entry.path("job").asString("") + '#' + entry.path("attempt"));
   }
 
   private static JsonMapper mapper() {

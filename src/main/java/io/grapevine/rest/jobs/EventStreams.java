@@ -6,13 +6,14 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Watch;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.PeerHttp;
-import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.LineSeparators;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.access.Access;
+import io.grapevine.rest.model.JobEventView;
+import io.grapevine.rest.model.JobTimeline;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -34,7 +35,6 @@ import org.springframework.context.event.EventListener;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.MediaType;
 import org.springframework.stereotype.Component;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -181,11 +181,11 @@ final class EventStreams {
     @Override
     boolean sendNews(OutputStream out) throws IOException {
       List<JobEvent> history = service.journal().history(job);
-      while (sent < history.size()) {
-        JobEvent event = history.get(sent);
-        sent++;
-        JsonNode view = EventCodec.publicMembers(sent, event, service.names());
-        write(out, Integer.toString(sent), view.get("kind").asString(), view);
+      for (JobEventView event : JobTimeline.of(history, service.names())) {
+        if (event.sequence() > sent) {
+          sent = event.sequence();
+          write(out, Integer.toString(sent), event.kind().name(), event);
+        }
       }
       return history.isEmpty() || history.getLast() instanceof JobEvent.Concluded;
     }

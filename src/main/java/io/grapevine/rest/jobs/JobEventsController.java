@@ -2,10 +2,11 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobQuery;
-import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.model.JobEventView;
+import io.grapevine.rest.model.JobTimeline;
 import io.grapevine.rest.model.PageView;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -20,7 +21,6 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RestController;
-import tools.jackson.databind.JsonNode;
 
 /** The history of one job, and the changes of all jobs. */
 @RestController
@@ -40,7 +40,7 @@ final class JobEventsController {
   @GetMapping(
       path = JobController.PATH + "/{id}/events",
       produces = {MediaType.APPLICATION_JSON_VALUE, MediaType.TEXT_EVENT_STREAM_VALUE})
-  @Nullable ResponseEntity<PageView<JsonNode>> events(
+  @Nullable ResponseEntity<PageView<JobEventView>> events(
       @PathVariable String id,
       @RequestHeader("Last-Event-ID") @Nullable String lastEventId,
       HttpServletRequest request,
@@ -50,17 +50,14 @@ final class JobEventsController {
     if (history.isEmpty()) {
       throw Parameters.jobNotFound(id);
     }
+    List<JobEventView> events = JobTimeline.of(history, service.names());
     if (!wantsStream(request)) {
-      List<JsonNode> views = new ArrayList<>(history.size());
-      for (JobEvent event : history) {
-        views.add(EventCodec.publicMembers(views.size() + 1, event, service.names()));
-      }
       return ResponseEntity.ok()
           .contentType(MediaType.APPLICATION_JSON)
-          .body(new PageView<>(views, null));
+          .body(new PageView<>(events, null));
     }
     int sent = Parameters.lastEventId(lastEventId);
-    if (sent >= history.size() && history.getLast() instanceof JobEvent.Concluded) {
+    if (sent >= events.size() && history.getLast() instanceof JobEvent.Concluded) {
       return ResponseEntity.noContent().build();
     }
     streams.sendHistory(job, sent, request, response);

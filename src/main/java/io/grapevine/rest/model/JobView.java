@@ -183,15 +183,22 @@ public record JobView(
   public enum BidVerdict {
     CHOSEN,
     FAILED,
+    OUTBID,
+    NO_SLOT_HELD,
     BUSY,
-    REJECTED;
+    EXCLUDED;
 
     static BidVerdict of(Job.Attempt attempt, ScoredBid bid) {
       if (bid.worker().equals(attempt.worker())) {
         AttemptEnd end = attempt.end();
         return end == null || end == AttemptEnd.SUCCEEDED ? CHOSEN : FAILED;
       }
-      return bid.free() == 0 ? BUSY : REJECTED;
+      return switch (bid.standing()) {
+        case SLOT_HELD -> OUTBID;
+        case NO_SLOT_HELD -> NO_SLOT_HELD;
+        case BUSY -> BUSY;
+        case EXCLUDED -> EXCLUDED;
+      };
     }
   }
 

@@ -29,6 +29,7 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.JobSamples;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -221,8 +222,14 @@ public abstract class JobJournalContract {
     AttemptId attempt = new AttemptId(job(1), 1);
     return List.of(
         new JobEvent.Awarded(
-            job(1), CoordinationSamples.T0, attempt, peer(1), reservation(1), List.of()),
-        new JobEvent.AttemptStarted(job(1), CoordinationSamples.T0, attempt),
+            job(1),
+            CoordinationSamples.T0,
+            attempt,
+            peer(1),
+            reservation(1),
+            JobSamples.SLOT_ORIGIN,
+            List.of()),
+        new JobEvent.AttemptStarted(job(1), CoordinationSamples.T0, attempt, true),
         concluded(succeeded(job(1), peer(1), result)));
   }
 

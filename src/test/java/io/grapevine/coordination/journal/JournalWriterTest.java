@@ -14,6 +14,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.ReservationId;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.testing.JobSamples;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -29,7 +30,13 @@ class JournalWriterTest {
     writer.write(new SchedulerEffect.Write(2, concluded(refused(job(1), SELF)), null));
     JobEvent.Awarded late =
         new JobEvent.Awarded(
-            job(1), T0, new AttemptId(job(1), 1), peer(1), ReservationId.NONE, List.of());
+            job(1),
+            T0,
+            new AttemptId(job(1), 1),
+            peer(1),
+            ReservationId.NONE,
+            JobSamples.SLOT_ORIGIN,
+            List.of());
     writer.write(new SchedulerEffect.Write(3, late, null));
     assertThat(answers)
         .containsExactly(

@@ -79,7 +79,7 @@ class JobRecoveryTest {
     journal.finding(
         history(
             awarded(),
-            new JobEvent.AttemptStarted(JOB, now, ATTEMPT),
+            new JobEvent.AttemptStarted(JOB, now, ATTEMPT, true),
             new JobEvent.AttemptEnded(JOB, now, ATTEMPT, AttemptEnd.SUCCEEDED, "", null)));
     assertThat(start().network.sent(SchedulerEffect.Dial.class).attempt()).isEqualTo(ATTEMPT);
   }
@@ -254,7 +254,8 @@ class JobRecoveryTest {
   }
 
   private static JobEvent awarded() {
-    return new JobEvent.Awarded(JOB, Instant.now(), ATTEMPT, peer(1), reservation(1), List.of());
+    return new JobEvent.Awarded(
+        JOB, Instant.now(), ATTEMPT, peer(1), reservation(1), JobSamples.SLOT_ORIGIN, List.of());
   }
 
   private static List<JobEvent> history(JobEvent... later) {

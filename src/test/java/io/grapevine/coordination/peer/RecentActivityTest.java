@@ -9,6 +9,7 @@ import io.grapevine.coordination.Activity;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.testing.JobSamples;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -28,7 +29,13 @@ class RecentActivityTest {
       activity.deadlineReached(now);
       activity.jobEvent(
           new JobEvent.Awarded(
-              job, now, new AttemptId(job, attempt), peer(1), reservation(1), List.of()));
+              job,
+              now,
+              new AttemptId(job, attempt),
+              peer(1),
+              reservation(1),
+              JobSamples.SLOT_ORIGIN,
+              List.of()));
     }
 
     assertThat(activity.minutes())

@@ -14,6 +14,7 @@ import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.rest.RestTest;
 import io.grapevine.rest.model.ResultView;
 import io.grapevine.testing.FakeCoordinationService.Peers;
+import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.JobStories;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.util.List;
@@ -81,7 +82,7 @@ class GetJobTest extends RestTest {
     assertThat(body.path("worker").asString("")).isEqualTo(Peers.numbered(1).toString());
     assertThat(body.at("/bids/0/verdict").asString("")).isEqualTo("CHOSEN");
     assertThat(body.at("/bids/0/score").asDouble(-1)).isEqualTo(0.5);
-    assertThat(body.at("/bids/1/verdict").asString("")).isEqualTo("REJECTED");
+    assertThat(body.at("/bids/1/verdict").asString("")).isEqualTo("OUTBID");
     assertThat(body.at("/bids/1/score").asDouble(-1)).isEqualTo(1);
     assertThat(body.at("/bids/1/worker").asString("")).isEqualTo(Peers.numbered(2).toString());
     assertThat(body.at("/bids/1/load/slots").asInt(0)).isEqualTo(4);
@@ -141,6 +142,7 @@ class GetJobTest extends RestTest {
             attempt,
             Peers.numbered(1),
             ReservationId.NONE,
+            JobSamples.SLOT_ORIGIN,
             List.of()));
     service.happens(
         new JobEvent.ProgressReported(

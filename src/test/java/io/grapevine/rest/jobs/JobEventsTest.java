@@ -52,19 +52,27 @@ class JobEventsTest extends RestTest {
         .containsExactly(
             "SUBMITTED",
             "OFFER_ANNOUNCED",
+            "BID_RECEIVED",
+            "BID_RECEIVED",
             "AWARDED",
             "ATTEMPT_STARTED",
+            "PAYLOAD_SENT",
             "ATTEMPT_ENDED",
+            "FAILED_OVER",
             "AWARDED",
             "ATTEMPT_STARTED",
+            "PAYLOAD_SENT",
             "ATTEMPT_ENDED",
+            "RESULT_ACKNOWLEDGED",
+            "OUTCOME_BROADCAST",
             "CONCLUDED");
     assertThat(page.at("/items/1").toString())
         .isEqualTo(
-            "{\"sequence\":2,\"kind\":\"OFFER_ANNOUNCED\",\"at\":\"2026-03-01T12:00:00Z\","
-                + "\"recipients\":3}");
-    assertThat(page.at("/items/4/end").asString("")).isEqualTo("CONNECTION_LOST");
-    assertThat(page.at("/items/8/status").asString("")).isEqualTo("SUCCEEDED");
+            "{\"sequence\":2,\"kind\":\"OFFER_ANNOUNCED\",\"step\":1,"
+                + "\"at\":\"2026-03-01T12:00:00Z\","
+                + "\"offer\":1,\"recipients\":3,\"earlier\":false}");
+    assertThat(page.at("/items/7/end").asString("")).isEqualTo("CONNECTION_LOST");
+    assertThat(page.at("/items/15/status").asString("")).isEqualTo("SUCCEEDED");
     assertThat(page.path("nextCursor").isNull()).isTrue();
   }
 
@@ -84,9 +92,10 @@ class JobEventsTest extends RestTest {
 
     assertThat(next(lines)).containsExactly("id: 1", "event: SUBMITTED", submission(job));
     JobStories.fail(service, job);
+    assertThat(next(lines)).startsWith("id: 2", "event: OUTCOME_BROADCAST");
     List<String> last = next(lines);
 
-    assertThat(last).startsWith("id: 2", "event: CONCLUDED").hasSize(3);
+    assertThat(last).startsWith("id: 3", "event: CONCLUDED").hasSize(3);
     assertThat(last.getLast()).contains("\"status\":\"REFUSED\"", "\"code\":\"NO_WORKERS\"");
     assertThat(next(lines)).as("the stream is over").isEmpty();
   }
@@ -101,10 +110,10 @@ class JobEventsTest extends RestTest {
     Job job = service.given("echo", "1", Map.of());
     JobStories.succeed(service, job, "application/json", "{}");
 
-    BufferedReader lines = open(job, "text/event-stream", "Last-Event-ID", "4");
+    BufferedReader lines = open(job, "text/event-stream", "Last-Event-ID", "9");
 
-    assertThat(next(lines)).startsWith("id: 5", "event: ATTEMPT_ENDED");
-    assertThat(next(lines)).startsWith("id: 6", "event: CONCLUDED");
+    assertThat(next(lines)).startsWith("id: 10", "event: OUTCOME_BROADCAST");
+    assertThat(next(lines)).startsWith("id: 11", "event: CONCLUDED");
     assertThat(next(lines)).isEmpty();
   }
 
@@ -119,7 +128,7 @@ class JobEventsTest extends RestTest {
             "Accept",
             "text/event-stream",
             "Last-Event-ID",
-            "2");
+            "3");
 
     assertThat(response.statusCode()).isEqualTo(204);
   }

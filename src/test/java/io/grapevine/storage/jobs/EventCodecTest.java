@@ -7,7 +7,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
@@ -33,7 +32,7 @@ import io.grapevine.job.ScoredBid;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.job.WorkType;
 import io.grapevine.storage.sql.StoreException;
-import io.grapevine.testing.NoArchive;
+import io.grapevine.testing.JobSamples;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -65,19 +64,6 @@ class EventCodecTest {
       stored = new String(file.readAllBytes(), UTF_8).lines().toList();
     }
     assertThat(stored.stream().map(EventCodec::decode)).containsExactlyElementsOf(samples());
-  }
-
-  @Test
-  void publicMembersHaveNoOptionsReservationsOrReceipts() {
-    PeerNames names = new PeerNames(peer(3), "attic", new NoArchive());
-
-    assertThat(
-            samples().stream()
-                .map(event -> EventCodec.publicMembers(1, event, names))
-                .toList()
-                .toString())
-        .contains("\"workerName\":\"attic\"", "\"attempt\":3")
-        .doesNotContain("spec", "reservation", "receipt");
   }
 
   @Test
@@ -117,9 +103,17 @@ class EventCodecTest {
             ATTEMPT,
             peer(3),
             new ReservationId(42),
+            JobSamples.SLOT_ORIGIN,
             List.of(
-                new ScoredBid(peer(3), 2, Duration.ofMillis(1_500), new Load(1, 2, 4, 0.25, 0.5)),
-                new ScoredBid(peer(4), 0, null, new Load(4, 0, 4, 1, 0.5)))));
+                new ScoredBid(
+                    peer(3),
+                    2,
+                    Duration.ofMillis(1_500),
+                    new Load(1, 2, 4, 0.25, 0.5),
+                    ScoredBid.Standing.SLOT_HELD,
+                    JobSamples.SLOT_ORIGIN.bid()),
+                new ScoredBid(
+                    peer(4), 0, null, new Load(4, 0, 4, 1, 0.5), ScoredBid.Standing.BUSY, null))));
     all.add(
         new JobEvent.BidRefused(
             job(7), START, new Refusal(2, peer(4), RefusalReason.UNSUITABLE, "too \"small\"")));

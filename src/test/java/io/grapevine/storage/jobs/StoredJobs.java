@@ -77,9 +77,16 @@ public final class StoredJobs {
             null,
             JobSamples.receipt(attempt, SELF, worker, result));
     return List.of(
-        new JobEvent.Awarded(job(number), START, attempt, worker, ReservationId.NONE, List.of()),
-        new JobEvent.OfferAnnounced(job(number), START, 1),
-        new JobEvent.AttemptStarted(job(number), START, attempt),
+        new JobEvent.Awarded(
+            job(number),
+            START,
+            attempt,
+            worker,
+            ReservationId.NONE,
+            JobSamples.SLOT_ORIGIN,
+            List.of()),
+        new JobEvent.OfferAnnounced(job(number), START, 1, 1),
+        new JobEvent.AttemptStarted(job(number), START, attempt, true),
         new JobEvent.AttemptEnded(job(number), START, attempt, AttemptEnd.SUCCEEDED, "", null),
         new JobEvent.Concluded(job(number), START.plusSeconds(number), outcome));
   }

@@ -1,0 +1,12 @@
+package io.grapevine.job;
+
+import java.time.Instant;
+
+/**
+ * What a job's history keeps of one worker's answer to an offer.
+ *
+ * @param offer the id of the offer
+ * @param at when the answer reached the requester
+ * @param slots the number of slots in the {@link Bid}; 0 if the worker answered that it was busy
+ */
+public record OfferAnswer(long offer, Instant at, int slots) {}

@@ -1,0 +1,46 @@
+package io.grapevine.rest.model;
+
+import com.fasterxml.jackson.annotation.JsonAnyGetter;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.time.Instant;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One event of a job, as JSON: the schema {@code JobEvent} of the contract.
+ *
+ * @param sequence its place among the events of the job, from 1
+ * @param step the step of the protocol, 1 to 6; absent if the event belongs to none
+ * @param members the further members that its kind has
+ */
+public record JobEventView(
+    int sequence,
+    EventKind kind,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Integer step,
+    Instant at,
+    @JsonAnyGetter Map<String, Object> members) {
+
+  /** The kinds of events, with their steps as masa-oracle issue 507 numbers them. */
+  public enum EventKind {
+    SUBMITTED(null),
+    RESUMED(null),
+    OFFER_ANNOUNCED(1),
+    BID_RECEIVED(2),
+    BID_REFUSED(2),
+    AWARDED(3),
+    ATTEMPT_STARTED(3),
+    PAYLOAD_SENT(4),
+    PROGRESS_REPORTED(null),
+    ATTEMPT_ENDED(null),
+    FAILED_OVER(5),
+    RESULT_ACKNOWLEDGED(6),
+    OUTCOME_BROADCAST(6),
+    CONCLUDED(null);
+
+    final @Nullable Integer step;
+
+    EventKind(@Nullable Integer step) {
+      this.step = step;
+    }
+  }
+}
