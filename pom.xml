@@ -313,6 +313,10 @@
             <groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId>
             <executions>
               <execution><id>main</id><goals><goal>add-source</goal></goals><configuration><sources>src/jvm-libp2p/java</sources></configuration></execution>
+              <execution>
+                <id>resources</id><goals><goal>add-resource</goal></goals>
+                <configuration><resources><resource><directory>src/jvm-libp2p/resources</directory></resource></resources></configuration>
+              </execution>
               <execution><id>test</id><goals><goal>add-test-source</goal></goals><configuration><sources>src/jvm-libp2p/test/java</sources></configuration></execution>
             </executions>
           </plugin>

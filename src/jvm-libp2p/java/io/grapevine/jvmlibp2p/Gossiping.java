@@ -5,11 +5,13 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pubsub.GossipService;
 import io.grapevine.libp2p.pubsub.TopicReader;
 import io.grapevine.libp2p.pubsub.TopicSnapshot;
+import io.libp2p.core.Connection;
 import io.libp2p.core.crypto.PrivKey;
 import io.libp2p.core.pubsub.MessageApi;
 import io.libp2p.core.pubsub.PubsubPublisherApi;
 import io.libp2p.core.pubsub.Topic;
 import io.libp2p.core.pubsub.ValidationResult;
+import io.libp2p.etc.types.NonCompleteException;
 import io.libp2p.pubsub.MaxCountTopicSubscriptionFilter;
 import io.libp2p.pubsub.NoPeersForOutboundMessageException;
 import io.libp2p.pubsub.PubsubRouterKt;
@@ -22,7 +24,9 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -74,6 +78,9 @@ final class Gossiping implements GossipService {
   private final PubsubPublisherApi publisher;
   private final Set<String> joined = ConcurrentHashMap.newKeySet();
 
+  /** The connected peers that had no gossip stream at the last check. Used by one thread. */
+  private Set<io.libp2p.core.PeerId> streamless = Set.of();
+
   Gossiping(PrivKey identity) {
     GossipRouterBuilder builder = new GossipRouterBuilder();
     builder.setScheduledAsyncExecutor(routerThread);
@@ -94,6 +101,27 @@ final class Gossiping implements GossipService {
   /** The protocol, for the host to serve and to open with every connection. */
   Gossip protocol() {
     return gossip;
+  }
+
+  /**
+   * Opens the gossip stream to connected peers that have had none for two calls in a row. The first
+   * call spares a stream that is still being negotiated.
+   *
+   * <p>The library opens this stream once for each connection, and keeps only the first one of each
+   * peer. When two peers dial each other at once and later close that connection, they would stay
+   * connected by the other one and never gossip again.
+   */
+  void reopenLostStreams(List<Connection> connections) {
+    Map<io.libp2p.core.PeerId, Connection> lacking = new HashMap<>();
+    connections.forEach(one -> lacking.put(one.secureSession().getRemoteId(), one));
+    lacking.keySet().removeAll(writable());
+    for (io.libp2p.core.PeerId peer : streamless) {
+      Connection connection = lacking.remove(peer);
+      if (connection != null) {
+        gossip.handleConnection(connection);
+      }
+    }
+    streamless = lacking.keySet();
   }
 
   @Override
@@ -117,7 +145,9 @@ final class Gossiping implements GossipService {
           "publish");
       return Math.max(1, subscribers);
     } catch (IOException failure) {
-      if (failure.getCause() instanceof NoPeersForOutboundMessageException) {
+      // The second exception says that the stream to each subscriber is not open yet, or broken.
+      if (failure.getCause() instanceof NoPeersForOutboundMessageException
+          || failure.getCause() instanceof NonCompleteException) {
         return 0;
       }
       throw new IllegalStateException("the gossip router failed", failure);
@@ -127,10 +157,21 @@ final class Gossiping implements GossipService {
   @Override
   public Set<PeerId> subscribers(String topic) {
     Topic wanted = new Topic(topic);
+    Set<io.libp2p.core.PeerId> writable = writable();
     return answer(gossip.getPeerTopics()).entrySet().stream()
-        .filter(entry -> entry.getValue().contains(wanted))
+        .filter(entry -> entry.getValue().contains(wanted) && writable.contains(entry.getKey()))
         .map(entry -> Translations.peerId(entry.getKey()))
         .collect(Collectors.toSet());
+  }
+
+  /** The peers to which a gossip stream is open. A peer's subscriptions can arrive before that. */
+  private Set<io.libp2p.core.PeerId> writable() {
+    return answer(
+        router.submitOnEventThread(
+            () ->
+                router.getActivePeers().stream()
+                    .map(peer -> peer.getPeerId())
+                    .collect(Collectors.toSet())));
   }
 
   @Override

@@ -13,13 +13,16 @@ import io.grapevine.libp2p.multiformats.Multiaddr;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.resources.AddressScope;
 import io.grapevine.network.PeerNetwork;
+import io.grapevine.network.StackProvider;
 import io.libp2p.core.Connection;
 import io.libp2p.core.Host;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * bound stays unbounded: connections, half-open handshakes, streams of protocols that are not
  * Grapevine's, and the router's queue.
  */
-public final class JvmLibp2pNetwork implements Swarm {
+final class JvmLibp2pNetwork implements Swarm {
   private static final Logger LOG = LoggerFactory.getLogger(JvmLibp2pNetwork.class);
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
 
@@ -37,6 +40,8 @@ public final class JvmLibp2pNetwork implements Swarm {
   private final Host host;
   private final IdentifyExchange identifyExchange;
   private final AddressBook addressBook = new AddressBook();
+  private final Upkeep upkeep = new Upkeep();
+  private final Map<PeerId, CompletableFuture<Connection>> dials = new ConcurrentHashMap<>();
   private volatile List<Multiaddr> addresses = List.of();
   private final Set<String> served = ConcurrentHashMap.newKeySet();
 
@@ -46,23 +51,24 @@ public final class JvmLibp2pNetwork implements Swarm {
     this.identifyExchange = identifyExchange;
   }
 
-  /**
-   * Starts a host.
-   *
-   * @param listen literal IP addresses with a TCP port, port 0 for any
-   * @param agent the name of the software that Identify tells
-   * @throws IOException if it cannot listen there
-   */
-  public static PeerNetwork start(KeyPair keyPair, List<Multiaddr> listen, String agent)
+  /** See {@link StackProvider#start}. */
+  static PeerNetwork start(KeyPair keyPair, StackProvider.Addresses given, String agent)
       throws IOException {
     Gossiping gossiping = new Gossiping(Translations.privateKey(keyPair));
     IdentifyExchange identifyExchange = new IdentifyExchange(keyPair, agent);
-    Host host = Hosts.build(keyPair, listen, identifyExchange, gossiping);
+    Host host = Hosts.build(keyPair, given.listen(), identifyExchange, gossiping);
     JvmLibp2pNetwork network = new JvmLibp2pNetwork(keyPair, host, identifyExchange);
     try {
       Answers.await(host.start(), CLOSE_LIMIT, "start");
-      network.addresses = ListenAddresses.resolve(Translations.sockets(host.listenAddresses()));
+      network.addresses =
+          given.announce().isEmpty()
+              ? ListenAddresses.resolve(Translations.sockets(host.listenAddresses()))
+              : given.announce();
       identifyExchange.refresh(host, network.addresses);
+      network.upkeep.start(
+          network,
+          given.bootstrap(),
+          () -> gossiping.reopenLostStreams(host.getNetwork().getConnections()));
       return new PeerNetwork(network, gossiping, Optional.empty());
     } catch (IOException failure) {
       network.close();
@@ -93,10 +99,41 @@ public final class JvmLibp2pNetwork implements Swarm {
 
   @Override
   public void connect(PeerId peer, List<Multiaddr> addresses, Duration limit) throws IOException {
-    Answers.await(
-        host.getNetwork().connect(Translations.peerId(peer), Translations.addresses(addresses)),
-        limit,
-        "connect with " + peer);
+    Connection _ = dial(peer, addresses, limit);
+  }
+
+  /**
+   * Returns the connection with a peer, and dials if there is none. Callers share a pending dial,
+   * since the library would open a connection for each of them.
+   */
+  private Connection dial(PeerId peer, List<Multiaddr> addresses, Duration limit)
+      throws IOException {
+    CompletableFuture<Connection> own = new CompletableFuture<>();
+    CompletableFuture<Connection> pending = dials.putIfAbsent(peer, own);
+    if (pending != null && !isConnected(peer)) {
+      return Answers.await(pending.copy(), limit, "connect with " + peer);
+    }
+    try {
+      Connection connection =
+          Answers.await(connecting(peer, addresses), limit, "connect with " + peer);
+      own.complete(connection);
+      return connection;
+    } catch (IOException failure) {
+      own.completeExceptionally(failure);
+      throw failure;
+    } finally {
+      dials.remove(peer, own);
+    }
+  }
+
+  private CompletableFuture<Connection> connecting(PeerId peer, List<Multiaddr> addresses) {
+    try {
+      return host.getNetwork()
+          .connect(Translations.peerId(peer), Translations.addresses(addresses));
+    } catch (RuntimeException failure) {
+      // The library throws at once if a name does not resolve, or if it is closed.
+      return CompletableFuture.failedFuture(failure);
+    }
   }
 
   @Override
@@ -126,13 +163,7 @@ public final class JvmLibp2pNetwork implements Swarm {
   @Override
   public Stream open(PeerId peer, List<String> protocols, Duration limit) throws IOException {
     long deadline = System.nanoTime() + limit.toNanos();
-    Connection connection =
-        Answers.await(
-            host.getNetwork()
-                .connect(
-                    Translations.peerId(peer), Translations.addresses(addressBook.addresses(peer))),
-            limit,
-            "connect with " + peer);
+    Connection connection = dial(peer, addressBook.addresses(peer), limit);
     var opening =
         connection
             .muxerSession()
@@ -150,6 +181,7 @@ public final class JvmLibp2pNetwork implements Swarm {
 
   @Override
   public void close() {
+    upkeep.close();
     try {
       Answers.await(host.stop(), CLOSE_LIMIT, "stop");
     } catch (IOException late) {

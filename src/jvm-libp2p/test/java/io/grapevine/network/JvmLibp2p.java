@@ -1,6 +1,6 @@
 package io.grapevine.network;
 
-import io.grapevine.jvmlibp2p.JvmLibp2pNetwork;
+import io.grapevine.jvmlibp2p.JvmLibp2pProvider;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.multiformats.Multiaddr;
 import java.security.SecureRandom;
@@ -10,10 +10,12 @@ import java.util.List;
 final class JvmLibp2p {
   static final Networks NETWORKS =
       () ->
-          JvmLibp2pNetwork.start(
-              KeyPair.generate(new SecureRandom()),
-              List.of(Multiaddr.parse("/ip4/127.0.0.1/tcp/0")),
-              "grapevine/test");
+          new JvmLibp2pProvider()
+              .start(
+                  KeyPair.generate(new SecureRandom()),
+                  new StackProvider.Addresses(
+                      List.of(Multiaddr.parse("/ip4/127.0.0.1/tcp/0")), List.of(), List.of()),
+                  "grapevine/test");
 
   private JvmLibp2p() {}
 }
