@@ -37,11 +37,20 @@ import org.springframework.core.env.PropertySource;
 @Import(RunApi.class)
 class RunConfiguration {
   @Bean
-  Lending grapevineLending(IdentityProperties identity, ObjectProvider<AccessProperties> access) {
+  Lending grapevineLending(
+      IdentityProperties identity, ObjectProvider<AccessProperties> access, RunProperties run) {
     try {
       PrivateFiles.createDirectoryOf(identity.keyFile());
       boolean isOpen = access.stream().anyMatch(AccessProperties::open);
-      return new Lending(identity.keyFile().resolveSibling("lending.json"), isOpen);
+      Lending lending = new Lending(identity.keyFile().resolveSibling("lending.json"), isOpen);
+      Optional<String> refusal =
+          run.lendTo().isEmpty() ? Optional.empty() : lending.fix(run.lendTo());
+      if (refusal.isPresent()) {
+        throw new StartupException(
+            "grapevine.run.lend-to is set, but this machine cannot be lent. " + refusal.get(),
+            null);
+      }
+      return lending;
     } catch (IOException unusable) {
       throw new StartupException(String.valueOf(unusable.getMessage()), unusable);
     }

@@ -1,5 +1,7 @@
 package io.grapevine.run;
 
+import io.grapevine.libp2p.peer.PeerId;
+import java.util.List;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
@@ -8,6 +10,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param enabled whether this peer sends commands and can be lent for them; in an application that
  *     embeds a peer, the default is false
+ * @param lendTo ids of the peers that may run commands here, for a machine that a tool sets up; if
+ *     it is set, the command lend changes nothing
  */
 @ConfigurationProperties("grapevine.run")
-public record RunProperties(@DefaultValue("true") boolean enabled) {}
+public record RunProperties(
+    @DefaultValue("true") boolean enabled, @DefaultValue List<PeerId> lendTo) {}

@@ -78,7 +78,8 @@ public enum ProblemType {
   CANNOT_LEND(
       409,
       "Machine cannot be lent",
-      "Commands of other machines could not run safely here. The detail says what to do."),
+      "Commands of other machines could not run safely here, or a setting fixes the terms. The"
+          + " detail says what to do."),
   NOT_HANDED_OVER(
       409,
       "Jobs were not handed over",

@@ -76,21 +76,24 @@ final class LendingController {
       PayloadError first = errors.getFirst();
       throw invalid("The body is invalid: %s %s".formatted(first.pointer(), first.detail()));
     }
-    Optional<String> refusal =
-        lending.set(
-            new Lending.Terms(
-                terms.path("to").valueStream().map(id -> Parameters.peerId(id.asString())).toList(),
-                terms.path("read").valueStream().map(path -> existing(path.asString())).toList()));
-    if (refusal.isPresent()) {
-      throw ProblemException.of(ProblemType.CANNOT_LEND, refusal.get());
-    }
+    set(
+        new Lending.Terms(
+            terms.path("to").valueStream().map(id -> Parameters.peerId(id.asString())).toList(),
+            terms.path("read").valueStream().map(path -> existing(path.asString())).toList()));
     return show();
   }
 
   @DeleteMapping("/lending")
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void takeBack() throws IOException {
-    lending.set(Lending.Terms.NONE);
+    set(Lending.Terms.NONE);
+  }
+
+  private void set(Lending.Terms terms) throws IOException {
+    Optional<String> refusal = lending.set(terms);
+    if (refusal.isPresent()) {
+      throw ProblemException.of(ProblemType.CANNOT_LEND, refusal.get());
+    }
   }
 
   @GetMapping("/lenders")

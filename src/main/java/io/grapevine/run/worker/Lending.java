@@ -25,6 +25,7 @@ public final class Lending {
   private final boolean isOpen;
   private final boolean isRoot;
   private final Supplier<Optional<ContainerEngine>> engines;
+  private boolean isFixed;
   private volatile Terms terms = Terms.NONE;
   private volatile Optional<ContainerEngine> engine = Optional.empty();
 
@@ -96,11 +97,31 @@ public final class Lending {
   }
 
   /**
+   * Lends to the peers that the settings name, instead of those in the file. Later calls of {@link
+   * #set} are refused, since the next start would undo them.
+   *
+   * @return why this machine cannot be lent, and what to do; empty if the terms are in force
+   */
+  public synchronized Optional<String> fix(List<PeerId> to) {
+    Optional<String> refusal = refusal();
+    if (refusal.isEmpty()) {
+      terms = new Terms(to, List.of());
+      isFixed = true;
+    }
+    return refusal;
+  }
+
+  /**
    * Replaces the terms. Commands of peers that are no longer named end.
    *
    * @return why this machine cannot be lent, and what to do; empty if the terms are in force
    */
   public synchronized Optional<String> set(Terms wanted) throws IOException {
+    if (isFixed) {
+      return Optional.of(
+          "The setting grapevine.run.lend-to says who may run commands here. Change it, and restart"
+              + " the peer.");
+    }
     if (wanted.to().isEmpty()) {
       Files.deleteIfExists(file);
       terms = Terms.NONE;
