@@ -34,6 +34,8 @@ peer:
   allowedRequesters: []
   # Addresses of peers of another release to join, such as /dns4/OTHER-grapevine-peers.NAMESPACE.svc/tcp/4001.
   bootstrap: []
+  # Ids of the peers that may run commands in these pods, such as that of a laptop. Empty: only `grapevine lend` decides.
+  lendTo: []
 
 # Settings of the service as YAML, see docs/operate/configuration.md. A change restarts the peers.
 configuration: {}
@@ -97,6 +99,18 @@ service:
   port: 8080
   annotations: {}
 
+# The libp2p port, for machines outside of the cluster. They need the swarm.key of the secret.
+# The network policy then lets all addresses reach this port, because a service hides the address of its client.
+joinService:
+  enabled: false
+  # LoadBalancer (port 4001) or NodePort.
+  type: LoadBalancer
+  # null: the cluster chooses one.
+  nodePort: null
+  # Address ranges that the load balancer admits. Empty: all.
+  loadBalancerSourceRanges: []
+  annotations: {}
+
 ingress:
   # Names such as grapevine.example.org. Empty: no ingress. With a proxy of your own, put its names into
   # grapevine.rest.allowed-hosts in configuration, or its requests are refused.
@@ -148,6 +162,20 @@ serviceMonitor:
   enabled: false
   interval: 30s
   labels: {}
+
+# The alerts in monitoring/alerts.yaml, for the Prometheus Operator. They cover all releases, so enable them in one.
+prometheusRule:
+  enabled: false
+  labels: {}
+  # Names of alerts to leave out, such as GrapevinePeerAlone with a single replica.
+  disabledAlerts: []
+
+# The dashboard in monitoring/dashboard.json, as a ConfigMap with the label that Grafana's sidecar looks for.
+grafanaDashboard:
+  enabled: false
+  labels:
+    grafana_dashboard: "1"
+  annotations: {}
 
 networkPolicy:
   enabled: true

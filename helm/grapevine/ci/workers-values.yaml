@@ -37,6 +37,15 @@ serviceMonitor:
   enabled: true
   labels:
     release: prometheus
+prometheusRule:
+  enabled: true
+  labels:
+    release: prometheus
+  disabledAlerts: [GrapevinePeerAlone]
+grafanaDashboard:
+  enabled: true
+  annotations:
+    grafana_folder: Jobs
 networkPolicy:
   enabled: true
   peersFrom:

@@ -14,6 +14,7 @@ spec:
   ingress:
     - ports:
         - port: libp2p
+      {{- if not .Values.joinService.enabled }}
       from:
         - podSelector:
             matchLabels:
@@ -21,6 +22,7 @@ spec:
         {{- with .Values.networkPolicy.peersFrom }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+      {{- end }}
     - ports:
         - port: http
         - port: management

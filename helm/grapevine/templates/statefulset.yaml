@@ -136,6 +136,10 @@ spec:
             - name: GRAPEVINE_WORKER_ALLOWEDREQUESTERS
               value: {{ join "," . | quote }}
             {{- end }}
+            {{- with .Values.peer.lendTo }}
+            - name: GRAPEVINE_RUN_LENDTO
+              value: {{ join "," . | quote }}
+            {{- end }}
             {{- with .Values.storage.url }}
             - name: GRAPEVINE_STORAGE_URL
               value: {{ . | quote }}

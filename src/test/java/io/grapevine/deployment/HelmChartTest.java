@@ -244,6 +244,46 @@ class HelmChartTest {
   }
 
   @Test
+  void prometheusRuleHasTheAlertsOfTheFile() throws IOException {
+    JsonNode file = Helm.parse(read(Helm.CHART.resolve("monitoring/alerts.yaml"))).getFirst();
+    JsonNode rule = one(helm.render("--set", "prometheusRule.enabled=true"), "PrometheusRule");
+
+    assertThat(rule.path("spec")).isEqualTo(file);
+  }
+
+  @Test
+  void prometheusRuleFollowsTheNameAndOmitsDisabledAlerts() {
+    String values =
+        "prometheusRule.enabled=true,nameOverride=vine,prometheusRule.disabledAlerts={GrapevinePeerAlone}";
+    JsonNode rule = one(helm.render("--set", values), "PrometheusRule");
+
+    assertThat(rule.findValuesAsString("alert"))
+        .contains("GrapevinePeerDown")
+        .doesNotContain("GrapevinePeerAlone");
+    assertThat(rule.findValuesAsString("expr")).contains("up{job=\"vine\"} == 0");
+  }
+
+  @Test
+  void dashboardIsTheFileWithTheLabelOfGrafanasSidecar() throws IOException {
+    JsonNode map = one(helm.render("--set", "grafanaDashboard.enabled=true"), "ConfigMap");
+
+    assertThat(map.at("/metadata/labels/grafana_dashboard").asString()).isEqualTo("1");
+    assertThat(map.at("/data/grapevine.json").asString())
+        .isEqualToIgnoringNewLines(read(Helm.CHART.resolve("monitoring/dashboard.json")));
+  }
+
+  @Test
+  void joinServicePublishesOnlyLibp2pAndOpensTheNetworkPolicy() {
+    List<JsonNode> objects = helm.render("--set", "joinService.enabled=true");
+    JsonNode opened = one(objects, "NetworkPolicy").at("/spec/ingress/0");
+
+    assertThat(names(service(objects, "demo-grapevine-join").at("/spec/ports")))
+        .containsExactly("libp2p");
+    assertThat(opened.toString()).isEqualTo("{\"ports\":[{\"port\":\"libp2p\"}]}");
+    assertThat(one(helm.render(), "NetworkPolicy").at("/spec/ingress/0/from")).isNotEmpty();
+  }
+
+  @Test
   void hostOfTheIngressIsAllowed() {
     assertThat(environment(peers("ingress.hosts={jobs.example}"), "GRAPEVINE_REST_ALLOWEDHOSTS"))
         .endsWith(",jobs.example");
@@ -301,6 +341,7 @@ class HelmChartTest {
   void unknownValuesAreRefused() {
     assertRefused("peer.roles={boss}", "/peer/roles/0");
     assertRefused("peers.slots=3", "peers");
+    assertRefused("peer.lendTo={laptop}", "/peer/lendTo/0");
     assertRefused("replicaCount=many", "/replicaCount");
     assertRefused("sidecars[0].image=word-count", "/sidecars/0");
     assertRefused("peer.bootstrap={10.0.0.5:4001}", "/peer/bootstrap/0");

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The dashboard and the alerts ask for meters and tags that exist. */
 class MonitoringFilesTest {
-  private static final Path FOLDER = Path.of("docs", "operate", "monitoring");
+  private static final Path FOLDER = Path.of("helm", "grapevine", "monitoring");
   private static final Pattern SERIES = Pattern.compile("\\b(grapevine_\\w+)(?:\\{([^}]*)})?");
   private static final Pattern TAG = Pattern.compile("(\\w+)\\s*(?:=~|!~|!=|=)");
 

@@ -1,0 +1,18 @@
+{{- if .Values.grafanaDashboard.enabled }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "grapevine.fullname" . }}-dashboard
+  labels:
+    {{- include "grapevine.labels" . | nindent 4 }}
+    {{- with .Values.grafanaDashboard.labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  {{- with .Values.grafanaDashboard.annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+data:
+  grapevine.json: |
+    {{- .Files.Get "monitoring/dashboard.json" | trim | nindent 4 }}
+{{- end }}

@@ -1,0 +1,23 @@
+{{- if .Values.prometheusRule.enabled }}
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ include "grapevine.fullname" . }}
+  labels:
+    {{- include "grapevine.labels" . | nindent 4 }}
+    {{- with .Values.prometheusRule.labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+{{- /* The ServiceMonitor names the scrape job after the chart, or after nameOverride. */}}
+{{- $job := printf "job=%q" (include "grapevine.name" .) }}
+{{- $file := .Files.Get "monitoring/alerts.yaml" | replace "job=\"grapevine\"" $job | fromYaml }}
+{{- range $group := $file.groups }}
+{{- $kept := list }}
+{{- range $group.rules }}
+{{- if not (has .alert $.Values.prometheusRule.disabledAlerts) }}{{ $kept = append $kept . }}{{ end }}
+{{- end }}
+{{- $_ := set $group "rules" $kept }}
+{{- end }}
+spec:
+  {{- toYaml $file | nindent 2 }}
+{{- end }}
