@@ -117,7 +117,7 @@
     <resources>
       <resource><directory>src/main/resources</directory></resource>
       <!-- A feature is one folder, so its page modules and schemas are beside its classes. -->
-      <resource><directory>src/main/java</directory><excludes>**/*.java</excludes></resource>
+      <resource><directory>src/main/java</directory><excludes><exclude>**/*.java</exclude></excludes></resource>
       <resource><directory>openapi</directory><targetPath>io/grapevine/rest</targetPath></resource>
       <resource>
         <directory>src/main/python</directory><targetPath>python</targetPath>
