@@ -27,7 +27,15 @@ tags:
   - name: access
     description: Keys and rights.
   - name: network
-    description: This peer and those that it knows.
+    description: This peer, the peers that it knows, and the work that they do.
+  - name: members
+    description: Invite machines to a private network, and remove them.
+  - name: ledger
+    description: The signed outcomes that all peers have broadcast.
+  - name: lending
+    description: Which peers may run commands on this machine, and which machines get this peer's commands.
+  - name: models
+    description: The use of language models.
   - name: problems
     description: The types of problems.
 
@@ -74,6 +82,7 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -182,6 +191,7 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -292,7 +302,10 @@ paths:
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
-        - $ref: "#/components/parameters/LastEventID"
+        - name: Last-Event-ID
+          in: header
+          description: Sequence of the last entry that the client has.
+          schema: {type: string, pattern: "^[0-9]{0,9}$"}
       responses:
         "200":
           description: The history so far, or the stream.
@@ -375,11 +388,7 @@ paths:
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
-        - name: peerId
-          in: path
-          description: Peer id of the machine.
-          required: true
-          schema: {type: string}
+        - $ref: "#/components/parameters/Machine"
       responses:
         "204":
           description: The other machine has stored the job.
@@ -433,7 +442,7 @@ paths:
         - name: type
           in: query
           description: Only batches of this work type, such as echo.
-          schema: {type: string}
+          schema: {$ref: "#/components/schemas/WorkTypeName"}
         - $ref: "#/components/parameters/PageLimit"
         - $ref: "#/components/parameters/PageCursor"
       responses:
@@ -461,7 +470,7 @@ paths:
         - name: type
           in: query
           description: Work type; required unless the body has it.
-          schema: {type: string}
+          schema: {$ref: "#/components/schemas/WorkTypeName"}
           example: echo
         - name: delivery
           in: query
@@ -618,11 +627,11 @@ paths:
         - name: depth
           in: query
           description: As in the JSON object.
-          schema: {type: integer, minimum: 0}
+          schema: {type: integer, format: int32, minimum: 0, maximum: 100000}
         - name: maxPages
           in: query
           description: As in the JSON object.
-          schema: {type: integer, minimum: 1}
+          schema: {type: integer, format: int32, minimum: 1, maximum: 100000}
         - name: scope
           in: query
           description: As in the JSON object.
@@ -840,7 +849,7 @@ paths:
         - name: offset
           in: query
           description: Number of the first byte, from 0. With it the call can be repeated. Without it the bytes are appended.
-          schema: {type: integer, format: int64, minimum: 0}
+          schema: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
         - name: attempt
           in: query
           description: Refuse the bytes if another attempt runs.
@@ -883,7 +892,7 @@ paths:
           in: query
           required: true
           description: Relative path of the file in the tree.
-          schema: {type: string}
+          schema: {type: string, maxLength: 2048, pattern: '^\.*[^./\x00][^/\x00]*(/\.*[^./\x00][^/\x00]*)*$'}
         - name: base
           in: query
           description: The tree with the other files. It does not change.
@@ -921,7 +930,10 @@ paths:
       parameters:
         - $ref: "#/components/parameters/TreeId"
         - $ref: "#/components/parameters/PageLimit"
-        - $ref: "#/components/parameters/PageCursor"
+        - name: cursor
+          in: query
+          description: The nextCursor of the page before.
+          schema: {type: string, pattern: "^[1-9][0-9]{0,17}$"}
       responses:
         "200":
           description: OK
@@ -1058,7 +1070,8 @@ paths:
       requestBody:
         content:
           text/plain:
-            schema: {type: string}
+            schema: {$ref: "#/components/schemas/BlockIds"}
+        required: true
       responses:
         "200":
           description: The ids of the missing blocks, one per line.
@@ -1085,7 +1098,8 @@ paths:
       requestBody:
         content:
           text/plain:
-            schema: {type: string}
+            schema: {$ref: "#/components/schemas/BlockIds"}
+        required: true
       responses:
         "200":
           description: The bytes of the blocks, one after the other.
@@ -1185,7 +1199,7 @@ paths:
   /api/v1/network/invitations:
     post:
       operationId: inviteMachine
-      tags: [network]
+      tags: [members]
       summary: Invite a machine to the network
       description: This peer has to be an administrator, and to run when the new machine joins.
       security: [{key: [admin]}]
@@ -1206,7 +1220,7 @@ paths:
   /api/v1/network/leave:
     post:
       operationId: leaveNetwork
-      tags: [network]
+      tags: [members]
       summary: Leave the network
       description: >-
         This peer accepts no more jobs, waits for running work, hands its unfinished jobs to an administrator and has
@@ -1229,7 +1243,7 @@ paths:
   /api/v1/network/members:
     get:
       operationId: listMembers
-      tags: [network]
+      tags: [members]
       summary: List the members of the network
       description: Includes members that are off. A network without a list of members has those that this peer knows.
       security: [{key: [read]}]
@@ -1249,18 +1263,14 @@ paths:
   /api/v1/network/members/{peerId}:
     delete:
       operationId: removeMember
-      tags: [network]
+      tags: [members]
       summary: Remove a machine from the network
       description: >-
         The other members disconnect the machine; those that are off do so when they are back. This peer has to be an
         administrator, appointed before the machine if that is one, too.
       security: [{key: [admin]}]
       parameters:
-        - name: peerId
-          in: path
-          description: Peer id of the machine.
-          required: true
-          schema: {type: string}
+        - $ref: "#/components/parameters/Machine"
       responses:
         "204":
           description: No Content
@@ -1276,17 +1286,13 @@ paths:
   /api/v1/network/administrators/{peerId}:
     put:
       operationId: appointAdministrator
-      tags: [network]
+      tags: [members]
       summary: Make a member an administrator
       description: >-
         An administrator can invite and remove machines. Only the first machine of the network can appoint one.
       security: [{key: [admin]}]
       parameters:
-        - name: peerId
-          in: path
-          description: Peer id of the machine.
-          required: true
-          schema: {type: string}
+        - $ref: "#/components/parameters/Machine"
       responses:
         "204":
           description: No Content
@@ -1303,7 +1309,7 @@ paths:
     x-feature: run
     get:
       operationId: getLending
-      tags: [network]
+      tags: [lending]
       summary: Show which peers may run commands on this machine
       security: [{key: [admin]}]
       responses:
@@ -1320,7 +1326,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
     put:
       operationId: lend
-      tags: [network]
+      tags: [lending]
       summary: Let peers run commands on this machine
       description: Replaces the earlier terms. Commands of peers that are no longer named end.
       security: [{key: [admin]}]
@@ -1346,7 +1352,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
     delete:
       operationId: stopLending
-      tags: [network]
+      tags: [lending]
       summary: Take this machine back
       description: Commands that run here end, and other machines may run them.
       security: [{key: [admin]}]
@@ -1365,7 +1371,7 @@ paths:
     x-feature: run
     get:
       operationId: getLenders
-      tags: [network]
+      tags: [lending]
       summary: Show which machines may get this peer's commands
       description: A job of the type `run` that names no `workers` gets these, and this peer.
       security: [{key: [read]}]
@@ -1386,16 +1392,12 @@ paths:
     x-feature: run
     put:
       operationId: trustLender
-      tags: [network]
+      tags: [lending]
       summary: Let a machine get this peer's commands
       description: If 63 are trusted, it replaces another one. This ends trust on first use.
       security: [{key: [admin]}]
       parameters:
-        - name: peerId
-          in: path
-          description: Peer id of the machine.
-          required: true
-          schema: {type: string}
+        - $ref: "#/components/parameters/Machine"
       responses:
         "204":
           description: No Content
@@ -1407,16 +1409,12 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
     delete:
       operationId: distrustLender
-      tags: [network]
+      tags: [lending]
       summary: Send a machine no more commands
       description: Jobs that were accepted before keep their workers. This ends trust on first use.
       security: [{key: [admin]}]
       parameters:
-        - name: peerId
-          in: path
-          description: Peer id of the machine.
-          required: true
-          schema: {type: string}
+        - $ref: "#/components/parameters/Machine"
       responses:
         "204":
           description: No Content
@@ -1430,7 +1428,7 @@ paths:
   /api/v1/outcomes:
     get:
       operationId: listOutcomes
-      tags: [network]
+      tags: [ledger]
       summary: List the outcomes in this peer's ledger
       description: Of the jobs of all requesters, the latest first. Each has a valid signature of its requester.
       security: [{key: [read]}]
@@ -1438,7 +1436,7 @@ paths:
         - name: status
           in: query
           description: Only outcomes with this status.
-          schema: {type: string}
+          schema: {type: string, enum: [SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]}
         - name: requester
           in: query
           description: Only outcomes of this requester, given by its id or its name.
@@ -1450,13 +1448,16 @@ paths:
         - name: type
           in: query
           description: Only outcomes of jobs of this type.
-          schema: {type: string}
+          schema: {$ref: "#/components/schemas/WorkTypeName"}
         - name: since
           in: query
-          description: Only outcomes received at this time or later (RFC 3339).
-          schema: {type: string}
+          description: Only outcomes received at this time or later.
+          schema: {type: string, format: date-time}
         - $ref: "#/components/parameters/PageLimit"
-        - $ref: "#/components/parameters/PageCursor"
+        - name: cursor
+          in: query
+          description: The nextCursor of the page before.
+          schema: {type: string, pattern: "^[1-9][0-9]{0,17}$"}
       responses:
         "200":
           description: OK
@@ -1466,6 +1467,7 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -1473,7 +1475,7 @@ paths:
   /api/v1/outcomes/totals:
     get:
       operationId: sumOutcomes
-      tags: [network]
+      tags: [ledger]
       summary: Sum up the work of each peer
       description: >-
         Counts the outcomes that succeeded, also those that were dropped. The longest run time comes first. The usage is
@@ -1505,7 +1507,7 @@ paths:
   /api/v1/outcomes/envelopes/{number}:
     get:
       operationId: getOutcomeEnvelope
-      tags: [network]
+      tags: [ledger]
       summary: Get the signed envelope of outcomes
       description: >-
         The bytes that the requester signed (libp2p RFC 0002). Each receipt in them has the signature of its worker.
@@ -1515,7 +1517,7 @@ paths:
           in: path
           description: The envelope of an outcome in the list of this peer.
           required: true
-          schema: {type: integer, format: int64, minimum: 1}
+          schema: {type: integer, format: int64, minimum: 1, maximum: 9007199254740991}
       responses:
         "200":
           description: OK
@@ -1533,7 +1535,7 @@ paths:
   /api/v1/usage:
     get:
       operationId: sumUsage
-      tags: [network]
+      tags: [models]
       summary: Sum up the tokens of language models
       description: >-
         What the clients of this peer have used, by key, model and machine. An administrator gets the sums of all keys,
@@ -1591,9 +1593,12 @@ paths:
         - name: type
           in: query
           description: Only peers that do this work type, such as echo.
-          schema: {type: string}
+          schema: {$ref: "#/components/schemas/WorkTypeName"}
         - $ref: "#/components/parameters/PageLimit"
-        - $ref: "#/components/parameters/PageCursor"
+        - name: cursor
+          in: query
+          description: The nextCursor of the page before.
+          schema: {$ref: "#/components/schemas/PeerId"}
       responses:
         "200":
           description: OK
@@ -1666,18 +1671,18 @@ components:
     BatchLabel:
       name: label
       in: query
-      description: A label, as name=value; may be repeated.
-      schema: {type: array, items: {type: string}}
+      description: A label, as name=value; may be repeated with other names.
+      schema: {type: array, items: {$ref: "#/components/schemas/LabelPair"}, maxItems: 32, uniqueItems: true}
     BatchMaxAttempts:
       name: maxAttempts
       in: query
       description: How often an item may fail.
-      schema: {type: integer, minimum: 1}
+      schema: {type: integer, format: int32, minimum: 1, maximum: 999999999}
     BatchAttemptTimeout:
       name: attemptTimeout
       in: query
       description: Time for one attempt of an item, such as PT30S or 2h; 10 minutes by default.
-      schema: {type: string}
+      schema: {$ref: "#/components/schemas/TimeLimit"}
     BatchPriority:
       name: priority
       in: query
@@ -1687,26 +1692,28 @@ components:
       name: reader
       in: query
       description: A further client that may read and cancel it, as for a job; may be repeated.
-      schema: {type: array, items: {type: string}}
+      schema: {type: array, items: {type: string, pattern: "^[!-~]([ -~]{0,252}[!-~])?$"}, maxItems: 16}
     BatchRequirements:
       name: requirements
       in: query
-      description: Requirements on the workers, as JSON of the form that a job has.
-      schema: {type: string}
-      example: {hard: [{attribute: region, is: EQUALS, value: eu}]}
+      description: >-
+        Requirements on the workers, as JSON of the form that a job has, such as
+        {"hard":[{"attribute":"region","is":"EQUALS","value":"eu"}]}.
+      schema:
+        type: string
+        pattern: ^\s*\{[\s\S]*\}\s*$
+        contentMediaType: application/json
+        contentSchema: {$ref: "#/components/schemas/Requirements"}
     BatchTimeout:
       name: timeout
       in: query
-      description: "Time for all items. Default: 7 days, for runs a year, and at most the limit of the peer."
-      schema:
-        type: string
-        pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$
-      example: 10m
+      description: "Time for all items, such as 10m. Default: 7 days, for runs a year, and at most the limit of the peer."
+      schema: {$ref: "#/components/schemas/TimeLimit"}
     BatchWorker:
       name: worker
       in: query
       description: "A peer that may get items; may be repeated. Default: any peer."
-      schema: {type: array, items: {type: string}}
+      schema: {type: array, items: {$ref: "#/components/schemas/PeerId"}, maxItems: 64}
     Id:
       name: id
       in: path
@@ -1718,22 +1725,28 @@ components:
       description: >-
         The client's own name for this request, 1 to 255 printable ASCII characters: the same request with the same key
         is submitted once, at whichever peer of a private network it arrives.
-      schema: {type: string, maxLength: 255, minLength: 1}
+      schema: {type: string, maxLength: 255, minLength: 1, pattern: "^[!-~][ -~]*$"}
     LabelFilter:
       name: label
       in: query
-      description: A label of the job, as name=value; may be repeated.
-      schema: {type: array, items: {type: string}}
+      description: A label of the job, as name=value; may be repeated with other names.
+      schema: {type: array, items: {$ref: "#/components/schemas/LabelPair"}, maxItems: 32, uniqueItems: true}
     LastEventID:
       name: Last-Event-ID
       in: header
       description: Id of the last event that the client has.
       schema: {type: string}
+    Machine:
+      name: peerId
+      in: path
+      description: Peer id of the machine.
+      required: true
+      schema: {$ref: "#/components/schemas/PeerId"}
     PageCursor:
       name: cursor
       in: query
       description: The nextCursor of the page before.
-      schema: {type: string}
+      schema: {type: string, format: uuid}
     PageLimit:
       name: limit
       in: query
@@ -1753,7 +1766,7 @@ components:
       description: >-
         Item of the last line that the client has, to get only the lines after it. All lines come again if the peer has
         restarted since, or if the batch ended long ago.
-      schema: {type: integer, format: int32, minimum: 1}
+      schema: {type: integer, format: int32, minimum: 1, maximum: 400000}
     ResultsFailed:
       name: failed
       in: query
@@ -1778,7 +1791,7 @@ components:
       name: offset
       in: query
       description: Number of the first byte, from 0.
-      schema: {type: integer, format: int64, minimum: 0}
+      schema: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
     TreeId:
       name: id
       in: path
@@ -1796,7 +1809,7 @@ components:
       name: type
       in: query
       description: Only jobs of this work type, such as echo.
-      schema: {type: string}
+      schema: {$ref: "#/components/schemas/WorkTypeName"}
     WorkerFilter:
       name: worker
       in: query
@@ -2219,6 +2232,7 @@ components:
           type: [string, "null"]
           description: Work type; required unless the query has it.
           examples: [echo]
+          pattern: ^[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?$
         items:
           type: array
           description: "Inputs of the work type: JSON values that fit its schema."
@@ -2257,6 +2271,11 @@ components:
           description: Slots that the worker held for such jobs.
         load: {$ref: "#/components/schemas/Load"}
       required: [attempt, freeSlots, load, score, verdict, worker, workerName]
+
+    BlockIds:
+      type: string
+      description: Ids of blocks, one per line. An id is the SHA-256, a dash, and the size of at most 4194304 bytes.
+      pattern: ^([0-9a-f]{64}-(0|[1-9][0-9]{0,5}|([1-3][0-9]|40)[0-9]{5}|41[0-8][0-9]{4}|419[0-3][0-9]{3}|4194([0-2][0-9]{2}|30[0-4]))(\n|$))+$
 
     Connection:
       type: object
@@ -2415,12 +2434,12 @@ components:
           type: array
           description: Peer ids.
           maxItems: 1000
-          items: {type: string}
+          items: {$ref: "#/components/schemas/PeerId"}
         read:
           type: array
-          description: Absolute paths that commands may read, besides the programs of the machine.
+          description: Absolute paths that commands may read, besides the programs of the machine. They must exist.
           maxItems: 1000
-          items: {type: string}
+          items: {type: string, pattern: '^/[^\x00]*$'}
       required: [to]
       additionalProperties: false
 
@@ -2737,13 +2756,19 @@ components:
           type: [string, "null"]
           description: "Time for the whole job, from submission to outcome. Default: that of the peer; a year for a run."
           examples: [30s, PT30S]
-          pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$
+          pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
           x-errorMessage:
             type: "must be a string: a time with its unit, such as 30s"
-            pattern: must be a time such as 500ms, 30s, 5m, 2h, 3d or PT30S
+            pattern: must be a time above zero, such as 500ms, 30s, 5m, 2h, 3d or PT30S
         labels:
           type: [object, "null"]
-          additionalProperties: {type: string, x-errorMessage: must be a string}
+          propertyNames: {pattern: '^[^=\x00-\x20][^=\x00]{0,62}$'}
+          additionalProperties:
+            type: string
+            pattern: ^[^\x00]{0,255}$
+            x-errorMessage:
+              type: must be a string
+              pattern: must be a string of at most 255 characters, without NUL characters
           description: >-
             Names and values by which lists can be filtered: at most 32, names of 1 to 63 characters without =, values
             of at most 255.
@@ -2795,14 +2820,14 @@ components:
           description: >-
             Time for one attempt; then another worker gets the job. Default: the time that the job has left.
           examples: [10s, PT10S]
-          pattern: ^P([0-9]+D)?(T([0-9]+H)?([0-9]+M)?([0-9]+([.][0-9]+)?S)?)?$|^([0-9]{1,9})(ms|s|m|h|d)$
+          pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
           x-errorMessage:
             type: "must be a string: a time with its unit, such as 10s"
-            pattern: must be a time such as 500ms, 10s, 5m, 2h, 3d or PT10S
+            pattern: must be a time above zero, such as 500ms, 10s, 5m, 2h, 3d or PT10S
         workers:
           type: [array, "null"]
           description: "Peer ids of the only workers that may run the job. Default: any worker."
-          items: {type: string, x-errorMessage: "must be a peer id, as in /api/v1/workers"}
+          items: {$ref: "#/components/schemas/PeerId"}
           maxItems: 64
           x-errorMessage: {type: must be a list of peer ids, maxItems: must have at most 64 peer ids}
         readers:
@@ -2810,8 +2835,11 @@ components:
           description: >-
             Further clients that may read and cancel the job: the name of a key of this peer, or oidc: and a subject.
             For a client of another machine add @ and the name or peer id of that machine; after a subject only the id.
-          examples: [[alice, bob@nas]]
-          items: {type: string, x-errorMessage: "must be the name of a client, such as alice or bob@nas"}
+          examples: [[alice]]
+          items:
+            type: string
+            pattern: "^[!-~]([ -~]{0,252}[!-~])?$"
+            x-errorMessage: must be the name of a client, such as alice or bob@nas
           maxItems: 16
           x-errorMessage: {type: must be a list of clients, maxItems: must have at most 16 clients}
       required: [payload, type]
@@ -2821,6 +2849,11 @@ components:
         required:
           type: "is required: the name of a work type, such as echo"
           payload: "is required: the input of the work type, any JSON value"
+
+    LabelPair:
+      type: string
+      description: A label as name=value.
+      pattern: ^[^=\x00-\x20][^=\x00]{0,62}=[^\x00]{0,255}$
 
     Load:
       type: object
@@ -2965,6 +2998,12 @@ components:
           description: The cursor for the next page; null on the last one.
       required: [items, nextCursor]
 
+    PeerId:
+      type: string
+      description: The id of a peer, which is its Ed25519 public key in base58.
+      pattern: ^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$
+      x-errorMessage: must be a peer id, as in /api/v1/workers
+
     Problem:
       type: object
       description: The body of every error, as RFC 9457 defines it.
@@ -3052,8 +3091,10 @@ components:
           examples: [region]
           maxLength: 63
           minLength: 1
+          pattern: ^( *[!-~][ -~]*)?$
           x-errorMessage:
             type: must be a string
+            pattern: must be of printable ASCII characters
             minLength: must have 1 to 63 characters
             maxLength: must have 1 to 63 characters
         is:
@@ -3069,8 +3110,20 @@ components:
           description: A string, also for numbers.
           examples: [eu]
           maxLength: 255
-          x-errorMessage: {type: "must be a string, also for numbers", maxLength: must have at most 255 characters}
+          pattern: ^[ -~]*$
+          x-errorMessage:
+            type: must be a string, also for numbers
+            maxLength: must have at most 255 characters
+            pattern: must be of printable ASCII characters
       required: [attribute, is, value]
+      if: {properties: {is: {enum: [AT_LEAST, AT_MOST]}}}
+      then: {properties: {value: {pattern: "^-?[0-9]{1,18}([.][0-9]{1,12})?$"}}}
+      else:
+        if: {properties: {is: {const: USES}}}
+        then: {properties: {value: {pattern: "^([1-9][0-9]{0,17}([.][0-9]{1,12})?|0[.][0-9]{0,11}[1-9])$"}}}
+        else:
+          if: {properties: {is: {const: CONTAINS}}}
+          then: {properties: {value: {pattern: "^([^, ]([^,]*[^, ])?)?$"}}}
       x-errorMessage:
         type: must be an object with attribute, is and value
         additionalProperties: is not a member of a requirement; those are attribute, is and value
@@ -3217,6 +3270,11 @@ components:
           description: Bytes of the result.
       required: [payloadSize, resultSize, runTime]
 
+    TimeLimit:
+      type: string
+      description: A time above zero, such as 500ms, 30s, 5m, 2h, 3d or PT30S.
+      pattern: ^(?=.*[1-9])(P([0-9]{1,9}D)?(T(?=[0-9])([0-9]{1,9}H)?([0-9]{1,9}M)?([0-9]{1,9}([.][0-9]{1,9})?S)?)?|[0-9]{1,9}(ms|s|m|h|d))$
+
     TokenSum:
       type: object
       description: What one key has used of one model on one machine.
@@ -3297,6 +3355,11 @@ components:
         example:
           description: A valid payload.
       required: [description, example, name, payloadSchema]
+
+    WorkTypeName:
+      type: string
+      description: The name of a work type; see /api/v1/work-types.
+      pattern: ^[a-z0-9]([a-z0-9.-]{0,62}[a-z0-9])?$
 
     WorkTypePage:
       type: object

@@ -1,4 +1,32 @@
-"""Tells Schemathesis how lines of JSON are sent."""
+"""Tells Schemathesis how lines of JSON are sent, and which refusals no schema could have prevented."""
+import re
+
 import schemathesis
+from schemathesis.specs.openapi.checks import positive_data_acceptance
 
 schemathesis.serializer.alias("application/x-ndjson", "text/plain")
+
+# A request that fits the contract must be accepted, unless the answer gives one of these reasons.
+BEYOND_SCHEMAS = re.compile("|".join([
+    # They depend on the settings of the peer, or on what it knows.
+    r"the grapevine\.jobs\.max-",
+    r"names an unknown machine",
+    r"is not on this machine",
+    # They relate two parameters, or a parameter and the body.
+    r"since so many start",
+    r"must not differ from the type in the body",
+    r'"parameter":"type","detail":"is required',
+    r"must name each label once",
+    # Each work type has its own schema for payloads.
+    r'"pointer":"/(payload|items/[0-9]+|page)[/"]',
+    # The body has the digests of its own bytes.
+    r"A line names no block",
+]))
+
+
+@schemathesis.check
+def valid_requests_are_accepted(context, response, case):
+    """The check positive_data_acceptance of Schemathesis, without the refusals above."""
+    if response.status_code == 400 and BEYOND_SCHEMAS.search(response.text):
+        return None
+    return positive_data_acceptance(context, response, case)

@@ -94,7 +94,8 @@ public final class Contract {
 
   /**
    * A copy without references, and without null as an alternative, for which the validator would
-   * report a second error.
+   * report a second error. Conditions and rules for the names of members are left out as well: the
+   * code that reads the request checks them, and can say more exactly what is wrong.
    */
   private static JsonNode forValidator(JsonNode schema) {
     if (!schema.isObject()) {
@@ -108,9 +109,11 @@ public final class Contract {
         .forEachEntry(
             (name, value) -> {
               switch (name) {
-                case "x-errorMessage" -> copy.set("errorMessage", byKeyword(value, schema));
+                case "x-errorMessage" ->
+                    copy.set("errorMessage", byKeyword(value, resolve(schema)));
                 case "type" ->
                     copy.set(name, value.isArray() ? value.path(0) : forValidator(value));
+                case "if", "then", "else", "propertyNames" -> {}
                 default -> copy.set(name, forValidator(value));
               }
             });

@@ -84,7 +84,10 @@ public final class Parameters {
         : JobId.parse(text).orElseThrow(() -> wrong(name, "must be a UUID from an earlier answer"));
   }
 
-  /** A peer by its id, or by a name that only one known peer has. */
+  /**
+   * A peer by its id, or by a name that only one known peer has. An unknown name is answered with
+   * 404, not with 400: the request is well-formed, and will be right once that peer has joined.
+   */
   public static @Nullable PeerId peer(String name, @Nullable String text, PeerNames names) {
     if (text == null) {
       return null;
@@ -97,7 +100,11 @@ public final class Parameters {
         .findFirst()
         .or(() -> PeerId.ofText(text))
         .orElseThrow(
-            () -> wrong(name, "must be the name of a known peer, or a peer id such as 12D3KooW…"));
+            () ->
+                ProblemException.of(
+                    ProblemType.NOT_FOUND,
+                    "The parameter %s names no known peer. Use a name or a peer id from /api/v1/workers."
+                        .formatted(name)));
   }
 
   /** The id of a member in a path or a body. */

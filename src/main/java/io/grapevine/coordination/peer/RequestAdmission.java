@@ -63,14 +63,20 @@ final class RequestAdmission {
               .formatted(config.maxTimeout()));
     }
     if (options.maxAttempts() != null && options.maxAttempts() > config.maxAttempts()) {
-      return outOfRange("maxAttempts", "must be between 1 and " + config.maxAttempts());
+      return outOfRange(
+          "maxAttempts",
+          "must be from 1 to %d, the grapevine.jobs.max-attempts of this peer"
+              .formatted(config.maxAttempts()));
     }
     boolean isBatch = request.isBatch();
     if (isBatch && request.payload().size() > Bytes.ARRAY_MAX) {
       return outOfRange("items", "must have at most " + Bytes.ARRAY_MAX + " bytes");
     }
     if (isTooLong(options.attemptTimeout())) {
-      return outOfRange("attemptTimeout", "must be at most " + config.maxTimeout());
+      return outOfRange(
+          "attemptTimeout",
+          "must be at most %s, the grapevine.jobs.max-timeout of this peer"
+              .formatted(config.maxTimeout()));
     }
     List<PayloadError> errors =
         isBatch ? checkItems(request) : catalog.check(request.type(), request.payload());

@@ -111,7 +111,7 @@ final class TreeController {
       @PathVariable String id,
       @RequestParam @Nullable String limit,
       @RequestParam @Nullable String cursor) {
-    long first = Parameters.number("cursor", cursor, 1, Tree.ENTRIES_MAX) - 1;
+    long first = Parameters.number("cursor", cursor, 1, Long.MAX_VALUE) - 1;
     int count = Parameters.limit(limit);
     List<Tree.Entry> entries = tree(id).entries();
     return new PageView<>(

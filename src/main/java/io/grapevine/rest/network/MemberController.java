@@ -78,7 +78,7 @@ final class MemberController {
     PeerId peer = member(peerId);
     if (peer.equals(service.names().self())) {
       throw ProblemException.of(
-          ProblemType.INVALID_REQUEST,
+          ProblemType.MEMBERS_FIXED,
           "A peer cannot remove itself. Run leave on it, or send the request to an administrator.");
     }
     members.remove(peer);

@@ -27,6 +27,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.FakeBatchService;
 import io.grapevine.rest.RestTest;
+import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobSamples;
 import java.net.URLEncoder;
 import java.net.http.HttpRequest;
@@ -106,8 +107,8 @@ class BatchesTest extends RestTest {
   void queryOptionsReachTheService() throws Exception {
     service.answerNext(new Submission.Accepted(batch()));
     String hard = "{\"hard\":[{\"attribute\":\"region\",\"is\":\"EQUALS\",\"value\":\"eu\"}]}";
-    PeerId one = JobSamples.peer(1);
-    PeerId other = JobSamples.peer(2);
+    PeerId one = Peers.numbered(1);
+    PeerId other = Peers.numbered(2);
     HttpResponse<String> answer =
         submitLines(
             "?type=echo&attemptTimeout=PT5S&policy=FAIR&worker=%s&worker=%s&requirements=%s"

@@ -87,7 +87,6 @@ class ListJobsTest extends RestTest {
     "status=running, status",
     "status=, status",
     "type=A_B, type",
-    "worker=nobody, worker",
     "submittedAfter=yesterday, submittedAfter",
     "submittedBefore=2026-01-01, submittedBefore",
     "batch=1, batch",

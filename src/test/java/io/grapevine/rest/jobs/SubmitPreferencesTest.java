@@ -11,7 +11,7 @@ import io.grapevine.job.Priority;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.rest.RestTest;
-import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Map;
@@ -24,7 +24,7 @@ import tools.jackson.databind.JsonNode;
 /** How a job is to be placed, who asks, and what keeps it from being taken in. */
 class SubmitPreferencesTest extends RestTest {
   private static final String ECHO = "{\"type\":\"echo\",\"payload\":1}";
-  private static final String WORKER = JobSamples.peer(1).toString();
+  private static final String WORKER = Peers.numbered(1).toString();
   private static final String ALL =
       """
       {"type": "echo", "payload": 1,
@@ -51,7 +51,7 @@ class SubmitPreferencesTest extends RestTest {
     assertThat(asked.policy()).isEqualTo(SelectionPolicy.FAIR);
     assertThat(asked.priority()).isEqualTo(Priority.HIGH);
     assertThat(asked.attemptTimeout()).isEqualTo(Duration.ofSeconds(10));
-    assertThat(asked.workers()).containsExactly(JobSamples.peer(1));
+    assertThat(asked.workers()).containsExactly(Peers.numbered(1));
   }
 
   @Test

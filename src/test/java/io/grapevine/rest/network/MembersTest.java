@@ -59,7 +59,7 @@ class MembersTest extends RestTest {
 
   @Test
   void peerCannotRemoveItself() throws Exception {
-    problem(delete(Peers.SELF.toString()), 400, "invalid-request", "Invalid request");
+    problem(delete(Peers.SELF.toString()), 409, "members-fixed", "Members cannot be changed here");
     problem(delete("laptop"), 400, "invalid-request", "Invalid request");
   }
 

@@ -15,10 +15,10 @@ import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.models.Model;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobStories;
-import io.grapevine.models.Model;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -164,7 +164,6 @@ class NetworkResourcesTest extends RestTest {
         "/api/v1/outcomes?cursor=b3g",
         "/api/v1/outcomes?status=DONE",
         "/api/v1/outcomes?status=QUEUED",
-        "/api/v1/outcomes?worker=nobody",
         "/api/v1/outcomes?since=yesterday",
         "/api/v1/outcomes/envelopes/x",
         "/api/v1/outcomes/totals",
@@ -175,6 +174,12 @@ class NetworkResourcesTest extends RestTest {
       })
   void wrongParametersAreRefused(String path) throws Exception {
     problem(get(path), 400, "invalid-request", "Invalid request");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/api/v1/outcomes?worker=nobody", "/api/v1/jobs?worker=nobody"})
+  void unknownNameOfAPeerIsNotFound(String path) throws Exception {
+    problem(get(path), 404, "not-found", "Not found");
   }
 
   @Test
