@@ -1,25 +1,25 @@
 package io.grapevine.cli;
 
+import io.grapevine.cli.client.CommandException;
+import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.PeerFolders;
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.client.UsageException;
+import io.grapevine.cli.commands.Arguments;
+import io.grapevine.cli.commands.Command;
+import io.grapevine.cli.commands.CommandTable;
+import io.grapevine.cli.commands.Completion;
+import io.grapevine.cli.commands.ServiceCommand;
+import io.grapevine.cli.launcher.ClassArchive;
+import io.grapevine.cli.launcher.Installer;
+import io.grapevine.cli.launcher.JavaOptions;
+import io.grapevine.cli.launcher.Signals;
 import java.io.IOException;
-import java.nio.file.FileSystemException;
-import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 
 /** Runs the command that the arguments name. Without one, the peer starts. */
 public final class CommandLine {
-  /** The command did its work, and the peer is to be started with the settings. */
-  public static final int START = -1;
-
-  /** The command did its work. */
-  public static final int DONE = 0;
-
-  /** The command failed; standard error says why. */
-  public static final int FAILED = 1;
-
-  /** There is no such command or option. */
-  public static final int UNKNOWN = 2;
-
   private final Terminal terminal;
 
   /** Reads, writes and finds everything through the terminal. */
@@ -36,40 +36,34 @@ public final class CommandLine {
     if (startsPeer(words)) {
       JavaOptions.apply();
     }
-    String first = words.length == 0 ? "" : words[0];
-    if (first.equals(Collector.WORD)) {
-      Signals.ignore("HUP", "INT", "TSTP");
-    } else if (isRun(first)) {
-      // A closed terminal ends no run, and one in the shell's background is not stopped for input.
-      Signals.ignore("HUP", "TTIN");
+    Optional<Command> command = first(List.of(words));
+    if (command.isPresent() && !command.get().ignoredSignals().isEmpty()) {
+      Signals.ignore(command.get().ignoredSignals().toArray(new String[0]));
     }
     Terminal terminal = Terminal.ofProcess();
     int status = new CommandLine(terminal).run(words);
-    if (status != START) {
-      ClassArchive.update(status == DONE && PeerClient.hasCalled());
+    if (status != Command.START_PEER) {
+      ClassArchive.update(status == Command.DONE && PeerClient.hasCalled());
       System.exit(status);
     }
     List<String> settings = List.of(words).stream().filter(word -> word.startsWith("-")).toList();
     if (Installer.jar().isPresent()) {
       new PeerFolders(terminal).remember();
-      try {
-        new Collector(terminal, new PeerClient(new Settings(settings, System.getenv()))).ensure();
-      } catch (IOException unreadable) {
-        terminal.say("Use grapevine fetch for the files of open runs. " + explain(unreadable));
-      }
+      CommandTable.sets().forEach(set -> set.beforePeerStarts(settings, terminal));
     }
     return settings.toArray(String[]::new);
   }
 
-  private static boolean isRun(String word) {
-    return word.equals(Command.RUN.word()) || word.equals(Command.RETRY.word());
+  /** The command that the first word names, even if the other words are wrong. */
+  private static Optional<Command> first(List<String> words) {
+    return words.isEmpty() ? Optional.empty() : CommandTable.named(words.getFirst());
   }
 
   /** Whether a peer is to be started, maybe after a command. */
   static boolean startsPeer(String... words) {
     try {
-      Command command = Arguments.parse(List.of(words)).command();
-      return command == Command.START || command == Command.JOIN;
+      return Arguments.parse(List.of(words)).command() instanceof ServiceCommand command
+          && command.startsPeer();
     } catch (UsageException wrong) {
       return false;
     }
@@ -78,86 +72,30 @@ public final class CommandLine {
   /**
    * Runs the command that the arguments name.
    *
-   * @return the exit status for the process, or {@link #START}
+   * @return the exit code for the process, or {@link Command#START_PEER}
    */
   public int run(String... words) {
     List<String> all = List.of(words);
     try {
       if (!all.isEmpty() && all.getFirst().equals(Completion.WORD)) {
-        new Completion(terminal).complete(all.subList(1, all.size())).forEach(this::print);
-        return DONE;
+        new Completion(terminal)
+            .complete(all.subList(1, all.size()))
+            .forEach(terminal.out()::println);
+        return Command.DONE;
       }
-      if (!all.isEmpty() && all.getFirst().equals(Collector.WORD)) {
-        new Collector(terminal, terminal.peer(all)).run();
-        return DONE;
+      Arguments arguments = Arguments.parse(all);
+      Command command = arguments.command();
+      // Joining explains by itself why an invitation is no argument.
+      if (command.operands().isEmpty()
+          && !arguments.operands().isEmpty()
+          && command != ServiceCommand.JOIN) {
+        throw new UsageException(
+            "%s takes no arguments. See: grapevine help %<s".formatted(command.word()));
       }
-      return run(all, Arguments.parse(all));
+      return command.run(arguments, terminal);
     } catch (IOException failed) {
-      terminal.say(explain(failed));
-      if (!all.isEmpty() && isRun(all.getFirst())) {
-        // The low codes are those of the command that runs.
-        return RunRecord.FAILED;
-      }
-      return failed instanceof UsageException ? UNKNOWN : FAILED;
+      terminal.say(CommandException.explain(failed));
+      return first(all).orElse(ServiceCommand.START).exitCode(failed);
     }
-  }
-
-  /** The JDK's message for most faults of a file is only its name. */
-  static String explain(IOException failure) {
-    return failure instanceof FileSystemException file && file.getReason() == null
-        ? "%s cannot be used (%s). Check that it exists and is yours."
-            .formatted(file.getFile(), file.getClass().getSimpleName())
-        : String.valueOf(failure.getMessage());
-  }
-
-  private int run(List<String> words, Arguments arguments) throws IOException {
-    Command command = arguments.command();
-    List<String> operands = arguments.operands();
-    if (command.operands().isEmpty() && !operands.isEmpty() && command != Command.JOIN) {
-      throw new UsageException(
-          "%s takes no arguments. See: grapevine help %<s".formatted(command.word()));
-    }
-    Settings settings = new Settings(arguments.settings(), terminal.environment());
-    PeerClient peer = terminal.peer(arguments.settings());
-    MemberCommands members = new MemberCommands(peer, terminal.out());
-    RunCommands runs = new RunCommands(terminal, peer);
-    int status = command == Command.START || command == Command.JOIN ? START : DONE;
-    switch (command) {
-      case RUN -> status = runs.run(words, arguments);
-      case JOBS -> status = runs.jobs(arguments);
-      case LOGS -> status = runs.logs(arguments);
-      case FETCH -> status = runs.fetch(arguments);
-      case CANCEL -> status = runs.cancel(arguments);
-      case RETRY -> status = runs.retry(arguments);
-      case LEND -> new LendCommand(terminal, peer).run(arguments);
-      case TRUST -> new LendCommand(terminal, peer).trust(arguments);
-      case START -> {}
-      case INVITE -> members.invite();
-      case JOIN -> Joining.join(operands, settings, terminal);
-      case MEMBERS -> members.list();
-      case LEAVE -> members.leave();
-      case APPOINT -> members.appoint(String.join(" ", operands));
-      case REMOVE -> members.remove(String.join(" ", operands));
-      case DOCTOR -> members.doctor();
-      case FOLDER -> print(new PeerFolders(terminal).find().toString());
-      case INSTALL -> Installer.install(jar(), terminal);
-      case VERSION -> print("Grapevine " + version());
-      case HELP -> Help.print(operands, terminal.out());
-    }
-    return status;
-  }
-
-  private void print(String line) {
-    terminal.out().println(line);
-  }
-
-  private static Path jar() throws CommandException {
-    return Installer.jar()
-        .orElseThrow(() -> new CommandException("There is no jar. Build it: ./mvnw package"));
-  }
-
-  private static String version() {
-    return Objects.requireNonNullElse(
-        CommandLine.class.getPackage().getImplementationVersion(), "development");
   }
 }

@@ -1,6 +1,6 @@
 package io.grapevine.config;
 
-import io.grapevine.cli.AddressFile;
+import io.grapevine.cli.client.AddressFile;
 import io.grapevine.rest.access.Access;
 import java.io.Closeable;
 import java.io.IOException;

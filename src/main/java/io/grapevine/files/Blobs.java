@@ -69,7 +69,7 @@ public final class Blobs {
     return new BlobId(id.digest(), Math.ceilDiv(id.size(), BLOCK_SIZE) * Digest.SIZE_BYTES);
   }
 
-  static byte[] readBlock(Blocks blocks, BlobId id) throws IOException {
+  public static byte[] readBlock(Blocks blocks, BlobId id) throws IOException {
     byte[] block = blocks.read(id.digest());
     if (block.length != id.size()) {
       throw new IOException("the blocks of " + id + " do not fit its size");

@@ -51,7 +51,7 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   private static final long SIZE_MAX = 20_000_000_000L;
 
   /** No block is written into this rest of the disk: the database needs it. */
-  static final long RESERVE = 256 << 20;
+  public static final long RESERVE = 256 << 20;
 
   static final Duration GRACE = Duration.ofHours(1);
 

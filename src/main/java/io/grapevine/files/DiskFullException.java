@@ -7,7 +7,7 @@ import java.nio.file.Path;
 public final class DiskFullException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  DiskFullException(Path folder, long neededBytes, long freeBytes) {
+  public DiskFullException(Path folder, long neededBytes, long freeBytes) {
     super(
         "The disk of %s is full: %d MB are needed, and %d MB are free. Make room there."
             .formatted(folder, Math.ceilDiv(neededBytes, 1_000_000), freeBytes / 1_000_000));

@@ -46,7 +46,7 @@ public final class FileNames {
     return bytes.toByteArray();
   }
 
-  static String fromBytes(byte[] bytes) {
+  public static String fromBytes(byte[] bytes) {
     String plain = new String(bytes, UTF_8);
     if (plain.indexOf(0xfffd) < 0) {
       return plain;
@@ -67,9 +67,11 @@ public final class FileNames {
   }
 
   /**
+   * The path of an entry on this system.
+   *
    * @throws IOException if this system cannot have the name
    */
-  static Path toPath(String path) throws IOException {
+  public static Path toPath(String path) throws IOException {
     if (IS_WINDOWS && IMPOSSIBLE_ON_WINDOWS.matcher(path).find()) {
       throw new IOException("Windows cannot have the name " + printable(path) + ". Rename it.");
     }
@@ -82,7 +84,7 @@ public final class FileNames {
   }
 
   /** The text of a relative path. */
-  static String of(Path relative) {
+  public static String of(Path relative) {
     StringJoiner path = new StringJoiner("/");
     for (Path name : relative) {
       String text = name.toString();
@@ -101,15 +103,15 @@ public final class FileNames {
   }
 
   /** The path of the folder; empty at the top. */
-  static String parent(String path) {
+  public static String parent(String path) {
     return path.substring(0, Math.max(0, path.lastIndexOf('/')));
   }
 
-  static String name(String path) {
+  public static String name(String path) {
     return path.substring(path.lastIndexOf('/') + 1);
   }
 
-  static String join(String folder, String name) {
+  public static String join(String folder, String name) {
     return folder.isEmpty() ? name : folder + "/" + name;
   }
 

@@ -38,7 +38,7 @@ public final class Tree {
   /** Largest encoded tree, in bytes. */
   public static final int ENCODED_SIZE_MAX = 32 << 20;
 
-  static final int PATH_LENGTH_MAX = 2048;
+  public static final int PATH_LENGTH_MAX = 2048;
   private static final int DEPTH_MAX = 128;
   private static final int MAGIC = 0x47565401;
   private static final int SALT_SIZE = Digest.SIZE_BYTES;
@@ -107,7 +107,7 @@ public final class Tree {
     }
 
     /** Whether the two differ at most in path and time. */
-    boolean isLike(@Nullable Entry other) {
+    public boolean isLike(@Nullable Entry other) {
       return other != null
           && type == other.type
           && Objects.equals(content, other.content)
@@ -154,14 +154,14 @@ public final class Tree {
     return of(entries, newSecret());
   }
 
-  static byte[] newSecret() {
+  public static byte[] newSecret() {
     byte[] secret = new byte[SALT_SIZE];
     new SecureRandom().nextBytes(secret);
     return secret;
   }
 
   /** The salt is the digest of the secret and the entries, so it tells nothing of other trees. */
-  static Tree of(Collection<Entry> entries, byte[] secret) {
+  public static Tree of(Collection<Entry> entries, byte[] secret) {
     TreeMap<String, Entry> byPath = new TreeMap<>();
     for (Entry entry : entries) {
       byPath.put(entry.path(), entry);
@@ -312,7 +312,7 @@ public final class Tree {
     return Optional.ofNullable(entry(path));
   }
 
-  @Nullable Entry entry(String path) {
+  public @Nullable Entry entry(String path) {
     int low = 0;
     int high = entries.size() - 1;
     while (low <= high) {

@@ -3,6 +3,8 @@ package io.grapevine.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.commands.Command;
 import io.grapevine.coordination.LocalHostName;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyPair;
@@ -39,29 +41,29 @@ class CommandLineTest {
 
   @Test
   void settingsAloneStartAPeer() {
-    assertThat(commands.run("--server.port=9090", "--debug")).isEqualTo(CommandLine.START);
-    assertThat(commands.run("start", "--server.port=9090")).isEqualTo(CommandLine.START);
-    assertThat(commands.run()).isEqualTo(CommandLine.START);
-    assertThat(commands.run("--server.port=9090", "help")).isEqualTo(CommandLine.DONE);
+    assertThat(commands.run("--server.port=9090", "--debug")).isEqualTo(Command.START_PEER);
+    assertThat(commands.run("start", "--server.port=9090")).isEqualTo(Command.START_PEER);
+    assertThat(commands.run()).isEqualTo(Command.START_PEER);
+    assertThat(commands.run("--server.port=9090", "help")).isEqualTo(Command.DONE);
   }
 
   @Test
   void helpSaysHowToStartAPeer() {
-    assertThat(commands.run("--help")).isEqualTo(CommandLine.DONE);
+    assertThat(commands.run("--help")).isEqualTo(Command.DONE);
 
     assertThat(out.toString(UTF_8)).contains("Starts a peer");
   }
 
   @Test
   void unknownCommandPointsToTheHelp() {
-    assertThat(commands.run("invit")).isEqualTo(CommandLine.UNKNOWN);
+    assertThat(commands.run("invit")).isEqualTo(Command.WRONG_USAGE);
 
     assertThat(errors.toString(UTF_8)).contains("There is no command invit.", "grapevine help");
   }
 
   @Test
   void settingWithoutDashesIsRecognised() {
-    assertThat(commands.run("server.port=9090")).isEqualTo(CommandLine.UNKNOWN);
+    assertThat(commands.run("server.port=9090")).isEqualTo(Command.WRONG_USAGE);
 
     assertThat(errors.toString(UTF_8)).contains("--server.port=").doesNotContain("9090");
   }
@@ -79,7 +81,7 @@ class CommandLineTest {
                 "--server.port=0",
                 "--grapevine.name=attic");
 
-    assertThat(status).as("%s", errors).isEqualTo(CommandLine.START);
+    assertThat(status).as("%s", errors).isEqualTo(Command.START_PEER);
     Membership joined =
         Membership.load(
             KeyFile.loadOrCreate(keyFile), MembershipFile.beside(keyFile), InstantSource.system());
@@ -90,7 +92,7 @@ class CommandLineTest {
   @Test
   void versionStartsNoPeer() {
     assertThat(CommandLine.startsPeer("--version")).isFalse();
-    assertThat(commands.run("--version")).isEqualTo(CommandLine.DONE);
+    assertThat(commands.run("--version")).isEqualTo(Command.DONE);
 
     assertThat(out.toString(UTF_8)).startsWith("Grapevine ").hasLineCount(1);
   }
@@ -98,7 +100,7 @@ class CommandLineTest {
   @Test
   void unknownOptionLeadsToItsSetting() {
     assertThat(CommandLine.startsPeer("--host=0.0.0.0")).isFalse();
-    assertThat(commands.run("members", "--port=9090")).isEqualTo(CommandLine.UNKNOWN);
+    assertThat(commands.run("members", "--port=9090")).isEqualTo(Command.WRONG_USAGE);
 
     assertThat(errors.toString(UTF_8))
         .contains("There is no option --port. Write --server.port=9090");
@@ -106,7 +108,7 @@ class CommandLineTest {
 
   @Test
   void invitationIsRefusedAsAnArgument() {
-    assertThat(commands.run("join", invitation().toLine())).isEqualTo(CommandLine.FAILED);
+    assertThat(commands.run("join", invitation().toLine())).isEqualTo(Command.FAILED);
 
     assertThat(errors.toString(UTF_8)).contains("echo LINE | grapevine join");
   }

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.GrapevineApplication;
 import io.grapevine.cli.CommandLine;
-import io.grapevine.cli.Terminal;
+import io.grapevine.cli.client.Terminal;
 import io.grapevine.coordination.HandOverStore;
 import io.grapevine.coordination.HandOverStore.Transfer;
 import io.grapevine.coordination.PrivateFiles;

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.grapevine.files.Tree.Entry;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
+import io.grapevine.run.folder.Ignore;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;

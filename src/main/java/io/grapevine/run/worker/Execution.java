@@ -2,10 +2,10 @@ package io.grapevine.run.worker;
 
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
-import io.grapevine.files.Folder;
 import io.grapevine.files.Tree;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.folder.Folder;
 import io.grapevine.work.Console;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;

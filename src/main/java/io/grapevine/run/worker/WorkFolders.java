@@ -1,11 +1,11 @@
 package io.grapevine.run.worker;
 
 import io.grapevine.files.Blocks;
-import io.grapevine.files.Folder;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.folder.Folder;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
-import io.grapevine.files.Folder;
-import io.grapevine.files.Ignore;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
+import io.grapevine.run.folder.Folder;
+import io.grapevine.run.folder.Ignore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

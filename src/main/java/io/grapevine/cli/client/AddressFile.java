@@ -1,0 +1,81 @@
+package io.grapevine.cli.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.grapevine.coordination.PrivateFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The file beside a peer's key that has the URL of the peer. The peer locks it while it listens,
+ * and the system releases the lock however the process ends. Commands send the key to this URL
+ * only: while the peer is off, a program of another user can have its port.
+ */
+public final class AddressFile {
+  private static final String NAME = "address";
+
+  /** The lock is on the byte after these, since Windows does not let others read locked bytes. */
+  private static final int BYTES_MAX = 4096;
+
+  private AddressFile() {}
+
+  /**
+   * Writes the URL at which this process listens.
+   *
+   * @return to be closed before the port is
+   * @throws IOException if the file cannot be written, is not private, or another peer has it
+   */
+  public static Closeable publish(Path keyFile, String url) throws IOException {
+    Path file = keyFile.resolveSibling(NAME);
+    PrivateFiles.createDirectoryOf(file);
+    FileChannel channel =
+        FileChannel.open(file, Set.of(CREATE, WRITE), PrivateFiles.fileMode(file));
+    try {
+      if (!tryLock(channel, false)) {
+        throw new IOException("another peer uses " + file);
+      }
+      channel.truncate(0).write(ByteBuffer.wrap(url.getBytes(UTF_8)));
+      return channel;
+    } catch (IOException failed) {
+      channel.close();
+      throw failed;
+    }
+  }
+
+  /**
+   * The URL of the peer with this key; empty if it does not run.
+   *
+   * @throws IOException if the file cannot be read, or another user may have written it
+   */
+  public static synchronized Optional<String> find(Path keyFile) throws IOException {
+    Path file = keyFile.resolveSibling(NAME);
+    if (Files.notExists(file)) {
+      return Optional.empty();
+    }
+    PrivateFiles.createDirectoryOf(file);
+    try (FileChannel channel = FileChannel.open(file, READ)) {
+      return tryLock(channel, true)
+          ? Optional.empty()
+          : Optional.of(new String(Channels.newInputStream(channel).readNBytes(BYTES_MAX), UTF_8));
+    }
+  }
+
+  private static boolean tryLock(FileChannel channel, boolean shared) throws IOException {
+    try {
+      return channel.tryLock(BYTES_MAX, 1, shared) != null;
+    } catch (OverlappingFileLockException heldByThisProcess) {
+      return false;
+    }
+  }
+}

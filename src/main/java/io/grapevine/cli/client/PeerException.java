@@ -1,0 +1,26 @@
+package io.grapevine.cli.client;
+
+/** The peer refused a call, or did not answer. */
+public final class PeerException extends CommandException {
+  /** The status of a call without an answer. */
+  public static final int NO_ANSWER = 0;
+
+  private static final long serialVersionUID = 1L;
+
+  private final int status;
+
+  public PeerException(int status, String message) {
+    super(message);
+    this.status = status;
+  }
+
+  /** The HTTP status, or {@link #NO_ANSWER}. */
+  public int status() {
+    return status;
+  }
+
+  /** Whether the same call may succeed later. */
+  public boolean isTemporary() {
+    return status == NO_ANSWER || status == 429 || (status >= 502 && status <= 504);
+  }
+}

@@ -1,0 +1,117 @@
+package io.grapevine.cli.client;
+
+import java.io.BufferedReader;
+import java.io.Console;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The surroundings of a command.
+ *
+ * @param environment the variables of the process
+ * @param folder the current folder; absolute
+ * @param out gets the answers, and the output of runs
+ * @param errors gets the lines of Grapevine itself
+ * @param isInteractive whether a person reads what goes to {@code errors}
+ */
+public record Terminal(
+    Map<String, String> environment,
+    Path folder,
+    InputStream in,
+    PrintStream out,
+    PrintStream errors,
+    boolean isInteractive) {
+
+  private static final String DEVICE = "/dev/tty";
+
+  /** That of this process. */
+  public static Terminal ofProcess() {
+    return new Terminal(
+        System.getenv(),
+        Path.of("").toAbsolutePath(),
+        System.in,
+        System.out,
+        System.err,
+        // The script knows, and the console takes long to start.
+        System.getProperty("grapevine.terminal") == null
+            ? Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent()
+            : Boolean.getBoolean("grapevine.terminal"));
+  }
+
+  /** Prints a line of Grapevine itself. */
+  public void say(String line) {
+    errors.println("grapevine: " + printable(line));
+  }
+
+  /** Asks the person at the terminal, since the input may be meant for a command. */
+  public boolean agrees(String question) throws IOException {
+    if (!isInteractive || !isOpen()) {
+      return false;
+    }
+    errors.print("grapevine: " + question + " [y/N] ");
+    errors.flush();
+    try (BufferedReader answers = Files.newBufferedReader(Path.of(DEVICE))) {
+      return String.valueOf(answers.readLine()).strip().matches("(?i)y|yes");
+    }
+  }
+
+  /** Whether this process has a terminal, and still has it. */
+  public static boolean isOpen() {
+    try (var _ = Files.newInputStream(Path.of(DEVICE))) {
+      return true;
+    } catch (IOException none) {
+      return false;
+    }
+  }
+
+  /** Other machines choose names and texts, and a terminal obeys control characters. */
+  public static String printable(String text) {
+    char[] characters = text.toCharArray();
+    for (int i = 0; i < characters.length; i++) {
+      if (Character.isISOControl(characters[i]) && characters[i] != '\n') {
+        characters[i] = '?';
+      }
+    }
+    return new String(characters);
+  }
+
+  public Optional<String> variable(String name) {
+    String value = environment.get(name);
+    return value == null || value.isEmpty() ? Optional.empty() : Optional.of(value);
+  }
+
+  public Path home() {
+    return Path.of(variable("HOME").orElse(System.getProperty("user.home")));
+  }
+
+  /** One of the user's base folders, as the XDG specification names them. */
+  public Path base(String variable, String standard) {
+    return variable(variable).map(Path::of).orElse(home().resolve(standard));
+  }
+
+  /** Where the command keeps what it must remember. */
+  public Path state() {
+    return base("XDG_STATE_HOME", ".local/state").resolve("grapevine");
+  }
+
+  /** Where the command keeps what makes it faster. */
+  public Path cache() {
+    return base("XDG_CACHE_HOME", ".cache").resolve("grapevine");
+  }
+
+  /** Where the installed jar is, and the data of a peer that was first started by the command. */
+  public Path installation() {
+    return base("XDG_DATA_HOME", ".local/share").resolve("grapevine");
+  }
+
+  /** The peer that the settings or variables name, or else this user's. */
+  public PeerClient peer(List<String> settings) {
+    return new PeerClient(new Settings(settings, environment), new PeerFolders(this).find());
+  }
+}

@@ -1,0 +1,31 @@
+package io.grapevine.cli.commands;
+
+import io.grapevine.cli.client.Terminal;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * The commands that a feature adds to the program. {@link java.util.ServiceLoader} finds the
+ * implementations, since commands run without Spring.
+ */
+public interface CommandSet {
+  /** The commands, in the order of the help. */
+  List<Command> commands();
+
+  /** Lines for the end of the help that show a newcomer the first steps; may be empty. */
+  default String firstSteps() {
+    return "";
+  }
+
+  /**
+   * The words that a shell offers for a kind of operand or value, such as {@code RUN}.
+   *
+   * @return each a word, optionally followed by a tab and a description; empty for an unknown kind
+   */
+  default List<String> complete(String kind, Terminal terminal) throws IOException {
+    return List.of();
+  }
+
+  /** Called before a peer starts from the jar. It reports its own failures to the terminal. */
+  default void beforePeerStarts(List<String> settings, Terminal terminal) {}
+}

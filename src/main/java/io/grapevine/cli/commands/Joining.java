@@ -1,0 +1,94 @@
+package io.grapevine.cli.commands;
+
+import io.grapevine.cli.client.CommandException;
+import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.Settings;
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.coordination.LocalHostName;
+import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.coordination.UnsafeFileException;
+import io.grapevine.doctor.FailedJoin;
+import io.grapevine.libp2p.host.DialException;
+import io.grapevine.libp2p.identity.KeyFile;
+import io.grapevine.libp2p.identity.KeyFileException;
+import io.grapevine.libp2p.multiformats.MalformedException;
+import io.grapevine.membership.Invitation;
+import io.grapevine.membership.MembershipException;
+import io.grapevine.network.membership.MembershipFile;
+import io.grapevine.network.membership.Newcomer;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/** The command {@code join}. It stands apart, since it loads the network stack. */
+final class Joining {
+  private Joining() {}
+
+  /**
+   * Redeems the invitation; the peer starts afterwards. The invitation is the first line of the
+   * input. It is no argument, because all users of the machine can read the arguments of a process.
+   */
+  static void join(List<String> arguments, Settings settings, Terminal terminal)
+      throws CommandException {
+    if (!arguments.isEmpty()) {
+      throw new CommandException(
+          "An invitation is secret, and other users of this machine can see arguments. Run this"
+              + " instead: echo LINE | grapevine join");
+    }
+    if (new PeerClient(settings).isRunning()) {
+      throw new CommandException("A peer runs in this directory. Stop it first, and join again.");
+    }
+    if (terminal.isInteractive()) {
+      terminal.out().println("Paste the line that invite printed:");
+    }
+    try {
+      String line =
+          new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8))
+              .readLine();
+      Invitation invitation = Invitation.parse(line == null ? "" : line);
+      Path keyFile = Path.of(settings.find("grapevine.identity.key-file").orElse("data/peer.key"));
+      PrivateFiles.createDirectoryOf(keyFile);
+      redeem(invitation, keyFile);
+      Optional<String> name = settings.find("grapevine.name");
+      if (name.isPresent()) {
+        Files.writeString(LocalHostName.givenBeside(keyFile), name.get());
+      }
+      terminal
+          .out()
+          .println("This machine has joined. Next time, start its peer with: grapevine start");
+    } catch (MalformedException
+        | MembershipException
+        | KeyFileException
+        | UnsafeFileException wrong) {
+      throw new CommandException(String.valueOf(wrong.getMessage()));
+    } catch (IOException unwritable) {
+      throw new CommandException(
+          "The network cannot be stored: %s. Correct that, and join again with the same line."
+              .formatted(unwritable));
+    }
+  }
+
+  private static void redeem(Invitation invitation, Path keyFile)
+      throws IOException, MembershipException {
+    FailedJoin latest = new FailedJoin(keyFile.toAbsolutePath().resolveSibling(""));
+    try {
+      Newcomer.join(invitation, KeyFile.loadOrCreate(keyFile), MembershipFile.beside(keyFile));
+      latest.forget();
+    } catch (MembershipException | DialException failed) {
+      latest.record(
+          String.valueOf(failed.getMessage()),
+          failed instanceof DialException ? invitation.addresses() : List.of());
+      throw new MembershipException(failure(latest.data()).orElseThrow());
+    }
+  }
+
+  /** Why the latest join failed, and what to do; empty if it did not. */
+  static Optional<String> failure(Path data) {
+    return new FailedJoin(data).examine().map(why -> why.message() + " " + why.advice());
+  }
+}

@@ -1,0 +1,151 @@
+package io.grapevine.cli.commands;
+
+import io.grapevine.cli.client.CommandException;
+import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.PeerException;
+import io.grapevine.libp2p.peer.PeerId;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.time.Instant;
+import java.util.List;
+import tools.jackson.databind.JsonNode;
+
+/** The commands for the network and its members. */
+public record MemberCommands(PeerClient peer, PrintStream out) {
+  private static final String MEMBERS = "/api/v1/network/members";
+
+  void invite() throws IOException {
+    JsonNode invitation = peer.call("POST", "/api/v1/network/invitations");
+    out.println("On the new machine, run:");
+    out.println();
+    out.printf("echo %s | grapevine join%n", invitation.path("line").asString());
+    out.println();
+    out.println("If grapevine is not installed there, write java -jar grapevine.jar in its place.");
+    out.println(
+        invitation.path("singleUse").asBoolean()
+            ? "The line works for one machine, for a day, while this peer runs. Keep it secret."
+            : "The line works for any number of machines. Keep it secret: it is the key.");
+    if (!invitation.path("warning").isNull()) {
+      out.println("Warning: " + invitation.path("warning").asString());
+    }
+  }
+
+  public void list() throws IOException {
+    members(peer).forEach(member -> print(member, out));
+  }
+
+  public static List<JsonNode> members(PeerClient peer) throws IOException {
+    return peer.call("GET", MEMBERS).path("items").valueStream().toList();
+  }
+
+  private static void print(JsonNode member, PrintStream out) {
+    String role = member.path("administrator").asBoolean() ? "administrator" : "";
+    out.printf("%-24s %-27s %-14s %s%n", name(member), state(member), role, id(member));
+  }
+
+  public static String id(JsonNode member) {
+    return member.path("peerId").asString();
+  }
+
+  public static String name(JsonNode member) {
+    return member.path("name").asString("?");
+  }
+
+  static String state(JsonNode member) {
+    if (member.path("self").asBoolean()) {
+      return "this machine";
+    }
+    if (member.path("connected").asBoolean()) {
+      return "connected";
+    }
+    JsonNode seen = member.path("lastSeen");
+    return seen.isString()
+        ? "last seen %tF %<tR".formatted(Instant.parse(seen.asString()).toEpochMilli())
+        : "not connected";
+  }
+
+  void appoint(String wanted) throws IOException {
+    String id = peerId(wanted, peer);
+    peer.call("PUT", "/api/v1/network/administrators/" + id);
+    out.printf("%s is an administrator: it can invite and remove machines.%n", label(wanted, id));
+  }
+
+  void leave() throws IOException {
+    int jobs = peer.call("POST", "/api/v1/network/leave").path("handedOver").asInt();
+    out.printf(
+        "This machine has left its network. Jobs that it handed over: %d. Stop the peer now.%n",
+        jobs);
+  }
+
+  public void remove(String wanted) throws IOException {
+    String id = peerId(wanted, peer);
+    peer.call("DELETE", MEMBERS + "/" + id);
+    out.printf(
+        "%s is removed. The others close their connections with it, and machines that are off do so"
+            + " when they are back.%n",
+        label(wanted, id));
+    List<JsonNode> invited =
+        members(peer).stream()
+            .filter(one -> one.path("invitedBy").asString("").equals(id))
+            .toList();
+    if (!invited.isEmpty()) {
+      out.println("It invited these machines, which stay. Remove those that you do not know:");
+      invited.forEach(member -> print(member, out));
+    }
+  }
+
+  private static String label(String wanted, String id) {
+    return wanted.equals(id) ? id : "%s (%s)".formatted(wanted, id);
+  }
+
+  /**
+   * The id of the member with this id or name. Machines choose their names, so a text that has the
+   * form of an id is never read as a name.
+   */
+  public static String peerId(String wanted, PeerClient peer) throws IOException {
+    boolean isId = PeerId.ofText(wanted).isPresent();
+    List<String> found =
+        members(peer).stream()
+            .filter(member -> wanted.equals(isId ? id(member) : name(member)))
+            .map(MemberCommands::id)
+            .toList();
+    if (found.isEmpty()) {
+      throw new CommandException(
+          (wanted.isEmpty() ? "Name a member." : "There is no member '%s'.".formatted(wanted))
+              + " The members are listed by: grapevine members");
+    }
+    if (found.size() > 1) {
+      throw new CommandException(
+          "Several members have the name %s. Give the peer id instead, one of: %s"
+              .formatted(wanted, String.join(", ", found)));
+    }
+    return found.getFirst();
+  }
+
+  void doctor() throws IOException {
+    JsonNode findings;
+    try {
+      findings = peer.call("GET", "/api/v1/doctor").path("findings");
+    } catch (PeerException off) {
+      throw Joining.failure(peer.data())
+          .filter(_ -> off.status() == PeerException.NO_ANSWER)
+          .map(why -> new PeerException(off.status(), why))
+          .orElse(off);
+    }
+    int wrong = 0;
+    for (JsonNode finding : findings) {
+      String severity = finding.path("severity").asString();
+      out.printf(
+          "%-8s %s: %s%n",
+          severity, finding.path("subject").asString(), finding.path("message").asString());
+      if (!finding.path("advice").isNull()) {
+        out.printf("         → %s%n", finding.path("advice").asString());
+      }
+      wrong += severity.equals("OK") ? 0 : 1;
+    }
+    if (wrong > 0) {
+      throw new CommandException(
+          wrong == 1 ? "One finding needs you." : wrong + " findings need you.");
+    }
+  }
+}

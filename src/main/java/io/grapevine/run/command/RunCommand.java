@@ -1,0 +1,118 @@
+package io.grapevine.run.command;
+
+import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.commands.Arguments;
+import io.grapevine.cli.commands.Command;
+import io.grapevine.cli.commands.Option;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+
+/** The commands that start, follow and allow runs. */
+enum RunCommand implements Command {
+  RUN(
+      "[--] PROGRAM [ARGUMENT ...]",
+      "Runs a command on a free machine, as if it ran here",
+      RunOption.DETACH,
+      RunOption.EACH,
+      RunOption.CPUS,
+      RunOption.MEMORY,
+      RunOption.GPU,
+      RunOption.ON,
+      RunOption.OS,
+      RunOption.IMAGE,
+      RunOption.WITH,
+      RunOption.OUT,
+      RunOption.KEEP,
+      RunOption.ENV,
+      RunOption.RETRIES,
+      RunOption.TIMEOUT,
+      RunOption.AFTER,
+      RunOption.ONCE,
+      RunOption.HOME,
+      RunOption.YES),
+  JOBS("", "Lists your runs", RunOption.ALL),
+  LOGS("[RUN]", "Prints the output of a run, by default the latest", RunOption.FOLLOW),
+  FETCH("[RUN]", "Waits for the end of a run, and brings its files back"),
+  CANCEL("RUN ...", "Ends runs"),
+  RETRY("[RUN]", "Runs again what has failed, with the files as they are now", RunOption.DETACH),
+  LEND(
+      "",
+      "Lets other machines run commands here, or shows which may",
+      RunOption.TO,
+      RunOption.READ,
+      RunOption.OFF),
+  TRUST("[MACHINE]", "Lets a machine that lends get your runs, or shows which may", RunOption.OFF),
+  COLLECT("", "Brings back the files of runs that no terminal follows");
+
+  private final String operands;
+  private final String summary;
+
+  @SuppressWarnings("ImmutableEnumChecker") // List.of
+  private final List<Option> options;
+
+  RunCommand(String operands, String summary, Option... options) {
+    this.operands = operands;
+    this.summary = summary;
+    this.options = List.of(options);
+  }
+
+  @Override
+  public String word() {
+    return this == COLLECT ? Collector.WORD : name().toLowerCase(Locale.ROOT);
+  }
+
+  @Override
+  public String operands() {
+    return operands;
+  }
+
+  @Override
+  public String summary() {
+    return summary;
+  }
+
+  @Override
+  public List<Option> options() {
+    return options;
+  }
+
+  @Override
+  public int run(Arguments arguments, Terminal terminal) throws IOException {
+    PeerClient peer = terminal.peer(arguments.settings());
+    RunCommands runs = new RunCommands(terminal, peer);
+    int status = DONE;
+    switch (this) {
+      case RUN -> status = runs.run(arguments);
+      case JOBS -> status = runs.jobs(arguments);
+      case LOGS -> status = runs.logs(arguments);
+      case FETCH -> status = runs.fetch(arguments);
+      case CANCEL -> status = runs.cancel(arguments);
+      case RETRY -> status = runs.retry(arguments);
+      case LEND -> new LendCommand(terminal, peer).run(arguments);
+      case TRUST -> new LendCommand(terminal, peer).trust(arguments);
+      case COLLECT -> new Collector(terminal, peer).run();
+    }
+    return status;
+  }
+
+  @Override
+  public List<String> ignoredSignals() {
+    if (this == COLLECT) {
+      return List.of("HUP", "INT", "TSTP");
+    }
+    // A closed terminal ends no run, and one in the shell's background is not stopped for input.
+    return startsRun() ? List.of("HUP", "TTIN") : List.of();
+  }
+
+  @Override
+  public int exitCode(IOException failure) {
+    // The low codes are those of the user's command.
+    return startsRun() ? RunRecord.FAILED : Command.super.exitCode(failure);
+  }
+
+  private boolean startsRun() {
+    return this == RUN || this == RETRY;
+  }
+}

@@ -1,0 +1,60 @@
+package io.grapevine.run.command;
+
+import io.grapevine.cli.client.CommandException;
+import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.Settings;
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.commands.Command;
+import io.grapevine.cli.commands.CommandSet;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Adds the commands for runs to the program. */
+public final class RunCommandSet implements CommandSet {
+  private static final int RUNS_OFFERED = 10;
+
+  @Override
+  public List<Command> commands() {
+    return List.of(RunCommand.values());
+  }
+
+  @Override
+  public String firstSteps() {
+    return """
+    Begin on one machine with: grapevine lend --to NAME
+    Then, on the machine NAME: grapevine run -- python3 train.py
+    """;
+  }
+
+  @Override
+  public List<String> complete(String kind, Terminal terminal) throws IOException {
+    return switch (kind) {
+      case "RUN", "[RUN]", "RUN ..." -> latestRuns(terminal);
+      case "SYSTEM" -> List.of("any", "linux");
+      default -> List.of();
+    };
+  }
+
+  private static List<String> latestRuns(Terminal terminal) throws IOException {
+    List<String> runs = new ArrayList<>();
+    for (RunRecord run : new Runs(terminal).list(RUNS_OFFERED)) {
+      String command = String.join(" ", run.arguments().operands());
+      runs.add(run.number + "\t" + Terminal.printable(command.replace('\n', ' ')));
+    }
+    return runs;
+  }
+
+  /** After a restart of the machine, the files of open runs come back without a command. */
+  @Override
+  public void beforePeerStarts(List<String> settings, Terminal terminal) {
+    try {
+      PeerClient peer = new PeerClient(new Settings(settings, terminal.environment()));
+      new Collector(terminal, peer).ensure();
+    } catch (IOException unreadable) {
+      terminal.say(
+          "Use grapevine fetch for the files of open runs. "
+              + CommandException.explain(unreadable));
+    }
+  }
+}

@@ -1,0 +1,291 @@
+package io.grapevine.run.command;
+
+import io.grapevine.cli.client.CommandException;
+import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.PeerException;
+import io.grapevine.cli.client.StatusLine;
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.client.UsageException;
+import io.grapevine.cli.client.Words;
+import io.grapevine.cli.commands.Arguments;
+import io.grapevine.cli.commands.Command;
+import io.grapevine.cli.launcher.Installer;
+import java.io.IOException;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import tools.jackson.databind.JsonNode;
+
+/** The commands that start, show and end runs. Each returns its exit code. */
+final class RunCommands {
+  private static final int LISTED = 20;
+
+  /** How long Ctrl+C waits for the peer, and for the results that a sweep has. */
+  private static final long CANCEL_SECONDS = 5;
+
+  private final Terminal terminal;
+  private final PeerClient peer;
+  private final Runs runs;
+  private final StatusLine status;
+
+  RunCommands(Terminal terminal, PeerClient peer) {
+    this.terminal = terminal;
+    this.peer = peer;
+    runs = new Runs(terminal);
+    status = new StatusLine(terminal);
+  }
+
+  int run(Arguments arguments) throws IOException {
+    Items items = Items.parse(arguments.all(RunOption.EACH), terminal.in());
+    RunRequest request = new RunRequest(arguments, items, terminal.folder());
+    if (!arguments.has(RunOption.YES)) {
+      request.requireReachablePaths(terminal.home());
+    }
+    Map<String, String> variables = request.variables(terminal);
+    for (String earlier : arguments.all(RunOption.AFTER)) {
+      find(List.of(earlier));
+    }
+    if (arguments.has(RunOption.ONCE)) {
+      for (RunRecord other : runs.list(Integer.MAX_VALUE)) {
+        if (other.wasAccepted()
+            && other.arguments().value(RunOption.ONCE).equals(arguments.value(RunOption.ONCE))) {
+          terminal.say(other + " has that name, and was started before; nothing to do");
+          return Command.DONE;
+        }
+      }
+    }
+    peer.requireRunning();
+    RunRecord run = runs.create(terminal.folder());
+    run.words = arguments.words();
+    run.peer = peer.location();
+    run.items = items;
+    run.pending = IntStream.range(0, items.count()).boxed().toList();
+    return start(
+        run,
+        arguments.has(RunOption.DETACH),
+        () -> {
+          if (arguments.has(RunOption.AFTER)) {
+            // The question about a large folder cannot be asked later.
+            new RunFiles(terminal, peer, run).list();
+            run.variables = variables;
+            run.save();
+          } else {
+            new RunStarter(terminal, peer, status).start(run, variables);
+          }
+        });
+  }
+
+  int retry(Arguments arguments) throws IOException {
+    RunRecord run = find(arguments.operands());
+    lookAt(run);
+    if (!run.isOver()) {
+      throw new CommandException(
+          "%s is not over. Wait for it: grapevine fetch %d".formatted(run, run.number));
+    }
+    List<Integer> again =
+        run.items.isSweep() ? new SweepResults(peer, run).unfinished() : List.of(0);
+    if (again.isEmpty() || (!run.items.isSweep() && run.exitCode == 0)) {
+      terminal.say(run + " has succeeded; nothing to do");
+      return Command.DONE;
+    }
+    Map<String, String> variables =
+        new RunRequest(run.arguments(), run.items, run.folder).variables(terminal);
+    peer.requireRunning();
+    return start(
+        run,
+        arguments.has(RunOption.DETACH),
+        () -> {
+          if (!run.isOver()) {
+            throw new CommandException("Another command has started " + run + " again.");
+          }
+          run.reopen(again);
+          new RunStarter(terminal, peer, status).start(run, variables);
+        });
+  }
+
+  private interface Start {
+    void run() throws IOException;
+  }
+
+  /** Starts a run, and follows it unless it is detached. Meanwhile Ctrl+C cancels it. */
+  private int start(RunRecord run, boolean isDetached, Start start) throws IOException {
+    CountDownLatch over = new CountDownLatch(1);
+    Thread onSignal = new Thread(() -> cancelAtExit(run, over), "cancel");
+    Runtime.getRuntime().addShutdownHook(onSignal);
+    try {
+      run.isDetached = isDetached;
+      try (var _ = run.lock()) {
+        start.run();
+      } catch (IOException failed) {
+        status.clear();
+        if (run.id.isEmpty()) {
+          run.abandon(CommandException.explain(failed));
+        } else {
+          new Collector(terminal, peer).ensure();
+        }
+        throw failed;
+      }
+      if (isDetached && !run.isOver()) {
+        status.clear();
+        terminal.out().println(run.number);
+        new Collector(terminal, peer).ensure();
+        return Command.DONE;
+      }
+      if (run.items.isSweep() && !run.id.isEmpty()) {
+        status.say(run + ": " + Words.count(run.pending.size(), "item") + "; " + run.sent);
+      }
+      return new RunFollower(terminal, peer, run, RunFollower.Role.OWNER, status).follow();
+    } finally {
+      over.countDown();
+      try {
+        Runtime.getRuntime().removeShutdownHook(onSignal);
+      } catch (IllegalStateException endsAlready) {
+        // The exit code is that of the signal.
+      }
+    }
+  }
+
+  private void cancelAtExit(RunRecord run, CountDownLatch over) {
+    try {
+      synchronized (RunStarter.SUBMITTING) {
+        run.requestCancel();
+        if (run.id.isEmpty() && run.variables.isEmpty()) {
+          status.say("cancelled; nothing was started");
+          run.abandon("It was cancelled.");
+          return;
+        }
+      }
+      if (!over.await(CANCEL_SECONDS, TimeUnit.SECONDS)) {
+        new Collector(terminal, peer).ensure();
+        status.say(run + " is being cancelled in the background. See: grapevine jobs");
+      }
+    } catch (IOException | InterruptedException failed) {
+      terminal.say(run + " may still be running. End it: grapevine cancel " + run.number);
+    }
+  }
+
+  int logs(Arguments arguments) throws IOException {
+    RunRecord run = find(arguments.operands());
+    if (arguments.has(RunOption.FOLLOW)) {
+      return new RunFollower(terminal, peer, run, RunFollower.Role.READER, status).follow();
+    }
+    peer.requireRunning();
+    String state = lookAt(run);
+    if (run.items.isSweep()) {
+      terminal.say("each item has its output in a folder of " + run.folder.resolve(run.name()));
+    } else if (!run.id.isEmpty() && !peer.call("GET", run.path()).path("attempts").isEmpty()) {
+      new RunOutput(terminal, peer, run.id, status).print();
+    }
+    status.say(run.isOver() ? run.report : run + " " + state);
+    return Command.DONE;
+  }
+
+  int fetch(Arguments arguments) throws IOException {
+    RunRecord run = find(arguments.operands());
+    if (run.isOver() && !run.id.isEmpty()) {
+      JsonNode job = peer.call("GET", run.path());
+      if (job.hasNonNull("result") || job.path("shares").asInt(0) > 0) {
+        try (var _ = run.lock()) {
+          run.exitCode = RunRecord.OPEN;
+          run.save();
+        }
+      }
+    }
+    return new RunFollower(terminal, peer, run, RunFollower.Role.SILENT, status).follow();
+  }
+
+  int cancel(Arguments arguments) throws IOException {
+    List<String> numbers = arguments.operands();
+    if (numbers.isEmpty()) {
+      throw new UsageException("Name a run. The runs are listed by: grapevine jobs");
+    }
+    for (String number : numbers) {
+      RunRecord run = find(List.of(number));
+      if (run.isOver()) {
+        terminal.say(run + " is over already");
+      } else {
+        run.requestCancel();
+        lookAt(run);
+        status.say(run.isOver() ? run.report : run + " is being cancelled in the background");
+      }
+    }
+    new Collector(terminal, peer).ensure();
+    return Command.DONE;
+  }
+
+  int jobs(Arguments arguments) throws IOException {
+    List<RunRecord> listed = runs.list(arguments.has(RunOption.ALL) ? Integer.MAX_VALUE : LISTED);
+    if (listed.isEmpty()) {
+      terminal.out().println("There is no run yet. Start one: grapevine run -- COMMAND");
+      return Command.DONE;
+    }
+    DateTimeFormatter time = DateTimeFormatter.ofPattern("MM-dd HH:mm", Locale.ROOT);
+    terminal.out().println(row("RUN", "STARTED", "COMMAND", "STATE"));
+    for (RunRecord run : listed) {
+      String state = run.isOver() ? ending(run) : peek(run);
+      List<String> command = run.arguments().operands().stream().map(Installer::quoted).toList();
+      String started = time.format(run.startedAt.atZone(ZoneId.systemDefault()));
+      terminal.out().println(row("" + run.number, started, String.join(" ", command), state));
+    }
+    new Collector(terminal, peer).ensure();
+    return Command.DONE;
+  }
+
+  private static String row(String number, String started, String command, String state) {
+    String cut = command.length() > 30 ? command.substring(0, 27) + "..." : command;
+    String row = "%-5s %-12s %-30s  %s".formatted(number, started, cut, state);
+    return Terminal.printable(row.replace('\n', ' '));
+  }
+
+  /** The line of the report that says the most. */
+  private static String ending(RunRecord run) {
+    List<String> lines = run.report.lines().toList();
+    if (run.report.startsWith(run.toString())) {
+      return lines.getFirst().substring(run.toString().length()).replaceFirst("^:? (is )?", "");
+    }
+    return (run.exitCode == 0 ? "done: " : "failed: ") + (lines.isEmpty() ? "" : lines.getLast());
+  }
+
+  private String peek(RunRecord run) throws IOException {
+    if (!run.peer.equals(peer.location())) {
+      return "is at another peer";
+    }
+    try {
+      return new RunWatch(terminal, peer, run, status).peek();
+    } catch (PeerException lost) {
+      return "unknown: " + lost.getMessage();
+    }
+  }
+
+  /** Does what is due, if the peer answers. Returns what the run does. */
+  private String lookAt(RunRecord run) throws IOException {
+    try {
+      if (!run.isOver()) {
+        new RunWatch(terminal, peer, run, status).look();
+      }
+    } catch (PeerException lost) {
+      // The next look says so.
+    }
+    return run.isOver() ? "" : peek(run);
+  }
+
+  /** The run that the operands name; without one, the latest. */
+  private RunRecord find(List<String> operands) throws IOException {
+    List<RunRecord> latest = operands.isEmpty() ? runs.list(1) : List.of();
+    if (operands.size() > 1 || (operands.isEmpty() && latest.isEmpty())) {
+      throw new UsageException("Name one run. The runs are listed by: grapevine jobs");
+    }
+    RunRecord run = operands.isEmpty() ? latest.getLast() : runs.find(operands.getFirst());
+    if (!run.peer.equals(peer.location())) {
+      throw new CommandException(
+          "%s is at another peer, that of %s. Run this in its folder, or set %s."
+              .formatted(run, run.peer, PeerClient.URL));
+    }
+    return run;
+  }
+}

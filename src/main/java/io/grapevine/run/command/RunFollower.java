@@ -1,0 +1,155 @@
+package io.grapevine.run.command;
+
+import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.PeerException;
+import io.grapevine.cli.client.StatusLine;
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.client.UsageException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/** Shows a run in the terminal until it is over. It outlasts a restart of the peer, and sleep. */
+final class RunFollower {
+  /** What the terminal is to the run. */
+  enum Role {
+    /** It has started the run, and gives it its input. */
+    OWNER,
+    /** It shows the output. */
+    READER,
+    /** It waits for the end. */
+    SILENT
+  }
+
+  /** As after SIGPIPE. */
+  private static final int UNREAD = 141;
+
+  private static final long PAUSE_MILLIS_MAX = 500;
+
+  /** For the last output of a run that has no result. */
+  private static final long LAST_OUTPUT_MILLIS = 1000;
+
+  private final Terminal terminal;
+  private final PeerClient peer;
+  private final RunRecord run;
+  private final Role role;
+  private final StatusLine status;
+  private final RunWatch watch;
+
+  private @Nullable RunOutput output;
+  private int attempt;
+
+  RunFollower(Terminal terminal, PeerClient peer, RunRecord run, Role role, StatusLine status) {
+    this.terminal = terminal;
+    this.peer = peer;
+    this.run = run;
+    this.role = role;
+    this.status = status;
+    watch = new RunWatch(terminal, peer, run, status);
+  }
+
+  /** Returns the run's exit code. */
+  int follow() throws IOException {
+    long began = System.nanoTime();
+    while (true) {
+      look();
+      if (output != null && output.isUnread()) {
+        if (role != Role.OWNER) {
+          return UNREAD;
+        }
+        run.requestCancel();
+      }
+      if (run.isOver()) {
+        return end();
+      }
+      // A short run is over soon after its end, and a long one costs little.
+      long pause = Math.clamp((System.nanoTime() - began) / 20_000_000, 10, PAUSE_MILLIS_MAX);
+      if (output == null || output.await(pause)) {
+        pause(output == null ? pause : pause / 5);
+      }
+    }
+  }
+
+  private void look() throws IOException {
+    try {
+      watch.look();
+    } catch (PeerException lost) {
+      if (run.isOver()) {
+        return;
+      }
+      status.say(
+          lost.status() == PeerException.NO_ANSWER
+              ? "your peer does not answer; " + run + " is not lost, and this command waits for it"
+              : run + " waits: " + lost.getMessage());
+      pause(PAUSE_MILLIS_MAX);
+      return;
+    }
+    if (!run.items.isSweep()) {
+      showAttempt(watch.job());
+    }
+    if (run.isOver()) {
+      return;
+    } else if (watch.isWaiting()) {
+      status.say(run + " " + watch.state());
+    } else if (run.items.isSweep() && !watch.state().isEmpty()) {
+      status.show(run + " " + watch.state());
+    } else if (output == null || !output.hasPrinted()) {
+      String message = watch.job().path("progress").path("message").asString("");
+      if (!message.isEmpty()) {
+        status.show(run + ": " + message);
+      }
+    }
+  }
+
+  /** Names the machine before the first output, and again when another one takes over. */
+  private void showAttempt(JsonNode job) throws UsageException {
+    for (JsonNode one : job.path("attempts")) {
+      int number = one.path("number").asInt(0);
+      if (number <= attempt || !one.hasNonNull("startedAt")) {
+        continue;
+      }
+      String machine = one.path("workerName").asString(one.path("worker").asString(""));
+      if (attempt == 0 && role == Role.OWNER) {
+        status.say(run + " on " + machine + "; " + run.sent);
+      } else if (attempt > 0 && output != null) {
+        output.endLine();
+        JsonNode before = job.path("attempts").path(attempt - 1);
+        String why = before.path("detail").asString("");
+        status.say(run + " starts again on " + machine + (why.isEmpty() ? "" : ": " + why));
+      }
+      attempt = number;
+    }
+    if (attempt > 0 && output == null && role != Role.SILENT) {
+      output = new RunOutput(terminal, peer, run.id, status);
+      output.follow();
+      if (role == Role.OWNER && !run.arguments().has(RunOption.AFTER)) {
+        output.passInput();
+      }
+    }
+  }
+
+  private int end() throws IOException {
+    if (output != null) {
+      boolean hasResult = watch.job().path("status").asString("").equals("SUCCEEDED");
+      output.await(hasResult ? Integer.MAX_VALUE : LAST_OUTPUT_MILLIS);
+      output.endLine();
+    }
+    status.say(run.report);
+    if (output != null && output.isUnread()) {
+      return UNREAD;
+    }
+    return output != null && output.isIncomplete() && run.exitCode == 0
+        ? RunRecord.FAILED
+        : run.exitCode;
+  }
+
+  static void pause(long millis) throws InterruptedIOException {
+    try {
+      Thread.sleep(millis);
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("The command was interrupted.");
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package io.grapevine.run.command;
+
+import io.grapevine.cli.commands.Option;
+import java.util.List;
+
+/** The options of the commands for runs; {@link RunCommand} says which command has which. */
+enum RunOption implements Option {
+  DETACH("-d --detach", "", "Prints the number of the run and returns; files come back later"),
+  EACH("--each", "[NAME=]ITEMS", "Runs once for each of a,b,c or 1-500 or - (lines of the input)"),
+  CPUS("--cpus", "N", "Processors that it needs; default 1"),
+  MEMORY("--memory", "SIZE", "Memory that it needs, such as 16G; default: its processors' share"),
+  GPU("--gpu", "N", "GPUs that it needs; default 0"),
+  ON("--on", "MACHINE", "Runs only there"),
+  OS("--os", "SYSTEM", "linux or any; default: the system and processor type of this machine"),
+  IMAGE("--image", "NAME", "Runs in a container of this image"),
+  WITH("--with", "PATH", "Sends a file or folder from elsewhere, read-only, under its own name"),
+  OUT("--out", "PATH", "Brings back only this file or folder"),
+  KEEP("--keep", "PATH", "Saves this folder every five minutes, for a new start elsewhere"),
+  ENV("--env", "NAME[=VALUE]", "Passes a variable; without a value, the one that it has here"),
+  RETRIES("--retries", "N", "Starts a command that fails again, up to N times"),
+  TIMEOUT("--timeout", "TIME", "Gives up after this time, such as 90s, 5m, 2h or 3d"),
+  AFTER("--after", "RUN", "Starts when that run has succeeded and its files are here"),
+  ONCE("--once", "NAME", "Starts no second run of this name"),
+  HOME("--home", "MACHINE", "Hands the run over to a machine that stays on"),
+  YES("-y --yes", "", "Sends a large folder without asking, and accepts paths outside it"),
+  FOLLOW("-f --follow", "", "Follows the output until the run ends"),
+  ALL("-a --all", "", "Lists all runs, not only the open and the latest ones"),
+  TO("--to", "MACHINE", "Lends to this machine, too"),
+  READ("--read", "PATH", "Lets commands read this file or folder, too"),
+  OFF("--off", "", "Takes back what is named; with lend and no name, all that is lent");
+
+  private final String spellings;
+  private final String value;
+  private final String summary;
+
+  RunOption(String spellings, String value, String summary) {
+    this.spellings = spellings;
+    this.value = value;
+    this.summary = summary;
+  }
+
+  @Override
+  public List<String> spellings() {
+    return List.of(spellings.split(" "));
+  }
+
+  @Override
+  public String value() {
+    return value;
+  }
+
+  @Override
+  public String summary() {
+    return summary;
+  }
+}

@@ -1,0 +1,103 @@
+package io.grapevine.run.command;
+
+import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.client.UsageException;
+import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.run.folder.Folder;
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+
+/** The runs of this user, by their small numbers. */
+final class Runs {
+  /** A run that is over is forgotten after this many later ones. */
+  private static final int KEPT = 1000;
+
+  private final Path directory;
+
+  Runs(Terminal terminal) {
+    directory = terminal.state().resolve("runs");
+  }
+
+  /** A run with the next number whose name is free in this folder; not saved yet. */
+  RunRecord create(Path folder) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      PrivateFiles.createDirectories(directory);
+    }
+    List<Integer> numbers = numbers();
+    for (int number = numbers.isEmpty() ? 1 : numbers.getLast() + 1; ; number++) {
+      RunRecord run = run(number);
+      if (Files.notExists(folder.resolve(run.name()))) {
+        try {
+          Files.createDirectory(run.file(""));
+          forget(number - KEPT);
+          run.folder = folder;
+          return run;
+        } catch (FileAlreadyExistsException taken) {
+          // Another command was faster.
+        }
+      }
+    }
+  }
+
+  private void forget(int number) throws IOException {
+    if (Files.exists(run(number).file("")) && Files.notExists(run(number).file("open"))) {
+      new Folder(run(number).file(""), null).delete();
+    }
+  }
+
+  /** The run with this number. */
+  RunRecord find(String number) throws IOException {
+    if (!number.matches("[0-9]{1,9}") || !exists(Integer.parseInt(number))) {
+      throw new UsageException(
+          "There is no run %s. The runs are listed by: grapevine jobs".formatted(number));
+    }
+    return run(Integer.parseInt(number)).load();
+  }
+
+  /** The open runs and the latest ones, the oldest first. */
+  List<RunRecord> list(int latest) throws IOException {
+    List<Integer> numbers = numbers();
+    List<RunRecord> runs = new ArrayList<>();
+    for (int i = 0; i < numbers.size(); i++) {
+      RunRecord run = run(numbers.get(i));
+      if ((numbers.size() - i <= latest || Files.exists(run.file("open"))) && exists(run.number)) {
+        runs.add(run.load());
+      }
+    }
+    return runs;
+  }
+
+  /** The runs at this peer that are not over. */
+  List<RunRecord> open(PeerClient peer) throws IOException {
+    return list(0).stream()
+        .filter(run -> !run.isOver() && run.peer.equals(peer.location()))
+        .toList();
+  }
+
+  private boolean exists(int number) {
+    return Files.exists(run(number).file("run.json"));
+  }
+
+  private RunRecord run(int number) {
+    return new RunRecord(number, directory.resolve(Integer.toString(number)));
+  }
+
+  private List<Integer> numbers() {
+    Pattern number = Pattern.compile("[0-9]{1,9}");
+    List<Integer> numbers = new ArrayList<>();
+    for (String name : Objects.requireNonNullElse(directory.toFile().list(), new String[0])) {
+      if (number.matcher(name).matches()) {
+        numbers.add(Integer.valueOf(name));
+      }
+    }
+    numbers.sort(null);
+    return numbers;
+  }
+}

@@ -1,0 +1,313 @@
+package io.grapevine.run.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.cli.client.Json;
+import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.client.Words;
+import io.grapevine.files.Blobs;
+import io.grapevine.files.Blocks;
+import io.grapevine.files.Tree;
+import io.grapevine.job.BlobId;
+import io.grapevine.run.folder.Folder;
+import io.grapevine.run.folder.Ignore;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Brings the results of a sweep into its folder: one folder for each item, and a table. The run's
+ * record has a line for each item that is here, so another process can go on at any point.
+ */
+final class SweepResults {
+  static final String TABLE = "table.csv";
+
+  private static final long TABLE_PAUSE_NANOS = 5_000_000_000L;
+  private static final int LINE_BYTES_MAX = 64 << 10;
+  private static final int CELL_LENGTH_MAX = 200;
+
+  /**
+   * @param batch the id of the batch that ran the item
+   * @param cells status, exit code, seconds, machine, and the last line of the output
+   */
+  private record Row(String batch, List<String> cells) {
+    boolean isDone() {
+      return cells.getFirst().equals("done");
+    }
+  }
+
+  private final PeerClient peer;
+  private final RunRecord run;
+  private final String batch;
+  private final Path root;
+  private final List<String> folders;
+  private final Map<Integer, Row> rows = new HashMap<>();
+
+  /** Bytes of the record's lines that are in {@link #rows}. */
+  private long rowBytes;
+
+  /** The number in the batch of the last result that was read; 0 before the first. */
+  private int last;
+
+  private long tableAt = System.nanoTime();
+
+  SweepResults(PeerClient peer, RunRecord run) throws IOException {
+    this.peer = peer;
+    this.run = run;
+    batch = run.id;
+    root = run.folder.resolve(run.name());
+    folders = run.items.folders();
+    readRows();
+  }
+
+  boolean isOf(String id) {
+    return batch.equals(id);
+  }
+
+  private void readRows() throws IOException {
+    if (Files.notExists(run.file("rows"))) {
+      return;
+    }
+    try (InputStream in = Files.newInputStream(run.file("rows"))) {
+      in.skipNBytes(rowBytes);
+      byte[] added = in.readAllBytes();
+      rowBytes += added.length;
+      for (String line : new String(added, UTF_8).lines().toList()) {
+        JsonNode row = Json.read(line.getBytes(UTF_8));
+        if (row.size() == 3) {
+          rows.put(row.path(0).asInt(), new Row(row.path(1).asString(), Json.strings(row.path(2))));
+        }
+      }
+    }
+  }
+
+  /** Brings back the items that have ended since the last call. The caller has the run's lock. */
+  void collect(JsonNode state, boolean isFinal) throws IOException {
+    readRows();
+    removeLink(root);
+    long here = rows.values().stream().filter(row -> row.batch().equals(batch)).count();
+    if (isFinal || state.path("succeeded").asInt(0) + state.path("failed").asInt(0) > here) {
+      String path = run.path() + "/results" + (last == 0 ? "" : "?after=" + last);
+      List<String> lines;
+      // Read at once: the peer does not wait for a reader that stops to fetch large files.
+      try (InputStream in = peer.open("GET", path, Map.of(), null)) {
+        lines = new String(in.readAllBytes(), UTF_8).lines().toList();
+      }
+      for (String line : lines) {
+        add(Json.read(line.getBytes(UTF_8)), state);
+      }
+    }
+    if (isFinal) {
+      writeTable("not run");
+    }
+  }
+
+  /** The results of another run can have a link with this name, which leads to the user's files. */
+  private static void removeLink(Path path) throws IOException {
+    if (Files.isSymbolicLink(path)) {
+      Files.delete(path);
+    }
+  }
+
+  private void add(JsonNode line, JsonNode state) throws IOException {
+    int number = line.path("item").asInt(0);
+    if (number < 1 || number > run.pending.size()) {
+      return;
+    }
+    int item = run.pending.get(number - 1);
+    Row known = rows.get(item);
+    if (known == null || !known.batch().equals(batch)) {
+      Row row = new Row(batch, bringBack(line, state, root.resolve(folders.get(item))));
+      // The line break comes first, so a line that a crash has cut spoils no other one.
+      String text = "\n" + new String(Json.write(List.of(item, batch, row.cells())), UTF_8);
+      Files.writeString(
+          run.file("rows"), text, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+      rows.put(item, row);
+    }
+    last = number;
+    if (System.nanoTime() - tableAt > TABLE_PAUSE_NANOS) {
+      writeTable("open");
+    }
+  }
+
+  /** Returns the cells of the item's row. */
+  private List<String> bringBack(JsonNode line, JsonNode state, Path folder) throws IOException {
+    JsonNode result = line.path("result");
+    if (result.isMissingNode()) {
+      JsonNode failure = line.path("failure");
+      boolean isCancelled = failure.path("code").asString("").equals("CANCELLED");
+      return List.of(
+          isCancelled ? "not run" : "failed", "", "", "", failure.path("detail").asString(""));
+    }
+    removeLink(folder);
+    // What an earlier try has left would pass for a result of this one.
+    if (Files.exists(folder)) {
+      new Folder(folder, null).delete();
+    }
+    Files.createDirectories(folder);
+    Tree none = Tree.of(List.of());
+    Optional<BlobId> id = JobResult.outputs(result);
+    FileClient client = new FileClient(peer);
+    if (id.isPresent()) {
+      client.fetch(id.get(), JobResult.sources(run, state), _ -> {});
+    }
+    Tree outputs = id.isEmpty() ? none : client.tree(id.get());
+    Blocks blocks = client.blocks(outputs);
+    String output = writeLog(outputs, blocks, folder, "stdout");
+    String error = writeLog(outputs, blocks, folder, "stderr");
+    Tree files = outputs.subtree("files");
+    if (!files.isEmpty()) {
+      new Folder(folder, null).apply(files, none, Ignore.of(List.of()), "." + run.name(), blocks);
+    }
+    int code = JobResult.exitCode(result);
+    return List.of(
+        code == 0
+            ? "done"
+            : result.path("outOfMemory").asBoolean(false) ? "out of memory" : "failed",
+        Integer.toString(code),
+        Double.toString(result.path("seconds").asDouble(0)),
+        result.path("machine").asString(""),
+        code == 0 || error.isEmpty() ? output : error);
+  }
+
+  /** Returns the last line. Standard output may be data, so it stays as it is. */
+  private static String writeLog(Tree outputs, Blocks blocks, Path folder, String name)
+      throws IOException {
+    BlobId content = outputs.find(name).map(Tree.Entry::content).orElse(null);
+    Path file = folder.resolve(name);
+    try (InputStream in =
+            content == null ? InputStream.nullInputStream() : Blobs.read(blocks, content);
+        OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
+      if (name.equals("stderr")) {
+        keepLastStates(in, out);
+      } else {
+        in.transferTo(out);
+      }
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      in.skipNBytes(Math.max(0, Files.size(file) - 4096));
+      List<String> lines = new String(in.readAllBytes(), UTF_8).strip().lines().toList();
+      String line = lines.isEmpty() ? "" : lines.getLast();
+      return line.substring(0, Math.min(CELL_LENGTH_MAX, line.length()));
+    }
+  }
+
+  /** Of a line that a progress bar has rewritten with carriage returns, keeps the last state. */
+  static void keepLastStates(InputStream in, OutputStream out) throws IOException {
+    byte[] line = new byte[LINE_BYTES_MAX];
+    byte[] chunk = new byte[8192];
+    int length = 0;
+    for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
+      for (int i = 0; i < count; i++) {
+        if (length > 0 && line[length - 1] == '\r' && chunk[i] != '\n' && chunk[i] != '\r') {
+          length = 0;
+        }
+        line[length++] = chunk[i];
+        if (chunk[i] == '\n' || length == line.length) {
+          out.write(line, 0, length);
+          length = 0;
+        }
+      }
+    }
+    out.write(line, 0, length);
+  }
+
+  /**
+   * @param missing the status of items without a result
+   */
+  private void writeTable(String missing) throws IOException {
+    StringBuilder table = new StringBuilder();
+    List<String> heads = new ArrayList<>();
+    run.items.lists().keySet().forEach(name -> heads.add(name.isEmpty() ? "item" : name));
+    heads.addAll(List.of("status", "exit_code", "seconds", "machine", "last_line", "folder"));
+    table.append(String.join(",", heads)).append('\n');
+    for (int item = 0; item < folders.size(); item++) {
+      Row row = rows.get(item);
+      for (String value : run.items.item(item).values()) {
+        table.append(cell(value)).append(',');
+      }
+      for (String value : row == null ? List.of(missing, "", "", "", "") : row.cells()) {
+        // A spreadsheet would run what another machine has written as a formula.
+        boolean isFormula = !value.isEmpty() && "=+@".indexOf(value.charAt(0)) >= 0;
+        table.append(cell(isFormula ? "'" + value : value)).append(',');
+      }
+      table.append(cell(folders.get(item))).append('\n');
+    }
+    Path fresh = Files.createDirectories(root).resolve("." + TABLE);
+    removeLink(fresh);
+    Files.write(fresh, table.toString().getBytes(UTF_8));
+    Files.move(fresh, root.resolve(TABLE), StandardCopyOption.ATOMIC_MOVE);
+    tableAt = System.nanoTime();
+  }
+
+  private static String cell(String value) {
+    // CSV has no escapes, and some readers end a row at Unicode's line separators.
+    String text = Terminal.printable(value.replaceAll("[\\t\\x85\\p{Zl}\\p{Zp}]", " "));
+    return text.contains(",") || text.contains("\"") || text.contains("\n")
+        ? '"' + text.replace("\"", "\"\"") + '"'
+        : text;
+  }
+
+  /** The items that have not succeeded. */
+  List<Integer> unfinished() {
+    return IntStream.range(0, folders.size())
+        .filter(item -> !rows.containsKey(item) || !rows.get(item).isDone())
+        .boxed()
+        .toList();
+  }
+
+  /** Such as "1000 items: 412 done, 2 failed, 32 running". */
+  String progress(JsonNode state) {
+    int done = folders.size() - unfinished().size();
+    long failed = rows.values().stream().filter(row -> isOf(row.batch()) && !row.isDone()).count();
+    return Words.count(folders.size(), "item")
+        + (": " + done + " done")
+        + (failed == 0 ? "" : ", " + failed + " failed")
+        + (", " + state.path("running").asInt(0) + " running");
+  }
+
+  /** Such as "1000 items on 4 machines; 996 done, 4 failed; see run-10/table.csv". */
+  String report() {
+    List<Integer> left = unfinished();
+    List<Integer> failed =
+        left.stream()
+            .filter(rows::containsKey)
+            .filter(
+                item ->
+                    !Objects.requireNonNull(rows.get(item)).cells().getFirst().equals("not run"))
+            .toList();
+    Set<String> machines = new HashSet<>();
+    rows.values().forEach(row -> machines.add(row.cells().get(3)));
+    machines.remove("");
+    String text =
+        Words.count(folders.size(), "item")
+            + (machines.isEmpty() ? "" : " on " + Words.count(machines.size(), "machine"))
+            + ("; " + (folders.size() - left.size()) + " done")
+            + (failed.isEmpty() ? "" : ", " + failed.size() + " failed")
+            + (left.size() == failed.size()
+                ? ""
+                : ", " + (left.size() - failed.size()) + " not run")
+            + ("; see " + run.name() + "/" + TABLE);
+    if (!failed.isEmpty()) {
+      String why = Objects.requireNonNull(rows.get(failed.getFirst())).cells().getLast();
+      text += "\n" + folders.get(failed.getFirst()) + " failed" + (why.isEmpty() ? "" : ": " + why);
+    }
+    return left.isEmpty() ? text : text + "\nTo run the rest again: grapevine retry " + run.number;
+  }
+}

@@ -1,0 +1,15 @@
+package io.grapevine.run.folder;
+
+import io.grapevine.files.FileNames;
+import java.io.IOException;
+
+/** A file changed while it was read. A new snapshot may succeed. */
+public final class FileChangedException extends IOException {
+  private static final long serialVersionUID = 1L;
+
+  FileChangedException(String path) {
+    super(
+        "%s changed while it was read. Wait until it is written, or name it in %s."
+            .formatted(FileNames.printable(path), Ignore.FILE));
+  }
+}

@@ -1,0 +1,97 @@
+package io.grapevine.run.folder;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import io.grapevine.files.Tree;
+import java.io.IOException;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the system says of a file without reading it. While the stamp is the same, so is the file.
+ *
+ * @param mode type and permissions, as on Unix
+ * @param changed when the inode last changed, in nanoseconds; a program cannot set it
+ */
+record FileStamp(int mode, long size, long modified, long changed, long inode, int links) {
+  static final boolean IS_UNIX =
+      FileSystems.getDefault().supportedFileAttributeViews().contains("unix");
+
+  private static final int TYPE = 0170000;
+  private static final int FILE = 0100000;
+  private static final int FOLDER = 0040000;
+  private static final int LINK = 0120000;
+
+  /** Does not follow a link. Null if there is no such file. */
+  static @Nullable FileStamp of(Path path) throws IOException {
+    try {
+      if (IS_UNIX) {
+        Map<String, Object> found =
+            Files.readAttributes(
+                path, "unix:mode,size,lastModifiedTime,ctime,ino,nlink", NOFOLLOW_LINKS);
+        return new FileStamp(
+            (int) number(found, "mode"),
+            number(found, "size"),
+            number(found, "lastModifiedTime"),
+            number(found, "ctime"),
+            number(found, "ino"),
+            (int) number(found, "nlink"));
+      }
+      BasicFileAttributes it =
+          Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS);
+      int mode =
+          it.isSymbolicLink() ? LINK : it.isOther() ? 0 : it.isDirectory() ? FOLDER | 0700 : FILE;
+      long modified = it.lastModifiedTime().to(NANOSECONDS);
+      return new FileStamp(mode | 0600, it.size(), modified, modified, 0, 1);
+    } catch (NoSuchFileException absent) {
+      return null;
+    }
+  }
+
+  private static long number(Map<String, Object> attributes, String name) {
+    Object value = Objects.requireNonNull(attributes.get(name));
+    return value instanceof FileTime time ? time.to(NANOSECONDS) : ((Number) value).longValue();
+  }
+
+  /** Null for a FIFO, a socket or a device. */
+  Tree.@Nullable Type type() {
+    return switch (mode & TYPE) {
+      case FILE -> (mode & 0100) == 0 ? Tree.Type.FILE : Tree.Type.EXECUTABLE;
+      case FOLDER -> Tree.Type.FOLDER;
+      case LINK -> Tree.Type.LINK;
+      default -> null;
+    };
+  }
+
+  boolean isFile() {
+    return (mode & TYPE) == FILE;
+  }
+
+  boolean isFolder() {
+    return (mode & TYPE) == FOLDER;
+  }
+
+  /** Whether its owner may read and write it, and enter it if it is a folder. */
+  boolean isUsable() {
+    int needed = isFolder() ? 0700 : 0600;
+    return (mode & needed) == needed;
+  }
+
+  long modifiedMillis() {
+    return Math.floorDiv(modified, 1_000_000);
+  }
+
+  /** Whether a further write would get a later time: the clock of a file system has steps. */
+  boolean isSettledAt(long millis) {
+    long stepMillis = changed % 1_000_000_000 == 0 ? 2000 : 20;
+    return millis - changed / 1_000_000 > stepMillis;
+  }
+}

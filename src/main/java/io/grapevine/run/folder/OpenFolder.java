@@ -1,0 +1,248 @@
+package io.grapevine.run.folder;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.grapevine.files.FileNames;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.SecureDirectoryStream;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.BasicFileAttributeView;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A folder below a root that was reached without passing a link. Its files are opened, moved and
+ * deleted relative to its descriptor, so a command that swaps a folder for a link leads nothing
+ * outside. Where Java has no such calls (Windows), each step is checked before it is taken.
+ */
+final class OpenFolder implements Closeable {
+  private final Path root;
+  private final Path path;
+  private final DirectoryStream<Path> stream;
+
+  private OpenFolder(Path root, Path path, DirectoryStream<Path> stream) {
+    this.root = root;
+    this.path = path;
+    this.stream = stream;
+  }
+
+  @SuppressWarnings("StreamResourceLeak") // The caller closes it.
+  private static OpenFolder at(Path root, Path path) throws IOException {
+    return new OpenFolder(root, path, Files.newDirectoryStream(path));
+  }
+
+  /**
+   * @param folder a path of a tree; empty for the root
+   */
+  static OpenFolder of(Path root, String folder) throws IOException {
+    OpenFolder open = at(root, root);
+    for (String name : folder.isEmpty() ? new String[0] : folder.split("/", -1)) {
+      try (OpenFolder parent = open) {
+        open = parent.enter(name);
+      }
+    }
+    return open;
+  }
+
+  OpenFolder enter(String name) throws IOException {
+    Path child = FileNames.toPath(name);
+    if (stream instanceof SecureDirectoryStream<Path> secure) {
+      return new OpenFolder(
+          root, path.resolve(child), secure.newDirectoryStream(child, NOFOLLOW_LINKS));
+    }
+    FileStamp stamp = stamp(name);
+    if (stamp == null || !stamp.isFolder()) {
+      throw new NotDirectoryException(name);
+    }
+    return at(root, path.resolve(child));
+  }
+
+  Path path() {
+    return path;
+  }
+
+  /** Can be called once. The names are never all in memory. */
+  void forEachName(Parallel.Task<String> task) throws IOException {
+    try {
+      for (Path entry : stream) {
+        Parallel.checkInterrupt();
+        task.run(FileNames.of(path.relativize(entry)));
+      }
+    } catch (DirectoryIteratorException failed) {
+      throw failed.getCause();
+    }
+  }
+
+  /** Goes by path, so it may describe a file outside. No content is read by it. */
+  @Nullable FileStamp stamp(String name) throws IOException {
+    return FileStamp.of(path.resolve(FileNames.toPath(name)));
+  }
+
+  Path target(String link) throws IOException {
+    return Files.readSymbolicLink(path.resolve(FileNames.toPath(link)));
+  }
+
+  boolean isLinkTo(String link, @Nullable String target) throws IOException {
+    Path found = target(link);
+    return !found.isAbsolute() && FileNames.of(found).equals(target);
+  }
+
+  FileChannel read(String name) throws IOException {
+    return open(name, Set.of(READ, NOFOLLOW_LINKS));
+  }
+
+  FileChannel update(String name) throws IOException {
+    return open(name, Set.of(READ, WRITE, NOFOLLOW_LINKS));
+  }
+
+  /** The umask applies. */
+  FileChannel create(String name, boolean isExecutable) throws IOException {
+    Set<OpenOption> options = Set.of(CREATE_NEW, WRITE, NOFOLLOW_LINKS);
+    return isExecutable && FileStamp.IS_UNIX
+        ? open(
+            name,
+            options,
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxrwxrwx")))
+        : open(name, options);
+  }
+
+  private FileChannel open(String name, Set<OpenOption> options, FileAttribute<?>... mode)
+      throws IOException {
+    Path file = FileNames.toPath(name);
+    return stream instanceof SecureDirectoryStream<Path> secure
+        ? (FileChannel) secure.newByteChannel(file, options, mode)
+        : FileChannel.open(path.resolve(file), options, mode);
+  }
+
+  void setModified(String name, long millis) throws IOException {
+    Path file = FileNames.toPath(name);
+    Class<BasicFileAttributeView> basic = BasicFileAttributeView.class;
+    BasicFileAttributeView view =
+        stream instanceof SecureDirectoryStream<Path> secure
+            ? secure.getFileAttributeView(file, basic, NOFOLLOW_LINKS)
+            : Files.getFileAttributeView(path.resolve(file), basic, NOFOLLOW_LINKS);
+    view.setTimes(FileTime.fromMillis(millis), null, null);
+  }
+
+  /** Takes from a file the permissions of group and others that an earlier file did not have. */
+  void keepPrivate(String name, FileStamp earlier) throws IOException {
+    if (stream instanceof SecureDirectoryStream<Path> secure) {
+      PosixFileAttributeView view =
+          secure.getFileAttributeView(
+              FileNames.toPath(name), PosixFileAttributeView.class, NOFOLLOW_LINKS);
+      Set<PosixFilePermission> permissions = view.readAttributes().permissions();
+      if ((earlier.mode() & 0040) == 0) {
+        permissions.removeAll(PosixFilePermissions.fromString("---rwx---"));
+      }
+      if ((earlier.mode() & 0004) == 0) {
+        permissions.removeAll(PosixFilePermissions.fromString("------rwx"));
+      }
+      view.setPermissions(permissions);
+    }
+  }
+
+  /**
+   * Creates a link, or a folder if there is no target. Java creates these only by path. The one
+   * path that a command cannot change is the root, so they are created there and moved.
+   */
+  void createLinkOrFolder(String name, @Nullable String target) throws IOException {
+    String temporary = temporaryName();
+    createAt(root.resolve(temporary), target);
+    try (OpenFolder top = of(root, "")) {
+      top.move(temporary, this, name);
+    } catch (AtomicMoveNotSupportedException mounted) {
+      createAt(path.resolve(FileNames.toPath(name)), target);
+    } finally {
+      Files.deleteIfExists(root.resolve(temporary));
+    }
+  }
+
+  private static void createAt(Path place, @Nullable String target) throws IOException {
+    if (target == null) {
+      Files.createDirectory(place);
+    } else {
+      Files.createSymbolicLink(place, FileNames.toPath(target));
+    }
+  }
+
+  static String temporaryName() {
+    return ".grapevine-" + Long.toHexString(ThreadLocalRandom.current().nextLong());
+  }
+
+  /** Replaces a file or a link with the new name. */
+  void move(String name, OpenFolder to, String newName) throws IOException {
+    Path from = FileNames.toPath(name);
+    Path place = FileNames.toPath(newName);
+    if (stream instanceof SecureDirectoryStream<Path> secure
+        && to.stream instanceof SecureDirectoryStream<Path> other) {
+      secure.move(from, other, place);
+    } else {
+      Files.move(path.resolve(from), to.path.resolve(place), StandardCopyOption.ATOMIC_MOVE);
+    }
+  }
+
+  /** Deletes a file, a link, or a folder with all that is in it. */
+  void delete(String name) throws IOException {
+    Deque<String> folders = new ArrayDeque<>();
+    deleteOrMoveUp(name, folders);
+    // Each folder is moved to the root before it is emptied, so depth costs nothing.
+    while (!folders.isEmpty()) {
+      String next = folders.pop();
+      try (OpenFolder folder = of(root, next)) {
+        folder.forEachName(child -> folder.deleteOrMoveUp(child, folders));
+      }
+      Files.delete(root.resolve(next));
+    }
+  }
+
+  private void deleteOrMoveUp(String name, Deque<String> folders) throws IOException {
+    FileStamp stamp = stamp(name);
+    Path file = FileNames.toPath(name);
+    if (stamp == null) {
+      return;
+    }
+    if (stamp.isFolder()) {
+      makeUsable(path.resolve(file), stamp);
+      folders.push(temporaryName());
+      try (OpenFolder top = of(root, "")) {
+        move(name, top, folders.getFirst());
+      }
+    } else if (stream instanceof SecureDirectoryStream<Path> secure) {
+      secure.deleteFile(file);
+    } else {
+      Files.delete(path.resolve(file));
+    }
+  }
+
+  /** Goes by path, since a folder without permissions cannot be opened. Only the owner gains. */
+  static void makeUsable(Path folder, FileStamp stamp) throws IOException {
+    if (!stamp.isUsable()) {
+      Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    stream.close();
+  }
+}

@@ -1,0 +1,53 @@
+package io.grapevine.cli.launcher;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.cli.client.AddressFile;
+import io.grapevine.cli.client.FakeTerminal;
+import io.grapevine.cli.client.PeerFolders;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class InstallerTest {
+  @TempDir private Path folder;
+
+  @Test
+  void scriptFindsItsJarInAHomeWithOddLetters() throws Exception {
+    Path home = Files.createDirectory(folder.resolve("sam's $home"));
+    FakeTerminal user = new FakeTerminal(home);
+    Installer.install(Files.writeString(folder.resolve("download.jar"), "no jar"), user.in(home));
+
+    Process command = new ProcessBuilder(home.resolve(".local/bin/grapevine").toString()).start();
+
+    assertThat(command.errorReader().lines())
+        .anyMatch(
+            line -> line.endsWith("jarfile " + home + "/.local/share/grapevine/grapevine.jar"));
+    assertThat(user.out()).contains("Your PATH lacks that folder");
+  }
+
+  @Test
+  void peerIsFoundFromAnyFolder() throws IOException {
+    FakeTerminal user = new FakeTerminal(folder);
+    PeerFolders elsewhere = new PeerFolders(user.in(folder));
+    assertThat(elsewhere.find()).isEqualTo(folder.resolve(".local/share/grapevine"));
+
+    Path first = peer(user, "first");
+    Path second = peer(user, "second");
+
+    assertThat(elsewhere.find()).isEqualTo(first);
+    try (var _ = AddressFile.publish(second.resolve("data/access.key"), "http://127.0.0.1:1")) {
+      assertThat(elsewhere.find()).isEqualTo(second);
+      assertThat(new PeerFolders(user.in(first)).find()).isEqualTo(first);
+    }
+  }
+
+  private Path peer(FakeTerminal user, String name) throws IOException {
+    Path peer = folder.resolve(name);
+    new PeerFolders(user.in(peer)).remember();
+    Files.createFile(Files.createDirectories(peer.resolve("data")).resolve("peer.key"));
+    return peer;
+  }
+}

@@ -1,0 +1,302 @@
+package io.grapevine.run;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.grapevine.GrapevineApplication;
+import io.grapevine.config.Peer;
+import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.libp2p.identity.KeyFile;
+import io.grapevine.membership.NetworkMembers;
+import io.grapevine.network.membership.Membership;
+import io.grapevine.network.membership.MembershipFile;
+import io.grapevine.network.membership.Newcomer;
+import io.grapevine.run.folder.Folder;
+import io.grapevine.run.worker.Lending;
+import io.grapevine.run.worker.Lendings;
+import io.grapevine.testing.Programs;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
+
+/** The real command, as a process, with two whole peers: a laptop, and a box that is lent to it. */
+@EnabledOnOs(OS.LINUX)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Timeout(300)
+class RunCommandIT {
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  @TempDir private static Path home;
+  @TempDir private Path folder;
+
+  private final Map<String, ConfigurableApplicationContext> peers = new HashMap<>();
+  private final List<Process> commands = new ArrayList<>();
+
+  private record Ended(int exitCode, String out, String errors) {}
+
+  @BeforeAll
+  void startPeers() throws Exception {
+    Path laptop = data("laptop").resolve("peer.key");
+    Path box = data("box").resolve("peer.key");
+    PrivateFiles.createDirectoryOf(laptop);
+    PrivateFiles.createDirectoryOf(box);
+    assumeTrue(lending("box").sandbox() != Lending.Protection.NONE, "needs Landlock");
+    Membership.found(KeyFile.loadOrCreate(laptop), MembershipFile.beside(laptop));
+    NetworkMembers members = start("laptop").getBean(NetworkMembers.class);
+    Newcomer.join(members.invite(), KeyFile.loadOrCreate(box), MembershipFile.beside(box));
+    start("box");
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () ->
+                peers.values().stream()
+                    .allMatch(it -> it.getBean(Peer.class).coordination().workers().size() == 2));
+  }
+
+  @AfterAll
+  void stop() {
+    commands.forEach(Process::destroyForcibly);
+    peers.values().forEach(ConfigurableApplicationContext::close);
+  }
+
+  @Test
+  @Order(1)
+  void runFailsWithTheRemedyUntilTheMachineIsLent() throws Exception {
+    Ended refused = run("run", "true");
+    assertThat(refused.exitCode()).isEqualTo(125);
+    assertThat(refused.errors()).contains("box does not lend to you", "grapevine lend --to laptop");
+
+    assertThat(end(launch("box", "lend", "--to", "laptop")).out())
+        .startsWith("laptop may now run commands here as user ")
+        .contains("grapevine trust box");
+  }
+
+  @Test
+  void runFailsWithTheRemedyWhileItsMachineIsNotTrusted() throws Exception {
+    awaitThatOnlyTheBoxAnnouncesRuns();
+    assertThat(run("trust", "--off", "box").out()).contains("this machine only");
+    Ended refused = run("run", "true");
+    Ended trusted = run("trust", "box");
+
+    assertThat(refused.exitCode()).isEqualTo(125);
+    assertThat(refused.errors())
+        .contains("box is not trusted", "grapevine trust box")
+        .doesNotContain("lend --to");
+    assertThat(trusted.out()).contains("and to box");
+  }
+
+  @Test
+  void machineThatIsLentOnlyToOthersAnnouncesTheWorkType() {
+    awaitThatOnlyTheBoxAnnouncesRuns();
+  }
+
+  private void awaitThatOnlyTheBoxAnnouncesRuns() {
+    Peer laptop = Objects.requireNonNull(peers.get("laptop")).getBean(Peer.class);
+
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThat(laptop.coordination().workers())
+                    .filteredOn(it -> it.announcement().workTypes().contains(Lending.TYPE))
+                    .extracting(it -> it.announcement().name())
+                    .containsExactly("box"));
+  }
+
+  @Test
+  void commandRunsAsIfItRanHere() throws Exception {
+    Files.writeString(folder.resolve("data.txt"), "file ");
+    Files.createDirectory(folder.resolve(".git"));
+    String script = "cat data.txt -; echo \"$1\" >&2; echo made >new.txt; exit 3";
+    Process command = launch("laptop", "run", "--", "sh", "-c", script, "sh", "a  $b *");
+    command.getOutputStream().write("input".getBytes(UTF_8));
+
+    Ended ended = end(command);
+
+    assertThat(ended.out()).as(ended.errors()).isEqualTo("file input");
+    assertThat(ended.errors())
+        .containsSubsequence(
+            " on box; sent 1 file, 5 B; left out .git\n",
+            "a  $b *\n",
+            "grapevine: exit code 3 after ",
+            "; new here: new.txt (5 B)\n");
+    assertThat(ended.exitCode()).isEqualTo(3);
+    assertThat(folder.resolve("new.txt")).hasContent("made");
+  }
+
+  @Test
+  void missingProgramIsExitCode127() throws Exception {
+    Ended ended = run("run", "no-such-program");
+
+    assertThat(ended.errors()).contains("box has no program no-such-program");
+    assertThat(ended.exitCode()).isEqualTo(127);
+  }
+
+  @Test
+  void signalCancelsTheRun() throws Exception {
+    Process command = launch("laptop", "run", "sh", "-c", "echo begun; exec sleep 987.654");
+    assertThat(command.inputReader().readLine()).isEqualTo("begun");
+
+    command.toHandle().destroy();
+
+    assertThat(end(command).errors()).contains("cancelled");
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () ->
+                ProcessHandle.allProcesses()
+                    .noneMatch(it -> it.info().commandLine().orElse("").endsWith("sleep 987.654")));
+  }
+
+  @Test
+  void filesOfADetachedRunComeBackAndTheNextRunGetsThem() throws Exception {
+    String number = run("run", "-d", "sh", "-c", "echo said; echo made >new.txt").out().strip();
+
+    await().atMost(PATIENCE).until(() -> Files.exists(folder.resolve("new.txt")));
+
+    assertThat(run("run", "--after", number, "cat", "new.txt").out()).isEqualTo("made\n");
+    assertThat(run("logs", number).out()).isEqualTo("said\n");
+    assertThat(run("jobs").out()).containsPattern("\n" + number + " .* done: .*new.txt");
+  }
+
+  @Test
+  void sweepGivesEachItemItsFileAndRetriesOnlyTheFailedOne() throws Exception {
+    Files.writeString(folder.resolve("a.in"), "good");
+    Files.writeString(folder.resolve("b.in"), "bad");
+
+    Ended first = run("run", "--each", "a.in,b.in", "sh", "-c", "grep good {} >out && echo *.in");
+
+    assertThat(first.errors()).contains("2 items on 1 machine; 1 done, 1 failed; see run-");
+    assertThat(first.exitCode()).isEqualTo(1);
+    Files.writeString(folder.resolve("a.in"), "bad");
+    Files.writeString(folder.resolve("b.in"), "good now");
+
+    Ended second = run("retry");
+
+    assertThat(second.exitCode()).as(second.errors()).isZero();
+    Path results = folder.resolve(second.errors().replaceAll("(?s).*see (run-\\d+).*", "$1"));
+    assertThat(results.resolve("b.in/out")).hasContent("good now");
+    assertThat(Files.readString(results.resolve("table.csv")))
+        .matches("item,status,.*\na.in,done,0,.*,box,a.in,a.in\nb.in,done,0,.*,box,b.in,b.in\n");
+  }
+
+  @Test
+  void pythonPackagePassesItsTests() throws Exception {
+    assumeTrue(
+        python("-c", "import cloudpickle").exitCode() == 0,
+        "needs: pip install --target target/python cloudpickle joblib");
+
+    Ended tests = python("src/test/python/test_executor.py", "--verbose");
+
+    assertThat(tests.exitCode()).as(tests.errors()).isZero();
+  }
+
+  /** Its output goes to a file, since a pipe would fill. */
+  private Ended python(String... words) throws Exception {
+    Path log = folder.resolve("python.log");
+    ProcessBuilder process = new ProcessBuilder("env", "python3", "-B");
+    process.command().addAll(List.of(words));
+    process.redirectErrorStream(true).redirectOutput(log.toFile());
+    Map<String, String> variables = process.environment();
+    variables.remove("GRAPEVINE_URL");
+    variables.put("GRAPEVINE_ACCESS_KEYFILE", data("laptop") + "/access.key");
+    variables.put(
+        "PYTHONPATH",
+        "%s/src/main/python:%<s/target/python".formatted(Path.of("").toAbsolutePath()));
+    commands.add(process.start());
+    return new Ended(commands.getLast().waitFor(), "", Files.readString(log));
+  }
+
+  @Test
+  void sweepFollowsNoLinkThatAnotherRunHasLeftInItsFolder() throws Exception {
+    Path config = Files.createDirectory(folder.resolve(".git")).resolve("config");
+    Files.writeString(config, "mine");
+    Ended sweep = run("run", "--each", "a,b", "false", "{}");
+    String name = sweep.errors().replaceAll("(?s).*see (run-\\d+).*", "$1");
+    // As for an item that has not ended yet.
+    new Folder(folder.resolve(name).resolve("a"), null).delete();
+    run("run", "sh", "-c", "cd " + name + "; ln -s ../.git a; ln -s ../.git/config .table.csv");
+    assertThat(folder.resolve(name).resolve("a")).isSymbolicLink();
+
+    run("retry", name.substring("run-".length()));
+
+    assertThat(config).hasContent("mine");
+  }
+
+  private Ended run(String... words) throws Exception {
+    return end(launch("laptop", words));
+  }
+
+  private Process launch(String machine, String... words) throws IOException {
+    List<String> command = Programs.java("-cp", System.getProperty("java.class.path"));
+    command.add(GrapevineApplication.class.getName());
+    command.addAll(List.of(words));
+    ProcessBuilder process = new ProcessBuilder(command).directory(folder.toFile());
+    process.environment().clear();
+    process.environment().put("HOME", home.toString());
+    process.environment().put("GRAPEVINE_ACCESS_KEYFILE", data(machine) + "/access.key");
+    commands.add(process.start());
+    return commands.getLast();
+  }
+
+  private static Ended end(Process command) throws Exception {
+    command.getOutputStream().close();
+    assertThat(command.waitFor(PATIENCE)).as("the command ends").isTrue();
+    return new Ended(
+        command.exitValue(),
+        command.inputReader().readAllAsString(),
+        command.errorReader().readAllAsString());
+  }
+
+  private static Path data(String machine) {
+    return home.resolve(machine);
+  }
+
+  private static Lending lending(String machine) throws IOException {
+    return Lendings.ofNormalUser(data(machine).resolve("lending.json"));
+  }
+
+  private ConfigurableApplicationContext start(String name) throws IOException {
+    Lending lending = lending(name);
+    ConfigurableApplicationContext peer =
+        new SpringApplicationBuilder(GrapevineApplication.class)
+            .initializers(
+                context ->
+                    ((GenericApplicationContext) context)
+                        .registerBean(
+                            "testLending", Lending.class, () -> lending, it -> it.setPrimary(true)))
+            .run(
+                "--server.port=0",
+                "--grapevine.name=" + name,
+                "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+                "--grapevine.network.mdns=false",
+                "--grapevine.identity.key-file=" + data(name).resolve("peer.key"),
+                "--grapevine.access.key-file=" + data(name).resolve("access.key"),
+                "--grapevine.storage.url=jdbc:sqlite:" + data(name).resolve("store.db"));
+    peers.put(name, peer);
+    return peer;
+  }
+}

@@ -1,0 +1,103 @@
+package io.grapevine.run.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grapevine.cli.client.FakeTerminal;
+import io.grapevine.cli.client.Words;
+import io.grapevine.cli.commands.Arguments;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class RunRequestTest {
+  private static final Path HOME = Path.of("/home/sam");
+  private static final Path FOLDER = HOME.resolve("project");
+
+  private static RunRequest request(String line) throws IOException {
+    Arguments arguments = Arguments.parse(List.of(("run " + line).split(" ")));
+    Items items = Items.parse(arguments.all(RunOption.EACH), InputStream.nullInputStream());
+    return new RunRequest(arguments, items, FOLDER);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"--cpus 2 -- ls --help -d * --a.b=c --", "--cpus=2 ls --help -d * --a.b=c --"})
+  void optionsAfterTheProgramAreItsOwn(String line) throws IOException {
+    assertThat(request(line).payload(0, Map.of()))
+        .containsEntry("cpus", 2)
+        .containsEntry("command", List.of("ls", "--help", "-d", "*", "--a.b=c", "--"));
+  }
+
+  @Test
+  void outExcludesAllButItsPathsAndTheirFolders() throws IOException {
+    assertThat(request("--out a/b x").unwanted())
+        .accepts("train.py", "a/c", "a/bb")
+        .rejects("a", "a/b", "a/b/c");
+    assertThat(request("x").unwanted()).rejects("train.py");
+  }
+
+  @Test
+  void needsAndPathsReachThePayload() throws IOException {
+    assertThat(
+            request("--memory 1.5G --os any --out ./out/{}/ --each a,b x {}").payload(1, Map.of()))
+        .containsEntry("memoryMb", 1536L)
+        .containsEntry("out", List.of("out/b"))
+        .doesNotContainKeys("os", "arch");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          cat ../data               | Add --with ../data, and write data in
+          cat --in=/home/sam/x      | Add --with /home/sam/x
+          --each ../a cat {}        | Add --with ../a
+          cat /home/sam/project/a/b | Write ./a/b
+          --memory 16 true          | 500M or 16G
+          --gpu -- true             | --gpu needs a value
+          --out ../x true           | not inside this folder
+          --each n=1,2 true         | Write {n}
+          --gpus 1 true             | grapevine help run
+          --cpus 2                  | Name a command
+          """)
+  void mistakeIsRefusedWithItsRemedy(String line, String remedy) {
+    assertThatThrownBy(() -> request(line).requireReachablePaths(HOME))
+        .hasMessageContaining(remedy);
+  }
+
+  @Test
+  void pathsOfTheSystemAndOfSharedDisksPass() throws IOException {
+    request("/usr/bin/sort /mnt/data -o /dev/null s/a/b/").requireReachablePaths(HOME);
+  }
+
+  @Test
+  void onlyNamedVariablesGoAlongBesideZoneAndLanguage() throws IOException {
+    FakeTerminal user = new FakeTerminal(HOME);
+    user.environment.putAll(
+        Map.of("TOKEN", "t", "OTHER", "o", "LANG", "de_DE", "TZ", "Asia/Tokyo"));
+
+    assertThat(request("--env TOKEN true").variables(user.in(FOLDER)))
+        .isEqualTo(Map.of("TOKEN", "t", "LANG", "de_DE", "TZ", "Asia/Tokyo"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0, 0 B",
+    "999, 999 B",
+    "1000, 1.0 kB",
+    "2100000, 2.1 MB",
+    "88000000, 88 MB",
+    "999999, 1.0 MB"
+  })
+  void sizeHasTwoOrThreeDigits(long bytes, String text) {
+    assertThat(Words.size(bytes)).isEqualTo(text);
+  }
+}

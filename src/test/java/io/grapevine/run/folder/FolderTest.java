@@ -1,0 +1,312 @@
+package io.grapevine.run.folder;
+
+import static io.grapevine.job.BlobId.BLOCK_SIZE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grapevine.files.Blocks;
+import io.grapevine.files.DiskFullException;
+import io.grapevine.files.Tree;
+import io.grapevine.files.Tree.Entry;
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Digest;
+import io.grapevine.run.folder.Folder.Changes;
+import io.grapevine.run.folder.Folder.Placed;
+import io.grapevine.run.folder.Folder.Snapshot;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A requester's folder "here", a worker's folder "there", and what neither may touch. */
+@EnabledOnOs(OS.LINUX)
+class FolderTest {
+  private static final Predicate<String> IGNORED = Ignore.of(List.of());
+  private static final Tree EMPTY = Tree.of(List.of());
+
+  @TempDir Path top;
+  private final Map<Digest, byte[]> stored = new ConcurrentHashMap<>();
+  private final List<Digest> read = new CopyOnWriteArrayList<>();
+
+  @BeforeEach
+  void createFolders() throws Exception {
+    sh("mkdir here there outside; echo secret > outside/key");
+  }
+
+  @Test
+  void syncedFolderHasTheSameNamesModesTimesAndLinks() throws Exception {
+    sh(
+        """
+        cd here; mkdir -p a/empty .git; : > a/nothing; echo 1 > "$(printf 'a/\\377 \\303\\251%%')"
+        echo 2 > run; chmod 4755 run; touch -d @1000 run; ln -s ../run a/link; ln -s "$PWD/a" full
+        """);
+
+    Tree tree = send();
+
+    assertThat(sh("diff -r here there || :")).isEqualTo("Only in here: .git");
+    assertThat(sh("cd there; stat -c '%A %Y' run; readlink a/link full"))
+        .matches("-rwx.* 1000\n../run\na");
+    assertThat(collect(tree).tree().entries()).isEmpty();
+  }
+
+  @Test
+  void listingFollowsLinksOutsideAndNamesWhatItLeavesOut() throws Exception {
+    sh(
+        """
+        cd here; mkdir .venv; mkfifo pipe; ln -s ../outside out; ln -s ../outside/key key
+        ln -s ../here ../outside/back; ln -s /dev/zero zero; ln -s /no/such/file gone
+        """);
+
+    Listing listing = folder("here").list(IGNORED);
+
+    assertThat(listing.sizes()).isEqualTo(Map.of("key", 7L, "out/key", 7L));
+    assertThat(listing.leftOut())
+        .containsOnlyKeys(".venv", "pipe", "zero", "gone", "out/back")
+        .containsEntry("out/back", "is a loop");
+  }
+
+  @Test
+  void unchangedFolderHasTheSameTreeAndAnEditWithTheOldTimeIsSeen() throws Exception {
+    sh("echo a > here/f; touch -d @1000 here/f");
+    byte[] first = snapshot().tree().toBytes();
+
+    assertThat(snapshot().tree().toBytes()).isEqualTo(first);
+    sh("echo b > here/f; touch -d @1000 here/f");
+    assertThat(snapshot().tree().toBytes()).isNotEqualTo(first);
+    sh("truncate -s -9 here.index");
+    assertThat(snapshot().tree().entries()).hasSize(1);
+  }
+
+  @Test
+  void fileThatChangesAfterItsSnapshotIsNamed() throws Exception {
+    sh("echo a > here/f");
+    Snapshot snapshot = snapshot();
+    sh("echo bb > here/f");
+
+    assertThatThrownBy(() -> snapshot.blocks().read(snapshot.tree().blobs().getFirst().digest()))
+        .isInstanceOf(FileChangedException.class)
+        .hasMessageStartingWith("f changed");
+  }
+
+  @Test
+  void secondSyncReadsOnlyTheBlockThatDiffers() throws Exception {
+    sh("echo same > here/small");
+    try (RandomAccessFile large = new RandomAccessFile(top.resolve("here/large").toFile(), "rw")) {
+      large.setLength(2L * BLOCK_SIZE + 9);
+      send();
+      large.seek(BLOCK_SIZE);
+      large.write(1);
+      large.setLength(2L * BLOCK_SIZE);
+    }
+    read.clear();
+
+    send();
+
+    assertThat(read).as("the index and one block").hasSize(2);
+    sh("diff -r here there");
+  }
+
+  @Test
+  void syncUndoesWhateverACommandDid() throws Exception {
+    sh("cd here; mkdir d e; for f in a b c d/key e/f g; do echo $f > $f; done; ln -s a l");
+    send();
+    sh(
+        """
+        cd there; rm -r d c l; ln -s ../outside d; ln -s ../outside/key c; ln -f a b; mkfifo l
+        echo x > g; mkdir -p "new/$(printf 'folder/%.0s' $(seq 700))"; chmod 0 e new/folder .
+        """);
+
+    send();
+
+    assertThat(sh("diff -r --no-dereference here there; cat outside/*")).isEqualTo("secret");
+    folder("there").delete();
+    assertThat(top.resolve("there")).doesNotExist();
+  }
+
+  @Test
+  void syncOfFilesLargerThanTheDiskWritesNothing() {
+    BlobId huge = new BlobId(Digest.of(new byte[0]), BlobId.SIZE_MAX);
+    Tree tree =
+        Tree.of(IntStream.range(0, 4000).mapToObj(i -> Entry.file("f" + i, huge, 0)).toList());
+
+    assertThatThrownBy(() -> folder("there").sync(tree, this::read))
+        .isInstanceOf(DiskFullException.class);
+    assertThat(top.resolve("there")).isEmptyDirectory();
+  }
+
+  @Test
+  void changesAreWhatIsNewAndNameWhatCannotReturn() throws Exception {
+    sh("cd here; echo 1 > same; echo 1 > touched; echo 1 > edited; echo 1 > tool");
+    Tree tree = send();
+    sh(
+        """
+        cd there; touch touched; echo 2 > edited; chmod +x tool; mkdir empty __pycache__
+        mkfifo pipe; ln -s ../outside out; ln -s . self; ln -s self/../outside/key trick
+        truncate -s 100G sparse; mkdir -p "$(printf 'd/%.0s' $(seq 200))"
+        """);
+
+    Changes changes = collect(tree);
+
+    assertThat(changes.tree().filter(path -> !path.startsWith("d")).entries())
+        .extracting(Entry::path)
+        .containsExactly("edited", "empty", "self", "tool", "trick");
+    assertThat(changes.tree().find("trick")).contains(Entry.link("trick", "outside/key"));
+    assertThat(changes.leftOut())
+        .containsOnlyKeys("__pycache__", "pipe", "out", "sparse", "d/".repeat(100) + "d");
+  }
+
+  @Test
+  void folderThatBecomesALinkDuringAScanGivesNothingFromOutside() throws Exception {
+    sh("mkdir there/a; echo public > there/a/key; : > there/z");
+    Predicate<String> swapsAtTheLastMoment =
+        path -> {
+          if (path.equals("a/key")) {
+            sh("mv there/a moved; ln -s ../outside there/a");
+          }
+          return false;
+        };
+
+    Changes changes = folder("there").collect(EMPTY, swapsAtTheLastMoment, 100, this::store);
+
+    assertThat(changes.leftOut()).containsOnlyKeys("a/key");
+    assertThat(stored).doesNotContainKey(Digest.of("secret\n".getBytes(UTF_8)));
+  }
+
+  @Test
+  void folderThatBecomesALinkDuringASyncLetsNothingOut() throws Exception {
+    Tree tree = Tree.of(List.of(Entry.file("a/key", blob("mine"), 0)));
+    Blocks swapping =
+        digest -> {
+          sh("mv there/a moved; ln -s ../outside there/a");
+          return read(digest);
+        };
+
+    assertThatThrownBy(() -> folder("there").sync(tree, swapping)).isInstanceOf(IOException.class);
+    assertThat(sh("cat outside/*; stat -c %Y outside/key")).matches("secret\n\\d{10,}");
+  }
+
+  @Test
+  void resultsPlantNoPeerAndNoRules() throws Exception {
+    Tree sent = send();
+    sh("cd there; mkdir data; touch data/peer.key data/access.key data/.grapevineignore");
+    Tree results = folder("there").collect(sent, _ -> false, 100, this::store).tree();
+
+    folder("here").apply(results, sent, IGNORED, ".run-7", this::read);
+
+    assertThat(sh("ls -A here/data").lines()).hasSize(3).allMatch(it -> it.endsWith(".run-7"));
+  }
+
+  @Test
+  void resultsReplaceOnlyWhatIsAsItWasSent() throws Exception {
+    sh("cd here; echo 1 > kept; chmod 600 kept; echo 1 > edited; ln -s ../outside out");
+    Tree sent = send();
+    sh(
+        """
+        cd there; mkdir -p new/empty .git
+        for f in kept edited both out/key .git/hook .grapevineignore; do echo 2 > $f; done
+        cd ../here; echo 3 > edited; echo 3 > both
+        """);
+    Tree results = folder("there").collect(sent, _ -> false, 100, this::store).tree();
+
+    List<Placed> placed = folder("here").apply(results, sent, IGNORED, ".run-7", this::read);
+
+    assertThat(placed)
+        .extracting(Placed::path)
+        .containsExactly(
+            ".grapevineignore.run-7",
+            "both.run-7",
+            "edited.run-7",
+            "kept",
+            "new",
+            "new/empty",
+            "out.run-7",
+            "out.run-7/key");
+    assertThat(sh("cd here; cat kept edited edited.run-7 both out/key; stat -c %a kept"))
+        .isEqualTo("2\n3\n2\n3\nsecret\n600");
+    read.clear();
+    folder("here").apply(results, sent, IGNORED, ".run-7", this::read);
+    assertThat(read).isEmpty();
+  }
+
+  @Test
+  void fileThatIsEditedWhileItsResultArrivesIsKept() throws Exception {
+    sh("echo 1 > here/f");
+    Tree sent = send();
+    Blocks slow =
+        digest -> {
+          sh("echo edited > here/f");
+          return read(digest);
+        };
+
+    folder("here")
+        .apply(Tree.of(List.of(Entry.file("f", blob("2"), 0))), sent, IGNORED, ".7", slow);
+
+    assertThat(sh("cd here; ls -A; cat f f.7")).isEqualTo("f\nf.7\nedited\n2");
+  }
+
+  /** A new object each time, so the index comes from its file. */
+  private Folder folder(String name) {
+    return new Folder(top.resolve(name), top.resolve(name + ".index"));
+  }
+
+  private Snapshot snapshot() throws IOException {
+    return folder("here").snapshot(folder("here").list(IGNORED));
+  }
+
+  private Tree send() throws IOException {
+    Snapshot snapshot = snapshot();
+    folder("there")
+        .sync(
+            snapshot.tree(),
+            digest -> {
+              read.add(digest);
+              return snapshot.blocks().read(digest);
+            });
+    return snapshot.tree();
+  }
+
+  private Changes collect(Tree base) throws IOException {
+    return folder("there").collect(base, IGNORED, 1000, this::store);
+  }
+
+  private BlobId blob(String text) {
+    return new BlobId(store(text.getBytes(UTF_8)), text.length());
+  }
+
+  private Digest store(byte[] block) {
+    stored.put(Digest.of(block), block.clone());
+    return Digest.of(block);
+  }
+
+  private byte[] read(Digest digest) {
+    read.add(digest);
+    return Objects.requireNonNull(stored.get(digest));
+  }
+
+  private String sh(String script) {
+    try {
+      Process process =
+          new ProcessBuilder("sh", "-ec", script)
+              .directory(top.toFile())
+              .redirectErrorStream(true)
+              .start();
+      String output = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
+      assertThat(process.waitFor()).as(output).isZero();
+      return output;
+    } catch (IOException | InterruptedException failed) {
+      throw new AssertionError(failed);
+    }
+  }
+}
