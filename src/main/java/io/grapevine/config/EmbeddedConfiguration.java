@@ -13,6 +13,7 @@ import org.springframework.boot.health.contributor.HealthContributor;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -23,6 +24,11 @@ import org.springframework.util.function.SingletonSupplier;
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnMissingBean(ServiceConfiguration.class)
 class EmbeddedConfiguration {
+
+  @Bean
+  static EmbeddedSettings grapevineSettings(ConfigurableEnvironment environment) {
+    return new EmbeddedSettings(environment);
+  }
 
   /** Submits jobs under the name of the application, which workers can allow or refuse. */
   @Bean

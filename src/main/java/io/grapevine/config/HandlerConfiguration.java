@@ -1,6 +1,10 @@
 package io.grapevine.config;
 
 import io.grapevine.job.WorkType;
+import io.grapevine.models.InferenceHandler;
+import io.grapevine.models.PullHandler;
+import io.grapevine.models.RecentModels;
+import io.grapevine.web.WebScrapeHandler;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.echo.EchoHandler;
@@ -9,11 +13,7 @@ import io.grapevine.work.http.HttpEndpoint;
 import io.grapevine.work.http.HttpForwardHandler;
 import io.grapevine.work.http.HttpUrl;
 import io.grapevine.work.http.NameResolver;
-import io.grapevine.models.InferenceHandler;
-import io.grapevine.models.PullHandler;
-import io.grapevine.models.RecentModels;
 import io.grapevine.work.runner.HandlerCatalog;
-import io.grapevine.web.WebScrapeHandler;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,6 +24,7 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -47,7 +48,7 @@ class HandlerConfiguration {
   private static final int MODEL_ANSWER_SIZE_MAX = 8 << 20;
 
   @Bean
-  EchoHandler echoHandler() {
+  EchoHandler grapevineEchoHandler() {
     return new EchoHandler(ECHOES_MAX);
   }
 
@@ -62,9 +63,14 @@ class HandlerConfiguration {
         (type, site, interval) -> peer.getObject().pace().reserve(type, site, interval));
   }
 
+  /**
+   * Apache's client is an optional dependency, because Spring's {@code RestClient} switches to it
+   * as soon as it is on the class path of an application.
+   */
   @Bean
-  BoundedHttpClient endpointClient() throws NoSuchAlgorithmException {
-    // Workers have slots, so their number is limited already.
+  @ConditionalOnClass(name = "org.apache.hc.client5.http.impl.classic.HttpClients")
+  BoundedHttpClient grapevineEndpointClient() throws NoSuchAlgorithmException {
+    // The worker's slots already limit the number of connections.
     return new BoundedHttpClient(SSLContext.getDefault(), CONNECT_TIMEOUT, Integer.MAX_VALUE);
   }
 
@@ -90,32 +96,24 @@ class HandlerConfiguration {
     return new PullHandler(models, properties.allowPull(), new FreeMemory(models::hasServer));
   }
 
-  /**
-   * Hides the keys of endpoints and model servers even if Actuator is configured to show all
-   * values.
-   */
   @Bean
-  SanitizingFunction hiddenKeys() {
-    return setting ->
-        SECRET.matcher(setting.getLowerCaseKey()).lookingAt()
-            ? setting.withSanitizedValue()
-            : setting;
-  }
-
-  @Bean
-  HandlerCatalog handlerCatalog(
+  HandlerCatalog grapevineHandlerCatalog(
       List<WorkHandler> handlers,
       PeerProperties peer,
       HttpProperties http,
-      BoundedHttpClient client) {
+      ObjectProvider<BoundedHttpClient> clients) {
     List<WorkHandler> all = new ArrayList<>(handlers);
     all.addAll(WorkTypeJars.load(peer.workTypeJars()));
-
+    if (!http.endpoints().isEmpty() && clients.getIfAvailable() == null) {
+      throw new StartupException(
+          "grapevine.http.endpoints needs Apache HttpClient. Add the dependency"
+              + " org.apache.httpcomponents.client5:httpclient5.");
+    }
     try {
       http.endpoints()
           .forEach(
               (name, endpoint) ->
-                  all.add(new HttpForwardHandler(endpoint(name, endpoint), client)));
+                  all.add(new HttpForwardHandler(endpoint(name, endpoint), clients.getObject())));
       return new HandlerCatalog(all);
     } catch (IllegalArgumentException wrong) {
       throw new StartupException("The work types are invalid: " + wrong.getMessage(), wrong);
@@ -151,6 +149,23 @@ class HandlerConfiguration {
       throw new StartupException(
           "%s needs an http or https URL such as http://127.0.0.1:9000/work, without a user name; keys belong in %s.headers"
               .formatted(setting, setting));
+    }
+  }
+
+  /** Actuator is optional in an application that embeds the peer. */
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(SanitizingFunction.class)
+  static class ActuatorConfiguration {
+    /**
+     * Hides the keys of endpoints and model servers even if Actuator is configured to show all
+     * values.
+     */
+    @Bean
+    SanitizingFunction grapevineHiddenKeys() {
+      return setting ->
+          SECRET.matcher(setting.getLowerCaseKey()).lookingAt()
+              ? setting.withSanitizedValue()
+              : setting;
     }
   }
 }

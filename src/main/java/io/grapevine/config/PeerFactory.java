@@ -58,12 +58,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.info.BuildProperties;
 
 /** Starts peers from the settings. */
 final class PeerFactory {
   private static final Logger LOG = LoggerFactory.getLogger(PeerFactory.class);
+
+  /** The manifest is used because an embedding application has build properties of its own. */
+  private static final String VERSION =
+      Objects.requireNonNullElse(
+          PeerFactory.class.getPackage().getImplementationVersion(), "development");
 
   private final PeerProperties peer;
   private final NetworkProperties network;
@@ -75,7 +78,6 @@ final class PeerFactory {
   private final HandlerCatalog catalog;
   private final Spool spool;
 
-  private final String version;
   private final LoadProbe probe = new MachineLoad();
 
   /**
@@ -99,8 +101,7 @@ final class PeerFactory {
       JobProperties jobs,
       WorkerProperties worker,
       HandlerCatalog catalog,
-      Spool spool,
-      ObjectProvider<BuildProperties> build) {
+      Spool spool) {
     this.peer = peer;
     this.network = network;
     this.access = access.toAccessList();
@@ -110,9 +111,6 @@ final class PeerFactory {
     this.worker = worker;
     this.catalog = catalog;
     this.spool = spool;
-
-    this.version =
-        build.stream().map(BuildProperties::getVersion).findFirst().orElse("development");
   }
 
   /**
@@ -189,7 +187,7 @@ final class PeerFactory {
                 probe,
                 new MonotonicClock(),
                 new SecureRandom(),
-                version,
+                VERSION,
                 names,
                 store.results(identity.peerId()),
                 new JobFiles(identity.peerId(), files, catalog, store.jobsKept().keptFor())));
@@ -261,7 +259,7 @@ final class PeerFactory {
 
   /** Further workers in the same process always run on the own stack. */
   private PeerNetwork listen(KeyPair identity, Location location, PeerObservers observers) {
-    String agent = "grapevine/" + version;
+    String agent = "grapevine/" + VERSION;
     try {
       if (location.isFirst() && network.stack() == NetworkProperties.Stack.JVM_LIBP2P) {
         var addresses =

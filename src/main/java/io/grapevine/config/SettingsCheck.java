@@ -17,9 +17,11 @@ import java.beans.PropertyEditorSupport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.hibernate.validator.constraints.time.DurationMin;
@@ -41,6 +43,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyS
 import org.springframework.boot.context.properties.source.ConfigurationPropertyState;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
+import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.boot.env.OriginTrackedMapPropertySource;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -79,15 +82,7 @@ final class SettingsCheck
     ConfigurableEnvironment environment = context.getEnvironment();
     addConverters(environment.getConversionService());
     context.getBeanFactory().registerCustomEditor(Path.class, FilePathEditor.class);
-    Validator validator =
-        Validation.byDefaultProvider()
-            .configure()
-            .ignoreXmlConfiguration()
-            // The default one would load the Expression Language.
-            .messageInterpolator(new ParameterMessageInterpolator(Set.of(), Locale.ENGLISH, false))
-            .addValueExtractor(new ByteCount())
-            .buildValidatorFactory()
-            .getValidator();
+    Validator validator = validator();
     // Spring MVC uses a bean of this type, and would make a second validator at each start.
     context.getBeanFactory().registerSingleton("settingsValidator", validator);
 
@@ -99,7 +94,7 @@ final class SettingsCheck
             environment.getConversionService());
     Stream.concat(OF_HTTP_API.stream(), AutoConfigurations.settings().stream())
         .forEach(type -> checkValues(type, binder, validator));
-    sources.forEach(this::checkNames);
+    sources.forEach(source -> checkNames(source, isOnlyForThisProcess(source)));
     if (binder.bind("server.port", Integer.class).orElse(0) > PORT_MAX) {
       mistakes.add("server.port must be at most %d.".formatted(PORT_MAX));
     }
@@ -111,31 +106,75 @@ final class SettingsCheck
           "%sissuer-uri is set without %<saudiences; set the audience that the issuer writes into tokens for this peer."
               .formatted(TOKENS));
     }
+    reportMistakes();
+  }
+
+  /**
+   * Binds and checks the settings of a peer inside another application. It looks only at names that
+   * begin with {@code grapevine}, and changes nothing in the environment.
+   *
+   * @return the records of settings by their types
+   */
+  Map<Class<?>, Object> bindEmbedded(ConfigurableEnvironment environment) {
+    var converters = new ApplicationConversionService();
+    addConverters(converters);
+    var sources = ConfigurationPropertySources.get(environment);
+    Binder binder =
+        new Binder(
+            sources,
+            new PropertySourcesPlaceholdersResolver(environment),
+            converters,
+            editors -> editors.registerCustomEditor(Path.class, new FilePathEditor()));
+    Validator validator = validator();
+    Map<Class<?>, Object> records = new HashMap<>();
+    for (Class<?> type : AutoConfigurations.settings()) {
+      records.put(type, checkValues(type, binder, validator));
+    }
+    sources.forEach(source -> checkNames(source, false));
+    reportMistakes();
+    return records;
+  }
+
+  private void reportMistakes() {
     if (!mistakes.isEmpty()) {
       throw new StartupException(String.join(System.lineSeparator(), mistakes));
     }
   }
 
-  private void checkValues(Class<?> type, Binder binder, Validator validator) {
+  private static Validator validator() {
+    return Validation.byDefaultProvider()
+        .configure()
+        .ignoreXmlConfiguration()
+        // The default one would load the Expression Language.
+        .messageInterpolator(new ParameterMessageInterpolator(Set.of(), Locale.ENGLISH, false))
+        .addValueExtractor(new ByteCount())
+        .buildValidatorFactory()
+        .getValidator();
+  }
+
+  /** Binds one record of settings, notes its mistakes, and returns it. */
+  private Object checkValues(Class<?> type, Binder binder, Validator validator) {
     String prefix = type.getAnnotation(ConfigurationProperties.class).value();
     Bindable<?> group =
         Bindable.of(type).withBindRestrictions(Bindable.BindRestriction.NO_DIRECT_PROPERTY);
-    for (var violation : validator.validate(binder.bindOrCreate(prefix, group, this))) {
+    Object settings = binder.bindOrCreate(prefix, group, this);
+    for (var violation : validator.validate(settings)) {
       String name =
           prefix
               + "."
               + DataObjectPropertyName.toDashedForm(violation.getPropertyPath().toString());
       mistakes.add(
           switch (violation.getConstraintDescriptor().getAnnotation()) {
-            // Its message names the settings in braces.
+            // The message of such a rule has the names of its settings in braces.
             case AssertTrue rule ->
                 rule.message().replaceAll("\\{([a-z-]+)}", prefix + ".$1") + ".";
-            // Its message needs the Expression Language.
+            // The built-in message of this constraint needs the Expression Language.
             case DurationMin min ->
                 "%s must be at least %dms.".formatted(name, min.seconds() * 1000 + min.millis());
             default -> "%s %s.".formatted(name, violation.getMessage());
           });
     }
+    return settings;
   }
 
   @Override
@@ -150,7 +189,7 @@ final class SettingsCheck
   @Override
   public Object onSuccess(
       ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
-    // Spring would read milliseconds or bytes.
+    // Spring would silently read a bare number as milliseconds or bytes.
     if ((result instanceof Duration || result instanceof DataSize)
         && context
             .getBinder()
@@ -159,7 +198,7 @@ final class SettingsCheck
             .matches(" *0*[1-9]\\d* *")) {
       mistakes.add(name + " needs a unit, as in 30s or 8MB.");
     }
-    // Spring would use the name of the variable as the value, also for a key.
+    // Spring leaves an unresolved ${VARIABLE} as it is, so that text could become an API key.
     ConfigurationProperty given = context.getConfigurationProperty();
     if (given != null
         && result instanceof String text
@@ -190,23 +229,30 @@ final class SettingsCheck
     return null;
   }
 
-  private void checkNames(ConfigurationPropertySource source) {
+  /** Unlike environment variables, arguments and files hold nothing for other programs. */
+  private static boolean isOnlyForThisProcess(ConfigurationPropertySource source) {
+    return source.getUnderlyingSource() instanceof CommandLinePropertySource
+        || source.getUnderlyingSource() instanceof OriginTrackedMapPropertySource;
+  }
+
+  /**
+   * @param everyName whether to check all names but Spring Boot's, or only those below {@code
+   *     grapevine}
+   */
+  private void checkNames(ConfigurationPropertySource source, boolean everyName) {
     if (!(source instanceof IterableConfigurationPropertySource names)) {
       return;
     }
-    boolean isForThisPeer =
-        source.getUnderlyingSource() instanceof CommandLinePropertySource
-            || source.getUnderlyingSource() instanceof OriginTrackedMapPropertySource;
     for (ConfigurationPropertyName name : names.filter(one -> !one.isEmpty())) {
       String first = name.getElement(0, ConfigurationPropertyName.Form.UNIFORM);
-      boolean isChecked = isForThisPeer ? !OF_SPRING.contains(first) : first.equals("grapevine");
+      boolean isChecked = everyName ? !OF_SPRING.contains(first) : first.equals("grapevine");
       if (!isChecked || known.contains(name) || isListEntry(name)) {
         continue;
       }
       if (new UnboundElementsSourceFilter().apply(source)) {
         mistakes.add("There is no setting %s. %s".formatted(name, advice(name)));
       } else if (known.stream().noneMatch(one -> letters(one).equals(letters(name)))) {
-        // Clients and Kubernetes have variables with the same first word.
+        // Only a warning, because clients and Kubernetes also set variables named GRAPEVINE_*.
         LOG.warn("{} in the environment is not a setting and is ignored", name);
       }
     }
@@ -216,7 +262,9 @@ final class SettingsCheck
     return name.isNumericIndex(name.getNumberOfElements() - 1) && known.contains(name.getParent());
   }
 
-  /** A variable may have an underscore for a hyphen, which Spring lists as a dot. */
+  /**
+   * Drops separators, since an underscore in an environment variable may mean a dot or a hyphen.
+   */
   private static String letters(ConfigurationPropertyName name) {
     return name.toString().replaceAll("[.-]", "");
   }
@@ -232,7 +280,7 @@ final class SettingsCheck
         : "%s has %s.".formatted(unknown.getParent(), String.join(", ", siblings));
   }
 
-  /** Spring uses the same converters when it binds the records. */
+  /** Teaches a conversion service the types of Grapevine's settings. */
   static void addConverters(ConverterRegistry registry) {
     addConverter(registry, Multiaddr.class, Multiaddr::parse);
     addConverter(registry, PeerId.class, PeerId::parse);

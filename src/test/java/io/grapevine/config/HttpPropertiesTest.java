@@ -84,6 +84,11 @@ class HttpPropertiesTest {
   })
   void actuatorHidesKeys(String key, String shown) {
     SanitizableData setting = new SanitizableData(null, key, "secret");
-    assertThat(new HandlerConfiguration().hiddenKeys().apply(setting).getValue()).isEqualTo(shown);
+    assertThat(
+            new HandlerConfiguration.ActuatorConfiguration()
+                .grapevineHiddenKeys()
+                .apply(setting)
+                .getValue())
+        .isEqualTo(shown);
   }
 }
