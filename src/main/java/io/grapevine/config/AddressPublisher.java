@@ -11,7 +11,10 @@ import org.springframework.boot.web.server.context.WebServerInitializedEvent;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 
-/** Lets the command line find this peer, for as long as the peer has its port. */
+/**
+ * Writes the URL of the HTTP API to a file while the service runs, so that the command line finds
+ * it.
+ */
 final class AddressPublisher {
   private static final Logger LOG = LoggerFactory.getLogger(AddressPublisher.class);
 
@@ -25,7 +28,7 @@ final class AddressPublisher {
   @EventListener
   void publish(WebServerInitializedEvent listening) {
     var context = listening.getApplicationContext();
-    // An open peer may have no directory there. The management port has a namespace.
+    // A peer without keys may lack the directory. Only the management server has a namespace.
     if (!Files.isDirectory(access.keyFile().resolveSibling("."))
         || context.getServerNamespace() != null) {
       return;

@@ -19,9 +19,10 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.io.ClassPathResource;
 
 /**
- * Lets a peer start with the bean definitions that the build has generated, which saves a quarter
- * of the time. Spring has then decided which of its parts to use, by the settings in the jar. So if
- * the operator has set anything that such a decision may depend on, Spring decides anew.
+ * Starts the service with the bean definitions that Spring AOT generated during the build, which
+ * saves a quarter of the start-up time. Those definitions fix the outcome of every
+ * {@code @Conditional} to what the settings in the jar gave. If the operator sets a property that a
+ * condition may read, the service therefore starts without them.
  *
  * @see <a href="https://docs.spring.io/spring-framework/reference/core/aot.html">Ahead of Time
  *     Optimizations</a>
@@ -33,7 +34,7 @@ public final class GeneratedBeans implements EnvironmentPostProcessor {
   private static final Set<String> FRAMEWORK =
       Set.of("spring", "management", "springdoc", "server");
 
-  /** Settings of the framework that no decision depends on. */
+  /** Properties of Spring Boot that no condition reads. */
   private static final Set<String> HARMLESS =
       Set.of(
           "spring.application",
@@ -50,7 +51,10 @@ public final class GeneratedBeans implements EnvironmentPostProcessor {
     }
   }
 
-  /** In a folder, classes may be newer than the definitions beside them. */
+  /**
+   * Definitions in target/classes are ignored, since the classes may have been recompiled after
+   * them.
+   */
   private static boolean areInJar() {
     URL definitions = GeneratedBeans.class.getResource(DEFINITIONS);
     return definitions != null && definitions.getProtocol().equals("jar");

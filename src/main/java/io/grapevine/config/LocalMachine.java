@@ -26,7 +26,10 @@ final class LocalMachine {
 
   private LocalMachine() {}
 
-  /** The name from {@code join}, or else the host name; changed where a peer cannot have it. */
+  /**
+   * Returns the name given to {@code join}, or else the host name, adjusted to be a valid peer
+   * name.
+   */
   static String name(Path keyFile) throws IOException {
     Path given = LocalHostName.givenBeside(keyFile);
     if (Files.exists(given)) {

@@ -112,17 +112,19 @@ public class PeerAutoConfiguration {
     if (!Files.exists(folder) || Files.isWritable(folder)) {
       return new BlockStore(folder.resolve("blocks"));
     }
-    Path temporary = Files.createTempDirectory("blocks"); // No later start finds it.
+    // The data directory is read-only. A later start cannot find this one, so it is deleted at
+    // exit.
+    Path temporary = Files.createTempDirectory("blocks");
     SpringApplication.getShutdownHandlers()
         .add(() -> FileSystemUtils.deleteRecursively(temporary.toFile()));
     return new BlockStore(temporary);
   }
 
-  /** Beside the key, since the directory for temporary files is often in memory. */
+  /** Large payloads are spooled to the data directory, since /tmp is often a tmpfs in memory. */
   @Bean
   Spool grapevineSpool(IdentityProperties identity) {
     Path folder = identity.keyFile().toAbsolutePath().resolveSibling("");
-    // A key from a secret is in a directory that cannot be written.
+    // A key that is mounted from a Kubernetes secret is in a read-only directory.
     return new Spool(
         Files.isWritable(folder) ? folder : Path.of(System.getProperty("java.io.tmpdir")));
   }
@@ -146,7 +148,7 @@ public class PeerAutoConfiguration {
     return factory.start(identity, store, blocks, names, observers);
   }
 
-  /** Closed with its peer, hence not by itself. */
+  /** The peer closes this service, so Spring must not. */
   @Bean(destroyMethod = "")
   CoordinationService grapevineCoordinationService(Peer peer) {
     return peer.coordination();
@@ -205,7 +207,7 @@ public class PeerAutoConfiguration {
                 data,
                 service::offDuty,
                 () -> {
-                  // What the worker knows of its endpoints may be seconds old.
+                  // EndpointCheck probes the endpoints now; the worker's view may be seconds old.
                   Map<WorkType, String> obstacles = service.obstacles();
                   obstacles.keySet().removeIf(type -> http.endpoints().containsKey(type.name()));
                   return obstacles;

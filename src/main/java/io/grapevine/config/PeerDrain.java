@@ -9,9 +9,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Drains the peers of this process before anything else stops, which is the default phase. HTTP
- * still answers, so that clients can read their jobs; new jobs get a 503. All peers drain at the
- * same time.
+ * Drains the peers of this process in parallel at shutdown. The default lifecycle phase stops
+ * first, so the web server is still up: clients can read their jobs, and new jobs get a 503.
  */
 final class PeerDrain implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(PeerDrain.class);

@@ -226,7 +226,7 @@ final class PeerFactory {
     }
   }
 
-  /** Absent in a network that is open, since strangers are members there. */
+  /** Returns null in an open network, because keys and jobs must not be shared with strangers. */
   private @Nullable Requesters requesters(
       PeerCoordination own,
       Host host,
@@ -257,7 +257,7 @@ final class PeerFactory {
     return roles.contains(Role.WORKER) ? types : Collections.emptySortedMap();
   }
 
-  /** Further workers in the same process always run on the own stack. */
+  /** Starts the libp2p stack. Further workers in the same process always use Grapevine's own. */
   private PeerNetwork listen(KeyPair identity, Location location, PeerObservers observers) {
     String agent = "grapevine/" + VERSION;
     try {
@@ -306,10 +306,12 @@ final class PeerFactory {
   }
 
   /**
-   * Ignores topics of other applications, with which strangers could fill the memory.
+   * Configures GossipSub. Topics of other applications are ignored, since strangers could fill the
+   * memory with them.
    *
-   * <p>Each member of a mesh costs a copy of each outcome. The specification's six are for
-   * thousands of peers; among dozens, an author reaches most of them itself.
+   * <p>The mesh degree is 4 instead of the specification's 6, because every mesh member receives a
+   * copy of every outcome. The specification assumes thousands of peers; among dozens, a publisher
+   * reaches most of them directly.
    */
   private static GossipConfig gossip() {
     return GossipConfig.DEFAULT
@@ -329,7 +331,10 @@ final class PeerFactory {
         observers.tracing());
   }
 
-  /** Looks for at most as many peers as are left after connections were closed. */
+  /**
+   * Discovery stops at the low watermark of the connection manager, so that it does not dial peers
+   * that would be trimmed again.
+   */
   private DiscoveryConfig discovery(List<Multiaddr> bootstrap, boolean mdns) {
     try {
       return new DiscoveryConfig(bootstrap, mdns, HostConfig.DEFAULT.trimming().downTo());

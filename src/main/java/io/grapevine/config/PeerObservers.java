@@ -12,7 +12,7 @@ record PeerObservers(
   static final PeerObservers NONE =
       new PeerObservers(NetworkObserver.NONE, List.of(), JobTracing.NONE);
 
-  /** Closed after the peer, which sends no more events then. */
+  /** Spring closes the observers after the peer, so no event arrives later. */
   @Override
   public void close() {
     tracing.close();

@@ -58,7 +58,7 @@ final class ReadyMessage {
     }
   }
 
-  /** The key is not for the log, which other users may read. Only a terminal shows it. */
+  /** Prints the key only to a terminal, because other users may be able to read the log. */
   private void explainAccess(String service) {
     if (access.isOpen()) {
       LOG.info("Open {}/ without a key. Every program that reaches it has full access.", service);
@@ -67,11 +67,11 @@ final class ReadyMessage {
     LOG.info("Open {}/ and log in with the key in {}", service, access.keyFile());
     Optional.ofNullable(System.console())
         .filter(Console::isTerminal)
-        // Behind the # it stays in the browser, and in no log of a proxy.
+        // Browsers do not send the URL fragment, so the key reaches no proxy's log.
         .ifPresent(terminal -> terminal.printf("%n  %s/#key=%s%n%n", service, access.ownKey()));
   }
 
-  /** Java's own message about the cache is hard to understand, and switched off. */
+  /** Explains an unusable AOT cache in one line, in place of the JVM's own messages. */
   private static void explainSlowStart() {
     boolean hasCache =
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()

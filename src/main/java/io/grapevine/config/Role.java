@@ -2,7 +2,7 @@ package io.grapevine.config;
 
 /** What a peer does for others. */
 public enum Role {
-  /** Accepts jobs over HTTP and finds workers for them. */
+  /** Accepts jobs from clients and finds workers for them. */
   REQUESTER,
   /** Bids for jobs and runs them. */
   WORKER

@@ -307,7 +307,9 @@ final class SettingsCheck
     T parse(String text) throws IOException;
   }
 
-  /** Spring's own editor looks for a resource of the web application first, and fails at "../". */
+  /**
+   * Reads a path as a file. Spring's PathEditor tries a servlet resource first, and fails at "../".
+   */
   private static final class FilePathEditor extends PropertyEditorSupport {
     @Override
     public void setAsText(String text) {

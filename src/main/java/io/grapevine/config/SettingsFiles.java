@@ -27,8 +27,9 @@ import org.springframework.core.io.FileUrlResource;
 import org.springframework.core.io.Resource;
 
 /**
- * Limits files with settings to those that the operator names in {@code spring.config.import}.
- * Spring Boot would read those of the working directory, and settings can name programs to run.
+ * Makes the service read only the configuration files that the operator names in {@code
+ * spring.config.import}. By default Spring Boot also reads application.yaml from the working
+ * directory. Settings can name programs to run, so a file planted there could execute code.
  */
 public final class SettingsFiles implements EnvironmentPostProcessor, Ordered {
   private static final String LOCATION = "spring.config.location";
@@ -65,8 +66,9 @@ public final class SettingsFiles implements EnvironmentPostProcessor, Ordered {
   }
 
   /**
-   * Refuses files of other users before a setting has an effect. Beside a named file, Spring Boot
-   * also reads its variants for profiles, such as settings-default.yaml.
+   * Refuses configuration files that other users can change, before any setting takes effect. It
+   * checks the files that were actually read, because Spring Boot also loads the profile variants
+   * of a named file, such as settings-default.yaml.
    */
   static final class OwnerCheck implements EnvironmentPostProcessor, Ordered {
     @Override

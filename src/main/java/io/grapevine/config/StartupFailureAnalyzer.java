@@ -17,7 +17,7 @@ import org.springframework.core.annotation.Order;
 import org.springframework.core.convert.ConversionFailedException;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 
-/** Prints the sentence for the operator instead of a stack trace. */
+/** Replaces the stack trace of a failed start with a message that tells the operator what to do. */
 @Order(Ordered.HIGHEST_PRECEDENCE)
 final class StartupFailureAnalyzer implements FailureAnalyzer {
   @Override
@@ -36,7 +36,7 @@ final class StartupFailureAnalyzer implements FailureAnalyzer {
             case java.net.BindException address ->
                 "The service cannot listen at server.address: %s. Set an address of this machine, or 0.0.0.0 for all."
                     .formatted(address.getMessage());
-            // Its message quotes the line, which may hold a key.
+            // The exception's message quotes the line, which may contain a secret.
             case MarkedYAMLException syntax ->
                 "A file with settings is not valid YAML in line %d: %s"
                     .formatted(syntax.getProblemMark().getLine() + 1, syntax.getProblem());
@@ -50,7 +50,10 @@ final class StartupFailureAnalyzer implements FailureAnalyzer {
     return null;
   }
 
-  /** Spring's own text has Java's types and annotations. Keys are text, so they always convert. */
+  /**
+   * Describes a value that cannot be converted, without the Java types in Spring's message. The
+   * value is safe to print: secrets are strings, whose conversion never fails.
+   */
   private static @Nullable String wrongValue(BindException failure) {
     Throwable root = NestedExceptionUtils.getMostSpecificCause(failure);
     if (!(failure.getCause() instanceof ConversionFailedException conversion)) {

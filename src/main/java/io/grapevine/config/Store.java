@@ -14,7 +14,7 @@ import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import java.time.InstantSource;
 
-/** The database of a peer, and how much it keeps. */
+/** The database of a peer, with the retention limits for jobs and outcomes. */
 record Store(Database database, JournalConfig jobsKept, int outcomesKept) implements AutoCloseable {
   private static final int IN_MEMORY_MAX = 10_000;
   private static final long IN_MEMORY_BYTES_MAX = 256L << 20;

@@ -11,8 +11,8 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.env.PropertySource;
 
 /**
- * Turns tracing off unless a collector is configured. Then there is no tracer, so requests cost
- * nothing more and log lines have no room for a trace. The default of {@code
+ * Turns tracing off unless a collector is configured. Without a tracer, requests have no tracing
+ * overhead and log lines have no empty column for a trace id. The default of {@code
  * management.tracing.export.enabled} is whether {@code
  * management.opentelemetry.tracing.export.otlp.endpoint} is set.
  */
@@ -53,8 +53,9 @@ public final class TracingSwitch
   }
 
   /**
-   * Looks when it is asked, since the endpoint may come from anywhere. The environment is not its
-   * source: Spring Boot would search that one too, and so without end.
+   * Computes the default on each lookup, because the endpoint may come from a property source that
+   * is added later. The environment is a field and not the {@code source} object, which Spring Boot
+   * would search recursively.
    */
   private static final class ByEndpoint extends PropertySource<Object> {
     private final ConfigurableEnvironment configured;

@@ -13,7 +13,9 @@ import java.util.ServiceLoader;
 import java.util.stream.Stream;
 
 /**
- * Work types in jar files beside the application: their services of the type {@link WorkHandler}.
+ * Loads {@link WorkHandler} implementations from jar files with {@link ServiceLoader}. This adds
+ * work types in Java to the unchanged service; an application that embeds a peer declares beans
+ * instead.
  */
 final class WorkTypeJars {
   private WorkTypeJars() {}

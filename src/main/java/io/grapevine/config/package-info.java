@@ -1,8 +1,16 @@
 /**
- * Builds the object graph from the settings. The {@code *Properties} records are the settings, and
- * {@link io.grapevine.config.SettingsCheck} checks them before anything starts, so that the rest of
- * the peer need not. {@link io.grapevine.config.PeerFactory} starts the peers, and the
- * {@code @Configuration} classes connect them with HTTP, meters and work types.
+ * Builds a peer from the settings.
+ *
+ * <p>The {@code *Properties} records are the settings. {@link io.grapevine.config.SettingsCheck}
+ * validates them before anything starts, so the rest of the code can trust them. {@link
+ * io.grapevine.config.PeerAutoConfiguration} declares the beans of a peer, and {@link
+ * io.grapevine.config.PeerFactory} assembles and starts it.
+ *
+ * <p>A peer runs in one of two places. In Grapevine's own service, {@link
+ * io.grapevine.config.ServiceConfiguration} and the hooks in {@code META-INF/spring.factories}
+ * apply, and may change the whole process. Inside another application, {@link
+ * io.grapevine.config.EmbeddedConfiguration} applies instead. The plain jar has no {@code
+ * spring.factories}, and its beans must leave the application's behaviour alone.
  */
 @NullMarked
 package io.grapevine.config;
