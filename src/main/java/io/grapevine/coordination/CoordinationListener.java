@@ -48,9 +48,25 @@ public interface CoordinationListener {
    */
   default void peerJoined(Announcement announcement) {}
 
-  /** The mailbox was full and an event was dropped. */
-  default void eventDropped(String kind) {}
+  /** The worker of this peer has sent a bid. */
+  default void bidSent() {}
+
+  /** A bid has reached this requester. */
+  default void bidReceived() {}
+
+  /** An event was dropped, because this peer is overloaded. */
+  default void eventDropped(Dropped kind) {}
 
   /** An invariant of one job was broken. Only this job has ended. */
   default void invariantBroken(String description) {}
+
+  /** What an overloaded peer may drop. */
+  enum Dropped {
+    /** An offer, a bid or another message that any peer can send, at a full mailbox. */
+    GOSSIP,
+    /** News of a running attempt, at a full mailbox. */
+    ATTEMPT,
+    /** A progress report or a refusal for a job's history, while too many writes wait. */
+    HISTORY
+  }
 }

@@ -1,6 +1,7 @@
 package io.grapevine.network;
 
 import io.grapevine.job.WorkType;
+import java.util.List;
 
 /** Names of the topics and stream protocols, version 1 of the protocol. */
 public final class Topics {
@@ -36,6 +37,19 @@ public final class Topics {
 
   /** Stream of one HTTP call, named by the libp2p specification "HTTP". */
   public static final String HTTP_PROTOCOL = "/http/1.1";
+
+  /** All stream protocols above. */
+  public static final List<String> PROTOCOLS =
+      List.of(
+          BID_PROTOCOL,
+          WORK_PROTOCOL,
+          LEDGER_PROTOCOL,
+          PACE_PROTOCOL,
+          BLOCKS_PROTOCOL,
+          KEYS_PROTOCOL,
+          REQUESTERS_PROTOCOL,
+          CONSOLE_PROTOCOL,
+          HTTP_PROTOCOL);
 
   private static final String OFFERS = "/grapevine/1/offers/";
 

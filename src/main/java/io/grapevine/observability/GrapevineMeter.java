@@ -12,6 +12,9 @@ import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
@@ -19,11 +22,16 @@ import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * Every meter of Grapevine. The constant gives the name: {@code JOBS_ACTIVE} is {@code
  * grapevine.jobs.active}, and {@code grapevine_jobs_active} in Prometheus. Tags have few values:
  * never a job, and of work types, models and machines only the first ones.
+ *
+ * <p>Counters are {@linkplain #declare declared} at 0. Prometheus computes a rate from two samples,
+ * so a series that is born with its first event hides that event from {@code rate()} and from
+ * alerts.
  */
 public enum GrapevineMeter {
   JOBS_SUBMITTED(
@@ -51,6 +59,7 @@ public enum GrapevineMeter {
       "Parts of a job: award (until the first choice), start (until the chosen worker had the job,"
           + " each attempt), result (until it delivered)",
       "phase"),
+  BIDS(COUNTER, "Bids that this peer sent as a worker, or received as a requester", "direction"),
   ATTEMPTS(COUNTER, "Attempts that ended", "end"),
   FAILOVERS(COUNTER, "Fail-overs, by the end of the attempt before", "after"),
   REFUSALS(COUNTER, "Refusals of jobs that found no worker", "reason"),
@@ -64,7 +73,10 @@ public enum GrapevineMeter {
   DISCOVERY_DIALS(COUNTER, "Dials of peers that discovery has found: reached or failed", "end"),
   WATCHES(GAUGE, "Jobs that clients watch"),
   EVENTS_WAITING(GAUGE, "Events that wait for the loop thread"),
-  EVENTS_DROPPED(COUNTER, "Events that were dropped because the mailbox was full", "kind"),
+  EVENTS_DROPPED(
+      COUNTER,
+      "Events that an overloaded peer dropped: gossip, news of an attempt, or entries of a history",
+      "kind"),
   INVARIANTS_BROKEN(COUNTER, "Defects of Grapevine, each of which ended a job"),
   LISTENER_FAILURES(COUNTER, "Exceptions in meters and logs"),
   WORKER_SLOTS(GAUGE, "Attempts that can run at once"),
@@ -153,6 +165,31 @@ public enum GrapevineMeter {
   /** The value of a tag for a constant. */
   static String tag(Enum<?> value) {
     return value.name().toLowerCase(Locale.ROOT);
+  }
+
+  /** The values of a tag for these constants. */
+  static List<String> tagsOf(Enum<?>... values) {
+    return Arrays.stream(values).map(GrapevineMeter::tag).toList();
+  }
+
+  /**
+   * Creates this counter at 0 for every combination of tag values. Series that exist keep their
+   * counts.
+   *
+   * @param values the values of each tag, in the order of {@link #tagNames}
+   */
+  @SafeVarargs
+  final void declare(MeterRegistry registry, Collection<String>... values) {
+    List<List<String>> combinations = List.of(List.of());
+    for (Collection<String> ofTag : values) {
+      List<List<String>> longer = new ArrayList<>();
+      for (List<String> start : combinations) {
+        ofTag.forEach(
+            value -> longer.add(Stream.concat(start.stream(), Stream.of(value)).toList()));
+      }
+      combinations = longer;
+    }
+    combinations.forEach(tags -> add(registry, 0, tags.toArray(String[]::new)));
   }
 
   void increment(MeterRegistry registry, String... tagValues) {

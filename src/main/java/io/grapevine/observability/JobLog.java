@@ -109,8 +109,13 @@ public final class JobLog implements CoordinationListener {
         verb(outcome.status()),
         worker == null ? "" : " on " + names.label(worker),
         time,
-        outcome.attempts() > 1 ? " after " + outcome.attempts() + " attempts" : "",
+        attempts(kind, outcome.attempts()),
         reason(outcome.failure(), job.filter(known -> known.isLive).isPresent()));
+  }
+
+  /** The attempts of a batch are its shares. */
+  private static String attempts(JobKind kind, int count) {
+    return count <= 1 ? "" : " after " + count + (kind == JobKind.BATCH ? " shares" : " attempts");
   }
 
   private static String verb(JobStatus status) {

@@ -1,6 +1,7 @@
 package io.grapevine.observability;
 
 import static io.grapevine.observability.GrapevineMeter.ATTEMPTS;
+import static io.grapevine.observability.GrapevineMeter.BIDS;
 import static io.grapevine.observability.GrapevineMeter.EVENTS_DROPPED;
 import static io.grapevine.observability.GrapevineMeter.FAILOVERS;
 import static io.grapevine.observability.GrapevineMeter.INVARIANTS_BROKEN;
@@ -20,13 +21,18 @@ import static io.grapevine.observability.GrapevineMeter.WORKER_RESULTS_EXPIRED;
 import static io.grapevine.observability.GrapevineMeter.WORKER_RUNS;
 import static io.grapevine.observability.GrapevineMeter.WORKER_SKIPS;
 import static io.grapevine.observability.GrapevineMeter.tag;
+import static io.grapevine.observability.GrapevineMeter.tagsOf;
 
 import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.Submission;
+import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.DeclineReason;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.RefusalReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
@@ -34,6 +40,7 @@ import io.grapevine.worker.WorkerReport;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +59,14 @@ public final class JobMeters implements CoordinationListener {
   /** Most jobs that are remembered by one listener; the oldest is forgotten first. */
   static final int JOBS_MAX = 100_000;
 
+  private static final String OTHER_TYPE = "other";
+
+  private static final List<String> OUTCOMES =
+      Arrays.stream(JobStatus.values())
+          .filter(JobStatus::isFinal)
+          .map(GrapevineMeter::tag)
+          .toList();
+
   private final MeterRegistry registry;
   private final PeerId self;
   private final Set<WorkType> tagged;
@@ -67,6 +82,40 @@ public final class JobMeters implements CoordinationListener {
     this.self = self;
     this.tagged = new HashSet<>(known);
     this.taggedMax = known.size() + OTHER_TYPES_MAX;
+    known.forEach(type -> declareJobs(type.name()));
+    declareJobs(OTHER_TYPE);
+    declareCounters();
+  }
+
+  private void declareJobs(String type) {
+    JOBS_SUBMITTED.declare(
+        registry, List.of(type), tagsOf(JobKind.SINGLE, JobKind.BATCH, JobKind.SHARE));
+    JOBS_FINISHED.declare(registry, List.of(type), tagsOf(JobKind.values()), OUTCOMES);
+  }
+
+  private void declareCounters() {
+    JOBS_RESUMED.declare(registry, List.of("own", "other"));
+    REQUESTS_REFUSED.declare(
+        registry, List.of("queue_full", "over_quota", "storage_unavailable", "not_accepting"));
+    BIDS.declare(registry, List.of("sent", "received"));
+    ATTEMPTS.declare(registry, tagsOf(AttemptEnd.values()));
+    FAILOVERS.declare(
+        registry,
+        Arrays.stream(AttemptEnd.values())
+            .filter(end -> end != AttemptEnd.SUCCEEDED && end != AttemptEnd.EXPIRED)
+            .map(GrapevineMeter::tag)
+            .toList());
+    REFUSALS.declare(registry, tagsOf(RefusalReason.values()));
+    OUTCOMES_HEARD.declare(registry, OUTCOMES);
+    EVENTS_DROPPED.declare(registry, tagsOf(Dropped.values()));
+    INVARIANTS_BROKEN.declare(registry);
+    WORKER_RESERVATIONS.declare(registry);
+    WORKER_RELEASES.declare(registry);
+    WORKER_REFUSALS.declare(registry, tagsOf(RefusalReason.values()));
+    WORKER_SKIPS.declare(registry, tagsOf(WorkerReport.SkipReason.values()));
+    WORKER_DECLINES.declare(registry, tagsOf(DeclineReason.values()));
+    WORKER_RUNS.declare(registry, List.of("succeeded", "failed"));
+    WORKER_RESULTS_EXPIRED.declare(registry);
   }
 
   @Override
@@ -138,9 +187,28 @@ public final class JobMeters implements CoordinationListener {
     }
   }
 
-  private String typeTag(WorkType type) {
-    boolean isTagged = tagged.contains(type) || (tagged.size() < taggedMax && tagged.add(type));
-    return isTagged ? type.name() : "other";
+  /** The tag of a work type. The counters of a type that is new here begin at 0. */
+  private synchronized String typeTag(WorkType type) {
+    if (tagged.size() < taggedMax && tagged.add(type)) {
+      declareJobs(type.name());
+    }
+    return tagged.contains(type) ? type.name() : OTHER_TYPE;
+  }
+
+  /** A requester learns of most work types from its workers, well before the first job. */
+  @Override
+  public void peerJoined(Announcement announcement) {
+    announcement.workTypes().forEach(this::typeTag);
+  }
+
+  @Override
+  public void bidSent() {
+    BIDS.increment(registry, "sent");
+  }
+
+  @Override
+  public void bidReceived() {
+    BIDS.increment(registry, "received");
   }
 
   @Override
@@ -165,8 +233,8 @@ public final class JobMeters implements CoordinationListener {
   }
 
   @Override
-  public void eventDropped(String kind) {
-    EVENTS_DROPPED.increment(registry, kind);
+  public void eventDropped(Dropped kind) {
+    EVENTS_DROPPED.increment(registry, tag(kind));
   }
 
   @Override

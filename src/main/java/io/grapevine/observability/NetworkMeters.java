@@ -11,6 +11,7 @@ import static io.grapevine.observability.GrapevineMeter.OUTCOMES_READ;
 import static io.grapevine.observability.GrapevineMeter.STREAMS_MALFORMED;
 import static io.grapevine.observability.GrapevineMeter.STREAMS_OPENED;
 import static io.grapevine.observability.GrapevineMeter.tag;
+import static io.grapevine.observability.GrapevineMeter.tagsOf;
 
 import io.grapevine.libp2p.gossip.GossipCounter;
 import io.grapevine.libp2p.host.HostRefusal;
@@ -19,6 +20,7 @@ import io.grapevine.network.Topics;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -32,6 +34,9 @@ public final class NetworkMeters implements NetworkObserver {
   /** Of the topics that this peer subscribes to. */
   private final Map<String, Integer> meshSizes = new ConcurrentHashMap<>();
 
+  /** The protocols whose counters are declared. */
+  private final Set<String> protocols = ConcurrentHashMap.newKeySet();
+
   // Counted on every read and write, hence without a look-up in the registry.
   private final LongAdder bytesIn = new LongAdder();
   private final LongAdder bytesOut = new LongAdder();
@@ -42,6 +47,23 @@ public final class NetworkMeters implements NetworkObserver {
     NETWORK.counts(registry, bytesOut, LongAdder::doubleValue, OUTBOUND);
     for (String kind : List.of("offers", "outcomes", "peers")) {
       GOSSIP_MESH_SIZE.gauge(registry, () -> meshSizeOf(kind), kind);
+    }
+    CONNECTIONS_OPENED.declare(registry, List.of(INBOUND, OUTBOUND));
+    Topics.PROTOCOLS.forEach(this::declareStreams);
+    for (HostRefusal reason : HostRefusal.values()) {
+      NETWORK_REFUSALS.declare(registry, tagsOf(reason.kind()), tagsOf(reason));
+    }
+    GOSSIP.declare(
+        registry, List.of("offers", "outcomes", "peers", "other"), tagsOf(GossipCounter.values()));
+    OUTCOMES_READ.declare(registry);
+    DISCOVERY_DIALS.declare(registry, List.of("reached", "failed"));
+    ANSWERS_DROPPED.declare(registry);
+  }
+
+  private void declareStreams(String protocol) {
+    if (protocols.add(protocol)) {
+      STREAMS_OPENED.declare(registry, List.of(INBOUND, OUTBOUND), List.of(protocol));
+      STREAMS_MALFORMED.declare(registry, List.of(protocol));
     }
   }
 
@@ -68,6 +90,7 @@ public final class NetworkMeters implements NetworkObserver {
 
   @Override
   public void streamOpened(String protocol, boolean outbound) {
+    declareStreams(protocol);
     STREAMS_OPENED.increment(registry, outbound ? OUTBOUND : INBOUND, protocol);
   }
 

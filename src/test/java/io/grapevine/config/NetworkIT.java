@@ -98,10 +98,13 @@ class NetworkIT {
     String meters = get("/actuator/prometheus").body();
     assertThat(meters)
         .contains(
-            "grapevine_jobs_finished_total{kind=\"single\",outcome=\"succeeded\",type=\"echo\"}",
             "grapevine_outcomes_kept ",
             "grapevine_store_commits_seconds_sum ",
             "grapevine_store_writes_waiting ");
+    assertThat(meters)
+        .containsPattern(
+            "grapevine_jobs_finished_total\\{kind=.single.,outcome=.succeeded.,type=.echo.} [1-9]")
+        .containsPattern("grapevine_bids_total\\{direction=.received.} [1-9]");
     assertThat(meters.lines().filter(line -> line.startsWith("grapevine_store_writes_total ")))
         .singleElement()
         .isNotEqualTo("grapevine_store_writes_total 0.0");

@@ -6,15 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grapevine.coordination.CoordinationSnapshot;
 import io.grapevine.job.Job;
 import io.grapevine.job.Priority;
+import io.grapevine.job.WorkType;
 import io.grapevine.ledger.LedgerStats;
 import io.grapevine.libp2p.resources.ResourceLimits;
 import io.grapevine.libp2p.resources.ResourceSnapshot;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobStories;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -47,6 +51,38 @@ class GrapevineMeterTest {
             "model",
             "machine",
             "key");
+  }
+
+  @Test
+  void everyCounterIsAtZeroBeforeItsFirstEvent() {
+    MeterRegistry registry = new SimpleMeterRegistry();
+    var _ = new JobMeters(registry, Peers.SELF, Set.of(new WorkType("echo")));
+    var _ = new NetworkMeters(registry);
+    // The tags of tokens are the names of models and machines. The others read a running total, and
+    // exist as soon as they are bound to it.
+    Set<GrapevineMeter> elsewhere =
+        EnumSet.of(
+            GrapevineMeter.TOKENS,
+            GrapevineMeter.STORE_WRITES,
+            GrapevineMeter.STORE_WRITES_FAILED,
+            GrapevineMeter.OUTCOMES_CONFLICTING,
+            GrapevineMeter.OUTCOMES_DROPPED,
+            GrapevineMeter.LISTENER_FAILURES);
+
+    for (GrapevineMeter meter : GrapevineMeter.values()) {
+      if (meter.type() == Meter.Type.COUNTER && !elsewhere.contains(meter)) {
+        assertThat(registry.find(meter.meterName()).meters())
+            .as(meter.meterName())
+            .isNotEmpty()
+            .allMatch(series -> series.measure().iterator().next().getValue() == 0);
+      }
+    }
+    assertThat(
+            registry
+                .get("grapevine.jobs.finished")
+                .tags("type", "echo", "kind", "single")
+                .counters())
+        .hasSize(5);
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.grapevine.observability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.CoordinationListener.Dropped;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Job;
@@ -15,6 +16,7 @@ import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.JobStories;
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Instant;
@@ -62,7 +64,7 @@ class JobMetersTest {
     story.ended(2, AttemptEnd.DIAL_FAILED, 70);
 
     assertThat(count("grapevine.failovers", "after", "connection_lost")).isEqualTo(1);
-    assertThat(registry.find("grapevine.failovers").counters()).hasSize(1);
+    assertThat(count("grapevine.failovers", "after", "dial_failed")).isZero();
     assertThat(count("grapevine.attempts", "end", "dial_failed")).isEqualTo(1);
     assertThat(registry.get("grapevine.job.phase").tag("phase", "award").timer().count())
         .as("only the first choice")
@@ -86,13 +88,13 @@ class JobMetersTest {
     Job job = service.given("echo", "1", Map.of());
     JobStories.refuse(service, job);
     service.journal().history(job.id()).forEach(meters::jobEvent);
-    meters.eventDropped("OfferHeard");
+    meters.eventDropped(Dropped.GOSSIP);
     meters.invariantBroken("something");
     meters.outcomeHeard(
         ((JobEvent.Concluded) service.journal().history(job.id()).getLast()).outcome());
 
     assertThat(count("grapevine.refusals", "reason", "unsuitable")).isEqualTo(1);
-    assertThat(count("grapevine.events.dropped", "kind", "OfferHeard")).isEqualTo(1);
+    assertThat(count("grapevine.events.dropped", "kind", "gossip")).isEqualTo(1);
     assertThat(registry.get("grapevine.invariants.broken").counter().count()).isEqualTo(1);
     assertThat(count("grapevine.outcomes.heard", "outcome", "refused")).isEqualTo(1);
   }
@@ -114,6 +116,19 @@ class JobMetersTest {
 
   private static JobSpec ofBatch(JobSpec spec, JobId batch) {
     return new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), batch, "ada");
+  }
+
+  @Test
+  void failuresOfAWorkTypeAreAtZeroFromItsFirstJob() {
+    new Story("new");
+
+    assertThat(
+            registry
+                .get("grapevine.jobs.finished")
+                .tags("type", "new", "kind", "single", "outcome", "failed")
+                .counter()
+                .count())
+        .isZero();
   }
 
   @Test
@@ -157,7 +172,9 @@ class JobMetersTest {
   }
 
   private double count(String meter, String tag, String value) {
-    return registry.get(meter).tag(tag, value).counter().count();
+    return registry.get(meter).tag(tag, value).counters().stream()
+        .mapToDouble(Counter::count)
+        .sum();
   }
 
   /** One job; times are milliseconds since its submission. */

@@ -17,6 +17,7 @@ import io.grapevine.libp2p.resources.ResourceSnapshot;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerReport;
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.Map;
@@ -165,7 +166,7 @@ class OtherMetersTest {
   }
 
   private double count(String meter, String... tags) {
-    return registry.get(meter).tags(tags).counter().count();
+    return registry.get(meter).tags(tags).counters().stream().mapToDouble(Counter::count).sum();
   }
 
   private double functionCount(String meter, String... tags) {

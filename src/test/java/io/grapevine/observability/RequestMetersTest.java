@@ -8,6 +8,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobStories;
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +32,7 @@ class RequestMetersTest {
 
     assertThat(count("grapevine.requests.refused", "reason", "queue_full")).isEqualTo(1);
     assertThat(count("grapevine.requests.refused", "reason", "over_quota")).isEqualTo(2);
-    assertThat(registry.find("grapevine.requests.refused").counters()).hasSize(2);
+    assertThat(count("grapevine.requests.refused")).isEqualTo(3);
   }
 
   @Test
@@ -47,6 +48,6 @@ class RequestMetersTest {
   }
 
   private double count(String name, String... tags) {
-    return registry.get(name).tags(tags).counter().count();
+    return registry.get(name).tags(tags).counters().stream().mapToDouble(Counter::count).sum();
   }
 }

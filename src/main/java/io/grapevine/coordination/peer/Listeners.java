@@ -1,6 +1,7 @@
 package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.CoordinationListener;
+import io.grapevine.coordination.CoordinationListener.Dropped;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -26,7 +27,7 @@ final class Listeners {
     return failures.get();
   }
 
-  void eventDropped(String kind) {
+  void eventDropped(Dropped kind) {
     notifyEach(listener -> listener.eventDropped(kind));
   }
 

@@ -3,6 +3,7 @@ package io.grapevine.coordination.peer;
 import io.grapevine.coordination.Activity;
 import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationConfig;
+import io.grapevine.coordination.CoordinationListener.Dropped;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationSnapshot;
 import io.grapevine.coordination.JobJournal;
@@ -507,14 +508,14 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
     @Override
     public void offerHeard(Offer offer) {
-      post(EventPriority.GOSSIP, "OfferHeard", () -> worker.hear(offer));
+      post(EventPriority.GOSSIP, () -> worker.hear(offer));
     }
 
     @Override
     public boolean schedulerEvent(SchedulerEvent event) {
       EventPriority priority =
           event instanceof AttemptEvent ? EventPriority.ATTEMPTS : EventPriority.GOSSIP;
-      return post(priority, event.getClass().getSimpleName(), () -> scheduler.handle(event));
+      return post(priority, () -> scheduler.handle(event));
     }
 
     @Override
@@ -531,8 +532,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
     @Override
     public boolean workerEvent(WorkerEvent event) {
-      return post(
-          EventPriority.ATTEMPTS, event.getClass().getSimpleName(), () -> worker.handle(event));
+      return post(EventPriority.ATTEMPTS, () -> worker.handle(event));
     }
 
     @Override
@@ -544,7 +544,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     void appended(List<LedgerEntry> entries) {
       post(
           EventPriority.GOSSIP,
-          "OutcomesHeard",
           () -> {
             for (LedgerEntry entry : entries) {
               worker.hear(entry.outcome());
@@ -557,7 +556,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     public void announcementHeard(Announcement announcement) {
       if (directory.heard(announcement, clock.instant()) && directory.size() <= GREETED_MAX) {
         listeners.notifyEach(each -> each.peerJoined(announcement));
-        post(EventPriority.GOSSIP, "PeerJoined", () -> announcer.peerJoined(clock.instant()));
+        post(EventPriority.GOSSIP, () -> announcer.peerJoined(clock.instant()));
       }
     }
 
@@ -571,10 +570,10 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
       }
     }
 
-    private boolean post(EventPriority priority, String kind, Runnable entry) {
+    private boolean post(EventPriority priority, Runnable entry) {
       boolean taken = loop.post(priority, entry);
       if (!taken) {
-        listeners.eventDropped(kind);
+        listeners.eventDropped(priority == EventPriority.GOSSIP ? Dropped.GOSSIP : Dropped.ATTEMPT);
       }
       return taken;
     }

@@ -1,6 +1,8 @@
 package io.grapevine.coordination.peer;
 
 import io.grapevine.coordination.CoordinationConfig;
+import io.grapevine.coordination.CoordinationListener;
+import io.grapevine.coordination.CoordinationListener.Dropped;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JournalException;
@@ -203,6 +205,9 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
 
   /** Handles an event. For the loop thread only. */
   void handle(SchedulerEvent event) {
+    if (event instanceof SchedulerEvent.BidReceived) {
+      listeners.notifyEach(CoordinationListener::bidReceived);
+    }
     next.add(event);
     if (running) {
       return;
@@ -289,8 +294,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
           client.answer().complete(rejection(reason, retryAfter));
         }
       }
-      case SchedulerEffect.EntryDropped(JobEvent event) ->
-          listeners.eventDropped(event.getClass().getSimpleName());
+      case SchedulerEffect.EntryDropped _ -> listeners.eventDropped(Dropped.HISTORY);
       case SchedulerEffect.Resumed(var history) ->
           listeners.notifyEach(each -> each.jobResumed(history));
       case SchedulerEffect.Faulted(JobId job, String on, RuntimeException defect) -> {

@@ -1,5 +1,7 @@
 package io.grapevine.coordination.peer;
 
+import io.grapevine.coordination.CoordinationListener;
+import io.grapevine.coordination.CoordinationListener.Dropped;
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.LoadProbe;
@@ -21,6 +23,7 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
+import io.grapevine.job.ShareFormat;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.OutcomeLedger;
@@ -50,6 +53,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Runs the worker of this peer on the loop thread, and carries out its effects. If the worker
@@ -223,7 +227,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   public void progressed(Assignment assignment, Progress progress) {
     WorkerEvent event = new WorkerEvent.ProgressMade(assignment, progress);
     if (!loop.post(EventPriority.ATTEMPTS, () -> handle(event))) {
-      listeners.eventDropped("ProgressMade");
+      listeners.eventDropped(Dropped.ATTEMPT);
     }
   }
 
@@ -264,6 +268,10 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private void carryOut(List<WorkerEffect> effects) {
     for (WorkerEffect effect : effects) {
       switch (effect) {
+        case WorkerEffect.SendBid bid -> {
+          network.send(bid);
+          listeners.notifyEach(CoordinationListener::bidSent);
+        }
         case WorkerEffect.ToRequester message -> network.send(message);
         case WorkerEffect.StartRun start -> start(start, false);
         case WorkerEffect.ResumeRun(WorkerEffect.StartRun run) -> start(run, true);
@@ -329,12 +337,16 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private void start(WorkerEffect.StartRun start, boolean isResumed) {
     runs.put(start.assignment(), start.type());
     Client submitter = start.submitter();
-    LOG.info(
-        "job {} of type {} runs here for {}{}",
-        start.assignment().attempt().job(),
-        start.type(),
-        submitter == null ? "" : submitter.name() + "@",
-        names.label(start.assignment().requester()));
+    // A batch has a share for every few items, and its requester logs the batch as a whole.
+    LOG.atLevel(ShareFormat.isShare(start.payload()) ? Level.DEBUG : Level.INFO)
+        .addKeyValue("job", start.assignment().attempt().job())
+        .addKeyValue("type", start.type())
+        .log(
+            "job {} of type {} runs here for {}{}",
+            start.assignment().attempt().job(),
+            start.type(),
+            submitter == null ? "" : submitter.name() + "@",
+            names.label(start.assignment().requester()));
     try {
       if (isResumed) {
         runner.resume(start, this);

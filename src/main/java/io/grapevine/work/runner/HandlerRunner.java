@@ -37,6 +37,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Runs each attempt on a platform thread of its own, since handlers may compute. The worker's slots
@@ -268,8 +269,10 @@ public final class HandlerRunner implements JobRunner, Consoles {
       return new RunResult.Completed(result, new Usage(run.elapsed(), run.payload().size(), size));
     } catch (WorkException failure) {
       if (failure.getCause() != null) {
-        LOG.info(
-            "{} failed in {}: {}", run.type(), run.assignment(), failure.getMessage(), failure);
+        // The results of a batch have the failure of each item, and there may be thousands.
+        LOG.atLevel(ShareFormat.isShare(run.payload()) ? Level.DEBUG : Level.INFO)
+            .log(
+                "{} failed in {}: {}", run.type(), run.assignment(), failure.getMessage(), failure);
       }
       return new RunResult.Failed(failure.failure());
     } catch (InterruptedException interrupt) {

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.CoordinationListener;
+import io.grapevine.coordination.CoordinationListener.Dropped;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.Submission;
@@ -20,6 +21,7 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.Offer;
 import io.grapevine.job.ReservationId;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.FakeResultStore;
 import io.grapevine.testing.Settings;
@@ -181,13 +183,39 @@ class PeerCoordinationWorkerTest {
   }
 
   @Test
+  void listenersAreNotifiedOfBidsInBothDirections() throws InterruptedException {
+    List<String> bids = new CopyOnWriteArrayList<>();
+    CoordinationListener counting =
+        new CoordinationListener() {
+          @Override
+          public void bidSent() {
+            bids.add("sent");
+          }
+
+          @Override
+          public void bidReceived() {
+            bids.add("received");
+          }
+        };
+    try (PeerFixture peer =
+        new PeerFixture(PeerFixture.bounds(10, Duration.ZERO), setup -> setup.listener(counting))) {
+      peer.network.events().offerHeard(offer());
+      peer.network
+          .events()
+          .schedulerEvent(new SchedulerEvent.BidReceived(peer.network.sent(Bid.class)));
+
+      await().untilAsserted(() -> assertThat(bids).containsExactly("sent", "received"));
+    }
+  }
+
+  @Test
   void gossipAboveTheMailboxLimitIsDroppedAndCounted() throws InterruptedException {
-    List<String> dropped = new CopyOnWriteArrayList<>();
+    List<Dropped> dropped = new CopyOnWriteArrayList<>();
     CountDownLatch busy = new CountDownLatch(1);
     CoordinationListener counting =
         new CoordinationListener() {
           @Override
-          public void eventDropped(String kind) {
+          public void eventDropped(Dropped kind) {
             dropped.add(kind);
           }
         };
@@ -198,7 +226,7 @@ class PeerCoordinationWorkerTest {
       for (int i = 0; i < capacity + 10; i++) {
         small.network.events().offerHeard(offer());
       }
-      assertThat(dropped).contains("OfferHeard");
+      assertThat(dropped).contains(Dropped.GOSSIP);
       assertThat(small.peer.snapshot().waitingEvents()).isLessThanOrEqualTo(capacity + 1);
       busy.countDown();
     }
