@@ -1926,7 +1926,7 @@ components:
             status: 409
             detail: The job is not over, or it did not succeed.
     NotHandedOver:
-      description: "Jobs were not handed over: `not-handed-over`."
+      description: "Jobs were not handed over: `not-handed-over`, `files-arriving`."
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}

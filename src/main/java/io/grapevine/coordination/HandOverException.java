@@ -1,7 +1,7 @@
 package io.grapevine.coordination;
 
 /** Jobs were not handed over. The message says why and what to do. */
-public final class HandOverException extends Exception {
+public sealed class HandOverException extends Exception permits FilesArrivingException {
   public HandOverException(String message) {
     super(message);
   }

@@ -58,17 +58,16 @@ public interface OtherRequesters {
 
   /** What this port needs from its own peer. */
   interface Local {
-    /** A refusal after which the sender asks again at once. */
-    String FILES_ARRIVING = "It is still fetching their files.";
-
     /** Whether the peer has the role of a requester. */
     boolean isRequester();
 
     /**
      * Why the peer cannot continue these jobs of another one now; empty if it can. Fetches their
      * files, and waits a few seconds for them.
+     *
+     * @throws FilesArrivingException if the files need longer
      */
-    Optional<String> refusal(List<JobSpec> jobs, PeerId sender);
+    Optional<String> refusal(List<JobSpec> jobs, PeerId sender) throws FilesArrivingException;
 
     /** Another peer has these jobs and their files now. */
     void handedOver(List<JobId> jobs);

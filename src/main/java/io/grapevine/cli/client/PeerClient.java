@@ -233,6 +233,7 @@ public final class PeerClient {
     String detail = problem.path("detail").asString(problem.path("title").asString(""));
     return new PeerException(
         status,
+        problem.path("type").asString(""),
         REFUSALS.contains(status) && !detail.isEmpty()
             ? detail
             : "The peer at %s answered with status %d. %s".formatted(service, status, detail));

@@ -8,15 +8,26 @@ public final class PeerException extends CommandException {
   private static final long serialVersionUID = 1L;
 
   private final int status;
+  private final String type;
 
   public PeerException(int status, String message) {
+    this(status, "", message);
+  }
+
+  PeerException(int status, String type, String message) {
     super(message);
+    this.type = type;
     this.status = status;
   }
 
   /** The HTTP status, or {@link #NO_ANSWER}. */
   public int status() {
     return status;
+  }
+
+  /** Whether the peer answered with the problem of this name, such as {@code queue-full}. */
+  public boolean is(String problem) {
+    return type.endsWith("/problems/" + problem);
   }
 
   /** Whether the same call may succeed later. */

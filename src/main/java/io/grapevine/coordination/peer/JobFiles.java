@@ -1,5 +1,6 @@
 package io.grapevine.coordination.peer;
 
+import io.grapevine.coordination.FilesArrivingException;
 import static io.grapevine.limits.Comparables.min;
 
 import io.grapevine.coordination.JobRequest;
@@ -112,8 +113,9 @@ public final class JobFiles {
    * does, and the transfer goes on until the sender asks again.
    *
    * @return why the jobs cannot be accepted now; empty if their trees are here
+   * @throws FilesArrivingException if they are still on their way
    */
-  Optional<String> fetchForHandOver(List<JobSpec> jobs, PeerId sender) {
+  Optional<String> fetchForHandOver(List<JobSpec> jobs, PeerId sender) throws FilesArrivingException {
     List<JobSpec> named = jobs.stream().filter(job -> mayHaveTrees(job.type())).toList();
     if (named.isEmpty()) {
       return Optional.empty();
@@ -128,18 +130,18 @@ public final class JobFiles {
             _ ->
                 CompletableFuture.supplyAsync(
                     () -> fetchPayloads(named, List.of(sender)), Thread::startVirtualThread));
-    Optional<String> answer =
+    boolean isDone =
         transfer
-            .copy()
-            .completeOnTimeout(
-                Optional.of(OtherRequesters.Local.FILES_ARRIVING),
-                HAND_OVER_WAIT_SECONDS,
-                TimeUnit.SECONDS)
+            .thenApply(_ -> true)
+            .completeOnTimeout(false, HAND_OVER_WAIT_SECONDS, TimeUnit.SECONDS)
             .join();
     // A sender that does not ask again must not hold its place.
-    Executor later = CompletableFuture.delayedExecutor(transfer.isDone() ? 0 : 1, TimeUnit.MINUTES);
+    Executor later = CompletableFuture.delayedExecutor(isDone ? 0 : 1, TimeUnit.MINUTES);
     var _ = transfer.whenCompleteAsync((_, _) -> arriving.remove(ids, transfer), later);
-    return answer;
+    if (!isDone) {
+      throw new FilesArrivingException();
+    }
+    return transfer.join();
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.grapevine.coordination.peer;
 
+import io.grapevine.coordination.FilesArrivingException;
 import io.grapevine.coordination.Activity;
 import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationConfig;
@@ -460,13 +461,12 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     }
 
     @Override
-    public Optional<String> refusal(List<JobSpec> jobs, PeerId sender) {
+    public Optional<String> refusal(List<JobSpec> jobs, PeerId sender) throws FilesArrivingException {
       if (isStopping) {
         return Optional.of("It is about to stop.");
       }
-      return admission
-          .refusalOfOthers(jobs, scheduler.load().unfinished())
-          .or(() -> components.files().fetchForHandOver(jobs, sender));
+      Optional<String> refusal = admission.refusalOfOthers(jobs, scheduler.load().unfinished());
+      return refusal.isPresent() ? refusal : components.files().fetchForHandOver(jobs, sender);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.grapevine.network.requesters;
 
+import io.grapevine.coordination.FilesArrivingException;
 import io.grapevine.coordination.HandOverStore;
 import io.grapevine.coordination.HandOverStore.WholeJob;
 import io.grapevine.job.Client;
@@ -61,7 +62,7 @@ final class HandOverReceiver {
   }
 
   /** Reads a transfer, and accepts it if possible. Returns why not; empty if it is accepted. */
-  String receive(UUID transfer, Stream stream) throws IOException {
+  String receive(UUID transfer, Stream stream) throws IOException, FilesArrivingException {
     PeerId sender = stream.remotePeer();
     boolean isReplica = context.contacts().of(sender).isReplica;
     lock.lock();
@@ -103,7 +104,7 @@ final class HandOverReceiver {
     return DAILY_BYTES_MAX - usedBytes;
   }
 
-  private String accept(PeerId sender, UUID transfer, List<WholeJob> sent, boolean isReplica) {
+  private String accept(PeerId sender, UUID transfer, List<WholeJob> sent, boolean isReplica) throws FilesArrivingException {
     List<WholeJob> jobs = new ArrayList<>();
     for (WholeJob job : sent) {
       JobSpec spec = job.spec();

@@ -1,5 +1,6 @@
 package io.grapevine.network.requesters;
 
+import io.grapevine.coordination.FilesArrivingException;
 import com.google.protobuf.MessageLite;
 import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.HandOverStore;
@@ -116,9 +117,12 @@ final class HandOverSender {
     RequesterCall call =
         RequesterCall.newBuilder().setTransfer(RequesterCodec.transferId(transfer.id())).build();
     RequesterAnswer answer = call(transfer, call, message);
-    while (answer.getRefusal().equals(OtherRequesters.Local.FILES_ARRIVING)
+    while (answer.getFilesArriving()
         && context.clock().instant().isBefore(end)) {
       answer = call(transfer, call, message);
+    }
+    if (answer.getFilesArriving()) {
+      throw new FilesArrivingException();
     }
     if (!answer.getRefusal().isEmpty()) {
       throw new HandOverException(

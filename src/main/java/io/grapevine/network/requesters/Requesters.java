@@ -1,5 +1,6 @@
 package io.grapevine.network.requesters;
 
+import io.grapevine.coordination.FilesArrivingException;
 import com.google.protobuf.ByteString;
 import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.HandOverStore;
@@ -228,9 +229,14 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
           heard(peer, call.getHello());
           answer.setHello(hello(peer));
         }
-        case TRANSFER ->
+        case TRANSFER -> {
+          try {
             answer.setRefusal(
                 receiver.receive(RequesterCodec.transferId(call.getTransfer()), stream));
+          } catch (FilesArrivingException arriving) {
+            answer.setRefusal("It is still fetching their files.").setFilesArriving(true);
+          }
+        }
         case VERDICT_OF ->
             answer.setRefusal(
                 receiver.settle(peer, RequesterCodec.transferId(call.getVerdictOf())));

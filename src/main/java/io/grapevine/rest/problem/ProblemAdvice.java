@@ -1,5 +1,6 @@
 package io.grapevine.rest.problem;
 
+import io.grapevine.coordination.FilesArrivingException;
 import static java.util.Objects.requireNonNull;
 
 import io.grapevine.coordination.HandOverException;
@@ -70,6 +71,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
           ProblemException.temporary(
               ProblemType.STORAGE_UNAVAILABLE,
               "The store of this peer cannot be read. Retry later.");
+      case FilesArrivingException _ -> ProblemException.of(ProblemType.FILES_ARRIVING, detail);
       case HandOverException _ -> ProblemException.of(ProblemType.NOT_HANDED_OVER, detail);
       case MembershipException _ -> ProblemException.of(ProblemType.MEMBERS_FIXED, detail);
       default -> ProblemException.of(ProblemType.DISK_FULL, detail);

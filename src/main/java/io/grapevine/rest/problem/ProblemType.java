@@ -84,6 +84,10 @@ public enum ProblemType {
       409,
       "Jobs were not handed over",
       "The other machine is off, or refuses the jobs. The detail says what to do."),
+  FILES_ARRIVING(
+      409,
+      "Files are still arriving",
+      "The other machine accepts the jobs once it has their files. Send the request again."),
   CONTENT_TOO_LARGE(413, "Content too large", "The body is too large for this peer."),
   UNSUPPORTED_MEDIA_TYPE(
       415, "Unsupported media type", "This call does not accept the media type of the body."),

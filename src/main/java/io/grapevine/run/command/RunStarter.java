@@ -140,7 +140,7 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
       peer.call("PUT", "/api/v1/jobs/" + run.id + "/requester/" + home);
       return true;
     } catch (PeerException refused) {
-      if (String.valueOf(refused.getMessage()).contains(OtherRequesters.Local.FILES_ARRIVING)) {
+      if (refused.is("files-arriving")) {
         return false;
       }
       throw refused;
