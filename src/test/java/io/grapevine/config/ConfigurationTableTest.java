@@ -3,6 +3,7 @@ package io.grapevine.config;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.testing.Features;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -27,6 +28,7 @@ class ConfigurationTableTest {
 
   @Test
   void pageListsEveryPropertyWithItsDefault() throws IOException {
+    Features.assumeAllAreBuilt();
     String page = Files.readString(PAGE);
     int start = page.indexOf(START) + START.length();
     int end = page.indexOf(END);

@@ -3,21 +3,16 @@ package io.grapevine.config;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.coordination.UsageStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.models.Model;
-import io.grapevine.run.worker.Lending;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
@@ -29,8 +24,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.openqa.selenium.Keys;
 
 /** The form for a new job and the page of one job, in a real browser. */
 class JobPageIT extends PageFixture {
@@ -112,57 +105,6 @@ class JobPageIT extends PageFixture {
         .atMost(PATIENCE)
         .until(() -> browser.textOf("table").matches("(?s).*tiny\\s+[0-9.]+\\s[MG]B.*"));
     browser.see("allow-pull");
-  }
-
-  @Test
-  void commandRunsWithItsFilesAndShowsNoSecret(@TempDir Path folder) throws Exception {
-    Lending lending = peer("garage-pc").getBean(Lending.class);
-    assumeTrue(lending.sandbox() != Lending.Protection.NONE, "needs Landlock");
-    Files.writeString(folder.resolve("a b.txt"), HOSTILE);
-    Files.writeString(folder.resolve(".env"), "private");
-    Files.writeString(
-        folder.resolve("go"),
-        """
-        #!/bin/sh
-        cat "$1"; ls -A >list; printf 'old\\rlength %s\\n' ${#TOKEN} >&2
-        sleep 876.543; exit 3
-        """);
-    browser.open(page("garage-pc") + "#key=" + KEY);
-    browser.click("New job");
-    browser.click("Run a command");
-    browser.see("You lack the right \"run\".");
-
-    browser.open("about:blank");
-    browser.open(page("garage-pc") + "#key=" + administratorKey());
-    browser.click("Run a command");
-    browser.see("No machine is lent");
-    PeerId self = peer("garage-pc").getBean(Peer.class).peerId();
-    lending.set(new Lending.Terms(List.of(self), List.of()));
-    browser.fill("Command", "./go 'a b.txt'");
-    browser.choose("#folder", folder);
-    browser.see("Left out: .env.");
-    browser.click("Variables");
-    browser.click("Add a variable");
-    browser.fill("Name", "TOKEN");
-    browser.fill("Value", "hunter2");
-    browser.tabTo("Run");
-    browser.press(Keys.ENTER);
-
-    browser.see("Output " + HOSTILE + " Standard error length 7");
-    browser.see("Running for");
-    ProcessHandle.current()
-        .descendants()
-        .filter(it -> it.info().commandLine().orElse("").endsWith("sleep 876.543"))
-        .forEach(ProcessHandle::destroy);
-    browser.see("Exit code 3 after");
-    browser.see("Download all as .tar list 16 B");
-    assertThat(browser.text())
-        .contains("run: ./go 'a b.txt'", "TOKEN=***")
-        .doesNotContain("hunter2", "Succeeded");
-    browser.script("URL.createObjectURL = blob => { window.saved = blob; return location.hash; }");
-    browser.click("list");
-    await().atMost(PATIENCE).until(() -> browser.script("return !!window.saved").equals("true"));
-    assertThat(browser.script("return saved.text()")).isEqualTo("a b.txt\ngo\nlist\n");
   }
 
   @Test

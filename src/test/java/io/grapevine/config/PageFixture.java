@@ -30,8 +30,6 @@ import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.network.membership.MembershipFile;
-import io.grapevine.run.worker.Lending;
-import io.grapevine.run.worker.Lendings;
 import io.grapevine.testing.Browser;
 import io.grapevine.testing.JobSamples;
 import java.io.IOException;
@@ -60,6 +58,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 
@@ -67,19 +66,19 @@ import org.springframework.context.support.GenericApplicationContext;
  * A real browser in front of four whole peers, new for each test class. The laptop only requests.
  * The studio, the garage-pc and the attic-nas also work. The garage-pc asks for a key.
  */
-abstract class PageFixture {
-  static final Duration PATIENCE = Duration.ofSeconds(60);
-  static final String KEY = "a-key-that-lets-submit";
-  static final String HOSTILE = "<img src=x onerror=document.title='taken'>";
+public abstract class PageFixture {
+  protected static final Duration PATIENCE = Duration.ofSeconds(60);
+  protected static final String KEY = "a-key-that-lets-submit";
+  protected static final String HOSTILE = "<img src=x onerror=document.title='taken'>";
 
   private static final PreSharedKey NETWORK_KEY = PreSharedKey.generate(new SecureRandom());
   static final Map<String, ConfigurableApplicationContext> PEERS = new LinkedHashMap<>();
   @TempDir private static Path data;
   static HttpServer work;
-  static Browser browser;
+  protected static Browser browser;
 
   /** Work ends when this is open. */
-  static volatile CountDownLatch gate = new CountDownLatch(0);
+  protected static volatile CountDownLatch gate = new CountDownLatch(0);
 
   @BeforeAll
   static void start() throws IOException {
@@ -210,7 +209,16 @@ abstract class PageFixture {
     start(name, port, "requester,worker");
   }
 
-  static void start(String name, int port, String roles, String... more) {
+  protected static void start(String name, int port, String roles, String... more) {
+    start(name, port, roles, _ -> {}, more);
+  }
+
+  protected static void start(
+      String name,
+      int port,
+      String roles,
+      ApplicationContextInitializer<GenericApplicationContext> initializer,
+      String... more) {
     String endpoint = "http://127.0.0.1:" + work.getAddress().getPort() + "/";
     List<String> arguments =
         new ArrayList<>(
@@ -243,24 +251,16 @@ abstract class PageFixture {
     PEERS.put(
         name,
         new SpringApplicationBuilder(GrapevineApplication.class)
-            .initializers(context -> lendAsNormalUser(name, (GenericApplicationContext) context))
+            .initializers(initializer)
             .run(arguments.toArray(String[]::new)));
   }
 
-  /** Root lends only containers. The other peers ask for no key, and so lend nothing. */
-  private static void lendAsNormalUser(String name, GenericApplicationContext context) {
-    if (name.equals("garage-pc")) {
-      try {
-        Lending lending = Lendings.ofNormalUser(data.resolve(name, "lending.json"));
-        context.registerBean(
-            "testLending", Lending.class, () -> lending, it -> it.setPrimary(true));
-      } catch (IOException broken) {
-        throw new AssertionError(broken);
-      }
-    }
+  /** The directory with the keys of a peer. */
+  protected static Path data(String name) {
+    return data.resolve(name);
   }
 
-  static String administratorKey() throws IOException {
+  protected static String administratorKey() throws IOException {
     return Files.readString(data.resolve("garage-pc", "access.key")).strip();
   }
 
@@ -290,11 +290,11 @@ abstract class PageFixture {
     return peer(name).getEnvironment().getRequiredProperty("local.server.port", Integer.class);
   }
 
-  static String page(String name) {
+  protected static String page(String name) {
     return "http://localhost:" + port(name) + "/";
   }
 
-  static ConfigurableApplicationContext peer(String name) {
+  protected static ConfigurableApplicationContext peer(String name) {
     return Objects.requireNonNull(PEERS.get(name), name);
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Job;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.testing.Features;
 import io.grapevine.testing.JobStories;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -24,14 +25,13 @@ import tools.jackson.databind.JsonNode;
 
 class OpenApiContractTest extends RestTest {
   private static final Path COMMITTED = Path.of("openapi", "grapevine.yaml");
-  private static final Set<String> FEATURES = Set.of("run", "models", "web");
 
   @Test
   void committedContractEqualsTheServedOne() throws Exception {
     HttpResponse<String> response = get("/v3/api-docs.yaml");
     assertThat(response.statusCode()).isEqualTo(200);
     assertThat(response.body()).isEqualTo(Contract.yaml("/", Set.of()));
-    assertThat(Contract.yaml("/", FEATURES)).isEqualTo(Files.readString(COMMITTED, UTF_8));
+    assertThat(Contract.yaml("/", Features.ALL)).isEqualTo(Files.readString(COMMITTED, UTF_8));
   }
 
   @Test
@@ -161,7 +161,7 @@ class OpenApiContractTest extends RestTest {
   }
 
   private JsonNode contract() throws Exception {
-    return Contract.json("/", FEATURES);
+    return Contract.json("/", Features.ALL);
   }
 
   private void assertValid(String schema, String json) {

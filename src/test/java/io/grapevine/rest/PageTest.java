@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** The files of the page. What they do in a browser is the business of PageIT. */
 class PageTest extends RestTest {
-  private static final Path FILES = Path.of("src/main/resources/static");
+  private static final Path FILES = Path.of("src/main");
 
   @Test
   void pageRunsOnlyItsOwnFiles() throws Exception {
@@ -40,11 +40,16 @@ class PageTest extends RestTest {
   @Test
   void filesNameNoOtherHostAndNoPathFromTheRoot() throws IOException {
     try (Stream<Path> files = Files.walk(FILES)) {
-      for (Path file : files.filter(Files::isRegularFile).toList()) {
+      for (Path file : files.filter(PageTest::isOfThePage).toList()) {
         assertThat(Files.readString(file).replace("xmlns=\"http://www.w3.org/2000/svg\"", ""))
             .as(file.toString())
             .doesNotContain("://", "innerHTML", "src=\"/", "href=\"/", "fetch('/", "style=\"");
       }
     }
+  }
+
+  /** The page modules of the features are in their folders. */
+  private static boolean isOfThePage(Path file) {
+    return Files.isRegularFile(file) && file.toUri().getPath().contains("/static/");
   }
 }

@@ -1,10 +1,9 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.coordination.FilesArrivingException;
 import static io.grapevine.limits.Comparables.min;
 
+import io.grapevine.coordination.FilesArrivingException;
 import io.grapevine.coordination.JobRequest;
-import io.grapevine.coordination.OtherRequesters;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
@@ -115,7 +114,8 @@ public final class JobFiles {
    * @return why the jobs cannot be accepted now; empty if their trees are here
    * @throws FilesArrivingException if they are still on their way
    */
-  Optional<String> fetchForHandOver(List<JobSpec> jobs, PeerId sender) throws FilesArrivingException {
+  Optional<String> fetchForHandOver(List<JobSpec> jobs, PeerId sender)
+      throws FilesArrivingException {
     List<JobSpec> named = jobs.stream().filter(job -> mayHaveTrees(job.type())).toList();
     if (named.isEmpty()) {
       return Optional.empty();

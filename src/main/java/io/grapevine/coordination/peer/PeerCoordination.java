@@ -1,12 +1,12 @@
 package io.grapevine.coordination.peer;
 
-import io.grapevine.coordination.FilesArrivingException;
 import io.grapevine.coordination.Activity;
 import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.CoordinationListener.Dropped;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationSnapshot;
+import io.grapevine.coordination.FilesArrivingException;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
@@ -461,7 +461,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     }
 
     @Override
-    public Optional<String> refusal(List<JobSpec> jobs, PeerId sender) throws FilesArrivingException {
+    public Optional<String> refusal(List<JobSpec> jobs, PeerId sender)
+        throws FilesArrivingException {
       if (isStopping) {
         return Optional.of("It is about to stop.");
       }

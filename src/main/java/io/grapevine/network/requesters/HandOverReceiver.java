@@ -104,7 +104,8 @@ final class HandOverReceiver {
     return DAILY_BYTES_MAX - usedBytes;
   }
 
-  private String accept(PeerId sender, UUID transfer, List<WholeJob> sent, boolean isReplica) throws FilesArrivingException {
+  private String accept(PeerId sender, UUID transfer, List<WholeJob> sent, boolean isReplica)
+      throws FilesArrivingException {
     List<WholeJob> jobs = new ArrayList<>();
     for (WholeJob job : sent) {
       JobSpec spec = job.spec();

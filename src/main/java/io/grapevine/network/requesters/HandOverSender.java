@@ -1,13 +1,12 @@
 package io.grapevine.network.requesters;
 
-import io.grapevine.coordination.FilesArrivingException;
 import com.google.protobuf.MessageLite;
+import io.grapevine.coordination.FilesArrivingException;
 import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.HandOverStore;
 import io.grapevine.coordination.HandOverStore.SizedJob;
 import io.grapevine.coordination.HandOverStore.Transfer;
 import io.grapevine.coordination.HandOverStore.WholeJob;
-import io.grapevine.coordination.OtherRequesters;
 import io.grapevine.job.Bytes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.HandOverJobs;
@@ -117,8 +116,7 @@ final class HandOverSender {
     RequesterCall call =
         RequesterCall.newBuilder().setTransfer(RequesterCodec.transferId(transfer.id())).build();
     RequesterAnswer answer = call(transfer, call, message);
-    while (answer.getFilesArriving()
-        && context.clock().instant().isBefore(end)) {
+    while (answer.getFilesArriving() && context.clock().instant().isBefore(end)) {
       answer = call(transfer, call, message);
     }
     if (answer.getFilesArriving()) {

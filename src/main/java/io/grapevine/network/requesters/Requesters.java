@@ -1,7 +1,7 @@
 package io.grapevine.network.requesters;
 
-import io.grapevine.coordination.FilesArrivingException;
 import com.google.protobuf.ByteString;
+import io.grapevine.coordination.FilesArrivingException;
 import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.HandOverStore;
 import io.grapevine.coordination.HandOverStore.SizedJob;

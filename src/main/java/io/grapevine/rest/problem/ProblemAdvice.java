@@ -1,8 +1,8 @@
 package io.grapevine.rest.problem;
 
-import io.grapevine.coordination.FilesArrivingException;
 import static java.util.Objects.requireNonNull;
 
+import io.grapevine.coordination.FilesArrivingException;
 import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Spool;

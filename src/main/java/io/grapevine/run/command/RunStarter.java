@@ -11,7 +11,6 @@ import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.MemberCommands;
-import io.grapevine.coordination.OtherRequesters;
 import io.grapevine.run.folder.Listing;
 import java.io.IOException;
 import java.io.InputStream;

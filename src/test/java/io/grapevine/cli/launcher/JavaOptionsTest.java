@@ -78,7 +78,7 @@ class JavaOptionsTest {
 
   /** The folder or jar that has the resources, which need not be that of the classes. */
   private static String optionsFolder() {
-    String file = String.valueOf(JavaOptions.class.getResource("options"));
+    String file = String.valueOf(JavaOptions.class.getResource("/io/grapevine/cli/options"));
     return file.substring(0, file.length() - "io/grapevine/cli/options".length());
   }
 

@@ -5,9 +5,10 @@ import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.grapevine.coordination.OtherRequesters;
+import io.grapevine.coordination.FilesArrivingException;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
@@ -79,12 +80,14 @@ class JobFilesTest extends NoFiles implements WorkCatalog {
   @Test
   @Tag("slow")
   void successorRefusesAJobUntilOneTransferHasBroughtItsTrees() {
-    assertThat(files.fetchForHandOver(List.of(JOB), peer(1)))
-        .contains(OtherRequesters.Local.FILES_ARRIVING);
+    assertThatThrownBy(() -> files.fetchForHandOver(List.of(JOB), peer(1)))
+        .isInstanceOf(FilesArrivingException.class);
 
     arrived.countDown();
 
-    await().until(() -> files.fetchForHandOver(List.of(JOB), peer(1)).isEmpty());
+    await()
+        .ignoreException(FilesArrivingException.class)
+        .until(() -> files.fetchForHandOver(List.of(JOB), peer(1)).isEmpty());
     assertThat(fetches).hasValue(1);
   }
 

@@ -1,0 +1,87 @@
+package io.grapevine.run;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.grapevine.config.PageFixture;
+import io.grapevine.config.Peer;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.worker.Lending;
+import io.grapevine.run.worker.Lendings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.Keys;
+
+/** The form for a command and the page of a run, in a real browser. */
+class RunPageIT extends PageFixture {
+  /** Root lends only containers, so the garage-pc pretends to have a normal user. */
+  @BeforeAll
+  static void restartGaragePc() throws IOException {
+    peer("garage-pc").close();
+    Lending lending = Lendings.ofNormalUser(data("garage-pc").resolve("lending.json"));
+    start(
+        "garage-pc",
+        0,
+        "requester,worker",
+        context ->
+            context.registerBean(
+                "testLending", Lending.class, () -> lending, it -> it.setPrimary(true)));
+  }
+
+  @Test
+  void commandRunsWithItsFilesAndShowsNoSecret(@TempDir Path folder) throws Exception {
+    Lending lending = peer("garage-pc").getBean(Lending.class);
+    assumeTrue(lending.sandbox() != Lending.Protection.NONE, "needs Landlock");
+    Files.writeString(folder.resolve("a b.txt"), HOSTILE);
+    Files.writeString(folder.resolve(".env"), "private");
+    Files.writeString(
+        folder.resolve("go"),
+        """
+        #!/bin/sh
+        cat "$1"; ls -A >list; printf 'old\\rlength %s\\n' ${#TOKEN} >&2
+        sleep 876.543; exit 3
+        """);
+    browser.open(page("garage-pc") + "#key=" + KEY);
+    browser.click("New job");
+    browser.click("Run a command");
+    browser.see("You lack the right \"run\".");
+
+    browser.open("about:blank");
+    browser.open(page("garage-pc") + "#key=" + administratorKey());
+    browser.click("Run a command");
+    browser.see("No machine is lent");
+    PeerId self = peer("garage-pc").getBean(Peer.class).peerId();
+    lending.set(new Lending.Terms(List.of(self), List.of()));
+    browser.fill("Command", "./go 'a b.txt'");
+    browser.choose("#folder", folder);
+    browser.see("Left out: .env.");
+    browser.click("Variables");
+    browser.click("Add a variable");
+    browser.fill("Name", "TOKEN");
+    browser.fill("Value", "hunter2");
+    browser.tabTo("Run");
+    browser.press(Keys.ENTER);
+
+    browser.see("Output " + HOSTILE + " Standard error length 7");
+    browser.see("Running for");
+    ProcessHandle.current()
+        .descendants()
+        .filter(it -> it.info().commandLine().orElse("").endsWith("sleep 876.543"))
+        .forEach(ProcessHandle::destroy);
+    browser.see("Exit code 3 after");
+    browser.see("Download all as .tar list 16 B");
+    assertThat(browser.text())
+        .contains("run: ./go 'a b.txt'", "TOKEN=***")
+        .doesNotContain("hunter2", "Succeeded");
+    browser.script("URL.createObjectURL = blob => { window.saved = blob; return location.hash; }");
+    browser.click("list");
+    await().atMost(PATIENCE).until(() -> browser.script("return !!window.saved").equals("true"));
+    assertThat(browser.script("return saved.text()")).isEqualTo("a b.txt\ngo\nlist\n");
+  }
+}
