@@ -1,8 +1,8 @@
 // The items of a batch: reads their lines, and submits those that failed again.
 
 import { call, send } from './api.js';
+import { aboutType } from './features.js';
 import { exactly } from './format.js';
-import { repeatable } from './request.js';
 
 /** The lines of the items that failed, or of the others. Stops reading when it has enough: a crawl may have gigabytes. */
 export async function readItems(id, { failed, most = Infinity, signal }) {
@@ -29,7 +29,9 @@ export async function retry(batch) {
   const inputs = (await payload.text()).split('\n').filter(Boolean);
   const failed = (await readItems(batch.id, { failed: true })).sort((one, other) => one.item - other.item);
   if (!batch.crawl) {
-    const body = failed.map(({ item }) => repeatable(batch.type, inputs[item - 1])).join('\n');
+    const items = failed.map(({ item }) => inputs[item - 1]);
+    items.forEach(payload => aboutType(batch.type).requireRepeatable?.(payload));
+    const body = items.join('\n');
     return call('POST', `batches?${options(batch, 'type', 'delivery', 'policy')}`, { body, headers: { 'Content-Type': 'application/x-ndjson' } });
   }
   // A crawl that ran to its end lacks only single pages. Any other begins again, since it has not found all its pages.

@@ -2,17 +2,22 @@
 
 import { call, getText } from './api.js';
 import { announce, h, render } from './dom.js';
+import { aboutType } from './features.js';
 import { count, plural } from './format.js';
 import { action, isOpen } from './parts.js';
-import { optionsOf, repeatable, requestBody } from './request.js';
+import { optionsOf, requestBody } from './request.js';
 
 /** Browsers open six connections to a peer, and the page needs some. */
 const AT_ONCE = 3;
 
 const path = job => 'jobs/' + encodeURIComponent(job.id);
 const cancel = job => call('POST', path(job) + '/cancel');
-const runAgain = async job => call('POST', 'jobs',
-  { body: requestBody(job.type, repeatable(job.type, await getText(path(job) + '/payload')), optionsOf(job)) });
+
+async function runAgain(job) {
+  const payload = await getText(path(job) + '/payload');
+  aboutType(job.type).requireRepeatable?.(payload);
+  return call('POST', 'jobs', { body: requestBody(job.type, payload, optionsOf(job)) });
+}
 
 export class Selection {
   element = h('div', { class: 'actions selection' });

@@ -7,6 +7,8 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -35,6 +37,27 @@ class PageTest extends RestTest {
     assertThat(first.headers().firstValue("Last-Modified")).isEmpty();
     assertThat(get("/page/app.js", "If-None-Match", header(first, "ETag")).statusCode())
         .isEqualTo(304);
+  }
+
+  /** A single missing export keeps the browser from running any module, so the page stays empty. */
+  @Test
+  void modulesImportOnlyWhatOthersExport() throws IOException {
+    Pattern imports = Pattern.compile("import \\{([^}]+)} from '\\./([^']+)'");
+    try (Stream<Path> files = Files.list(FILES.resolve("page"))) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        for (MatchResult line : imports.matcher(Files.readString(file)).results().toList()) {
+          List<String> exported =
+              Pattern.compile("(?m)^export (?:async )?\\w+ (\\w+)")
+                  .matcher(Files.readString(file.resolveSibling(line.group(2))))
+                  .results()
+                  .map(export -> export.group(1))
+                  .toList();
+          assertThat(line.group(1).strip().split("( as \\w+)?(,\\s*|$)"))
+              .as("%s: %s", file, line.group())
+              .isSubsetOf(exported);
+        }
+      }
+    }
   }
 
   @Test
