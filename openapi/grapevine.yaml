@@ -44,8 +44,10 @@ paths:
     get:
       operationId: listJobs
       tags: [jobs]
-      summary: List the jobs that were submitted to this peer
-      description: The newest first, and only those that the client may use. All filters must match.
+      summary: List the jobs of this peer and its replicas
+      description: >-
+        The newest first, and only those that the client may use. All filters must match. A cursor works at every
+        replica.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/LabelFilter"
@@ -172,9 +174,16 @@ paths:
       tags: [jobs]
       summary: Follow all jobs
       description: >-
-        Each time a job changes, an event named job has it as the list shows it; fast changes are sent as one. An event
-        named reload means that the stream lacks some changes: read the list. It is the first event of a new stream, and
-        of one that resumes too late or after a restart of the peer. Shares of batches are left out.
+        Each time a job of this peer or of a replica changes, an event named job has it as the list shows it; fast
+        changes are sent as one. Shares of batches are left out. The id of an event resumes the stream at every replica.
+
+
+        An event named reload means that the stream lacks some changes: read the list. It is the first event of a new
+        stream, and also comes if a stream resumes too late, or if a replica joins, has restarted or is gone for good.
+
+
+        An event named partial has the members partial and missingReplicas, as a list has. It comes whenever they
+        change. Each connection begins with no replica missing.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/LabelFilter"
@@ -435,7 +444,7 @@ paths:
     get:
       operationId: listBatches
       tags: [batches]
-      summary: List the batches that were submitted to this peer
+      summary: List the batches of this peer and its replicas
       description: The newest first.
       security: [{key: [read]}]
       parameters:
@@ -1139,7 +1148,7 @@ paths:
       operationId: getActivity
       tags: [network]
       summary: Show queue depth, throughput and waiting time of the last hour
-      description: Of the jobs that were submitted to this peer, for each minute since its start.
+      description: For each minute, the sum of this peer and its replicas. Each counts from its own start.
       security: [{key: [read]}]
       responses:
         "200":
@@ -1538,8 +1547,8 @@ paths:
       tags: [models]
       summary: Sum up the tokens of language models
       description: >-
-        What the clients of this peer have used, by key, model and machine. An administrator gets the sums of all keys,
-        and another client its own.
+        What the clients of this peer and its replicas have used, by key, model and machine. An administrator gets the
+        sums of all keys, and another client its own.
       security: [{key: [read]}]
       parameters:
         - name: days
@@ -2047,7 +2056,7 @@ components:
         handedOver: {type: integer, format: int32, description: Unfinished jobs and batches that it handed over.}
     Activity:
       type: object
-      description: What happened to the jobs of this peer in one minute.
+      description: What happened to the jobs of this peer and its replicas in one minute.
       properties:
         minute:
           type: string
@@ -2056,7 +2065,7 @@ components:
         waiting:
           type: integer
           format: int32
-          description: Most jobs and items of batches that waited at once.
+          description: Most jobs and items of batches that waited at once at a replica, summed over the replicas.
         finished:
           type: integer
           format: int32
@@ -2076,7 +2085,9 @@ components:
       description: Minutes, the oldest first.
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/Activity"}}
-      required: [items]
+        partial: {$ref: "#/components/schemas/Partial"}
+        missingReplicas: {type: array, items: {$ref: "#/components/schemas/MissingReplica"}}
+      required: [items, missingReplicas, partial]
 
     Attempt:
       type: object
@@ -2221,7 +2232,9 @@ components:
         nextCursor:
           type: [string, "null"]
           description: The cursor for the next page; null on the last one.
-      required: [items, nextCursor]
+        partial: {$ref: "#/components/schemas/Partial"}
+        missingReplicas: {type: array, items: {$ref: "#/components/schemas/MissingReplica"}}
+      required: [items, missingReplicas, nextCursor, partial]
 
     BatchSubmission:
       type: object
@@ -2730,7 +2743,25 @@ components:
         nextCursor:
           type: [string, "null"]
           description: The cursor for the next page; null on the last one.
-      required: [items, nextCursor]
+        partial: {$ref: "#/components/schemas/Partial"}
+        missingReplicas: {type: array, items: {$ref: "#/components/schemas/MissingReplica"}}
+      required: [items, missingReplicas, nextCursor, partial]
+
+    Partial:
+      type: boolean
+      description: >-
+        Whether the answer lacks the data of a replica, which is another requester that knows the client's key.
+        missingReplicas names each one that is off or did not answer within 5 s. Repeat the call to get the rest.
+
+    MissingReplica:
+      type: object
+      description: A replica whose data an answer lacks.
+      properties:
+        peerId: {type: string}
+        name:
+          type: [string, "null"]
+          description: Its name; null if unknown.
+      required: [name, peerId]
 
     JobSubmission:
       type: object
@@ -3302,7 +3333,9 @@ components:
           type: [integer, "null"]
           format: int64
           description: The limit of the key that asks; null if it has none.
-      required: [items, tokensPerDay]
+        partial: {$ref: "#/components/schemas/Partial"}
+        missingReplicas: {type: array, items: {$ref: "#/components/schemas/MissingReplica"}}
+      required: [items, missingReplicas, partial, tokensPerDay]
 
     WorkTotal:
       type: object

@@ -242,6 +242,7 @@ final class PeerFactory {
   private RequestersConfig config(WorkerConfig work, Location location) {
     return new RequestersConfig(
         clients.secretOf(),
+        clients.readerSecrets(),
         jobs.handOver() ? clients.replicaSecrets() : List.of(),
         client ->
             clients.useHttp() && work.allows(Objects.requireNonNull(client.peer()), client.name()),

@@ -42,6 +42,14 @@ public interface HandOverStore {
   /** A job with the bytes of its payload and result. */
   record SizedJob(JobId id, long bytes, boolean isBatch, boolean isOver) {}
 
+  /**
+   * A peer that has some of this peer's HTTP keys.
+   *
+   * @param proofs those with which it has shown this, one for each common key
+   * @param expires when it is forgotten if it is not connected
+   */
+  record KnownReplica(PeerId peer, Set<Digest> proofs, Instant expires) {}
+
   /** The claims of the stored jobs with this tag; at most 16. */
   List<KeyClaim> claims(Digest tag);
 
@@ -53,6 +61,18 @@ public interface HandOverStore {
 
   /** The other peers that use the same database, and so see its keys and take over its jobs. */
   Set<PeerId> sharers();
+
+  /** The sharers whose lease has ended, so that they can write nothing more. */
+  Set<PeerId> sharersWithoutLease();
+
+  /** The replicas that this peer has saved. */
+  List<KnownReplica> replicas();
+
+  /** Adds or replaces a replica. */
+  void saveReplica(KnownReplica replica);
+
+  /** Deletes a replica, if it was saved. */
+  void deleteReplica(PeerId peer);
 
   /** The unfinished jobs and batches of this requester, the oldest first. */
   List<SizedJob> unfinished();

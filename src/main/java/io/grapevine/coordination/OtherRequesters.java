@@ -1,5 +1,6 @@
 package io.grapevine.coordination;
 
+import io.grapevine.job.Digest;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
@@ -25,6 +26,28 @@ public interface OtherRequesters {
   default Submission submit(
       JobRequest request, JobId id, Function<JobJournal.Key, Submission> admission) {
     return admission.apply(request.key().orElseThrow());
+  }
+
+  /**
+   * Another requester that knows the key of a client.
+   *
+   * @param sharesDatabase whether it uses the same database as this peer
+   */
+  record Replica(PeerId peer, boolean isConnected, boolean sharesDatabase) {}
+
+  /**
+   * The other requesters that have one of these HTTP keys, including those that are off and may
+   * come back. Does not wait for the network.
+   *
+   * @param keys the SHA-256 of each key
+   */
+  default List<Replica> replicas(List<Digest> keys) {
+    return List.of();
+  }
+
+  /** A text that is the same at all peers on this peer's database, and at no other peer. */
+  default String databaseId() {
+    return "";
   }
 
   /** The peers to which a job may have been handed over, the earlier ones first. */

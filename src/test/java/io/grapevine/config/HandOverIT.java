@@ -119,10 +119,7 @@ class HandOverIT {
         assertThat(answers).as(kind).hasSize(1);
       }
     }
-    assertThat(
-            get("first", "jobs", ADMIN).path("items").size()
-                + get("second", "jobs", ADMIN).path("items").size())
-        .isEqualTo(1);
+    assertThat(get("first", "jobs", ADMIN).path("items")).hasSize(1);
   }
 
   @Test

@@ -73,6 +73,7 @@ public final class FakeCoordinationService
   /** Jobs whose cancellation is not stored yet; {@link #await} stores it. */
   private final Set<JobId> cancelled = new HashSet<>();
 
+  private volatile OtherRequesters others = OtherRequesters.NONE;
   private @Nullable Submission nextAnswer;
   private @Nullable RuntimeException fault;
   private @Nullable RuntimeException laterFault;
@@ -81,6 +82,7 @@ public final class FakeCoordinationService
 
   /** Forgets everything. */
   public synchronized void reset() {
+    others = OtherRequesters.NONE;
     jobs.clear();
     waitReasons.clear();
     histories.clear();
@@ -372,7 +374,12 @@ public final class FakeCoordinationService
 
   @Override
   public OtherRequesters others() {
-    return OtherRequesters.NONE;
+    return others;
+  }
+
+  /** Gives this peer other requesters, until the next reset. */
+  public void join(OtherRequesters requesters) {
+    others = requesters;
   }
 
   @Override

@@ -12,6 +12,7 @@ import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.OtherRequesters;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Submission;
+import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.PeerListener;
@@ -35,11 +36,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
@@ -75,13 +78,16 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
   private final NetworkMembers members;
   private final HandOverStore store;
   private final KeyClaims claims;
+  private final ReplicaDirectory directory;
   private final HandOverReceiver receiver;
   private final HandOverSender sender;
 
   /** Held while transfers are sent or settled. */
   private final ReentrantLock sending = new ReentrantLock();
 
-  private final CountDownLatch closed = new CountDownLatch(1);
+  private final Semaphore wakeUps = new Semaphore(0);
+  private volatile boolean isClosed;
+  private volatile boolean hasHandedOver;
   private volatile boolean mayBeUnsettled = true;
 
   private Requesters(RequestersContext context, NetworkMembers members) {
@@ -90,6 +96,9 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
     this.members = members;
     this.store = context.store();
     this.claims = new KeyClaims(context);
+    this.directory =
+        new ReplicaDirectory(
+            context.self(), context.config().readerSecrets(), store, context.clock());
     this.receiver = new HandOverReceiver(context);
     this.sender = new HandOverSender(context, claims);
   }
@@ -118,8 +127,19 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
         new ProtocolBinding(Topics.REQUESTERS_PROTOCOL, STREAMS_PER_PEER, started::serve));
     host.addListener(
         new PeerListener() {
+          private final Set<PeerId> identified = new HashSet<>();
+
+          // Until a new replica is greeted, lists lack its jobs without saying so.
+          @Override
+          public void peerIdentified(PeerId peer, Set<String> protocols) {
+            if (protocols.contains(Topics.REQUESTERS_PROTOCOL) && identified.add(peer)) {
+              started.wakeUps.release();
+            }
+          }
+
           @Override
           public void peerDisconnected(PeerId peer) {
+            identified.remove(peer);
             contacts.disconnected(peer);
           }
         });
@@ -129,9 +149,10 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
 
   private void run() {
     try {
-      while (!closed.await(TICK.toNanos(), TimeUnit.NANOSECONDS)) {
+      while (awaitTick()) {
         try {
           var _ = greetAll(false);
+          directory.maintain(host::isConnected, this::isMember);
           settle();
         } catch (JournalException unreachable) {
           LOG.debug("The store is not available for other requesters", unreachable);
@@ -140,6 +161,18 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** Waits for the next tick or a new peer; false if this is closed. */
+  private boolean awaitTick() throws InterruptedException {
+    boolean _ = wakeUps.tryAcquire(TICK.toNanos(), TimeUnit.NANOSECONDS);
+    wakeUps.drainPermits();
+    return !isClosed;
+  }
+
+  /** Without a list of members, no peer can be removed. */
+  private boolean isMember(PeerId peer) {
+    return members.administrators().isEmpty() || members.members().contains(peer);
   }
 
   // Greetings
@@ -182,8 +215,11 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
   }
 
   private RequesterHello.Builder hello(PeerId to) {
+    boolean isRequester = context.local().isRequester();
     return RequesterHello.newBuilder()
-        .setRequester(context.local().isRequester())
+        .setRequester(isRequester)
+        .addAllKeyProofs(isRequester ? directory.proofsFor(to) : List.of())
+        .setHandedOver(hasHandedOver)
         .addAllReplicaProofs(proofs(context.self(), to))
         .addAllSuccessors(context.chains().signed());
   }
@@ -198,7 +234,9 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
 
   private void heard(PeerId peer, RequesterHello hello) throws MalformedException {
     WireFields.require(
-        hello.getKeysCount() <= KeyClaims.LATEST_MAX && hello.getReplicaProofsCount() <= PROOFS_MAX,
+        hello.getKeysCount() <= KeyClaims.LATEST_MAX
+            && hello.getKeyProofsCount() <= ReplicaDirectory.KEYS_MAX
+            && hello.getReplicaProofsCount() <= PROOFS_MAX,
         "a hello has too many keys or proofs");
     for (SealedKey key : hello.getKeysList()) {
       claims.remember(peer, RequesterCodec.decode(key));
@@ -215,6 +253,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
                             given ->
                                 MessageDigest.isEqual(wanted.toByteArray(), given.toByteArray())));
     other.sharesStore = store.sharers().contains(peer);
+    directory.greeted(peer, hello.getKeyProofsList(), hello.getHandedOver());
     other.isKnown = true;
     other.isSilent = false;
   }
@@ -227,6 +266,9 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
       switch (call.getCallCase()) {
         case HELLO -> {
           heard(peer, call.getHello());
+          if (call.getHello().getHandedOver()) {
+            directory.save(); // This peer may be the next one to stop.
+          }
           answer.setHello(hello(peer));
         }
         case TRANSFER -> {
@@ -265,6 +307,24 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
   public Submission submit(
       JobRequest request, JobId id, Function<JobJournal.Key, Submission> admission) {
     return claims.submit(request, id, admission);
+  }
+
+  // Lists
+
+  @Override
+  public List<Replica> replicas(List<Digest> keys) {
+    return directory.withAnyOf(keys).stream()
+        .map(
+            peer ->
+                new Replica(peer, host.isConnected(peer), context.contacts().of(peer).sharesStore))
+        .toList();
+  }
+
+  @Override
+  public String databaseId() {
+    List<PeerId> users = new ArrayList<>(store.sharers());
+    users.add(context.self());
+    return Collections.min(users).toString();
   }
 
   // Hand-overs
@@ -316,9 +376,21 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
       } catch (HandOverException cut) {
         LOG.info("Not all finished jobs were copied to a replica. {}", cut.getMessage());
       }
+      announceHandOver();
     } catch (HandOverException | JournalException failed) {
       LOG.warn("Jobs that are left here continue when this peer is back. {}", failed.getMessage());
     }
+  }
+
+  /** Tells the replicas that they need not wait long for this peer if it does not come back. */
+  private void announceHandOver() {
+    hasHandedOver = store.unsettled().isEmpty();
+    Calls.await(
+        directory.withAnyOf(context.config().readerSecrets()).stream()
+            .filter(host::isConnected)
+            .map(peer -> Calls.async(() -> greet(context.contacts().of(peer))))
+            .toList(),
+        Calls.LIMIT);
   }
 
   /** Then the others take the jobs over when this peer has ended its lease. */
@@ -464,6 +536,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
 
   @Override
   public void close() {
-    closed.countDown();
+    isClosed = true;
+    wakeUps.release();
   }
 }

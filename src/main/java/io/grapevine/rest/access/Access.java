@@ -2,11 +2,13 @@ package io.grapevine.rest.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.coordination.UnsafeFileException;
 import io.grapevine.job.Digest;
 import io.grapevine.libp2p.identity.SecretFile;
 import jakarta.servlet.ServletRequest;
+import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -14,6 +16,7 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -91,6 +94,12 @@ public final class Access {
     return request.getLocalPort() == 0;
   }
 
+  /** Whether another peer asks for this peer's part of a list, on behalf of its client. */
+  public static boolean isFromReplica(HttpServletRequest request) {
+    return isForwarded(request)
+        && PeerHttp.jobOf(request.getMethod(), request.getServletPath()).isEmpty();
+  }
+
   /** The key that this peer made; null if clients need no key. */
   public @Nullable String ownKey() {
     return ownKey;
@@ -113,6 +122,20 @@ public final class Access {
   /** The digests of the keys of administrators. */
   public List<Digest> administratorSecrets() {
     return keys.stream().filter(key -> key.right() == Right.ADMIN).map(HashedKey::digest).toList();
+  }
+
+  /**
+   * The digests of the keys that may read lists, those with the most rights first. Peers that need
+   * no key have the empty key in common.
+   */
+  public List<Digest> readerSecrets() {
+    return isOpen()
+        ? List.of(Digest.of(new byte[0]))
+        : keys.stream()
+            .filter(key -> key.right().compareTo(Right.READ) >= 0)
+            .sorted(Comparator.comparing(HashedKey::right).reversed())
+            .map(HashedKey::digest)
+            .toList();
   }
 
   List<HashedKey> keys() {

@@ -1,5 +1,6 @@
 package io.grapevine.rest.access;
 
+import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerHttp;
 import java.net.InetAddress;
 import org.springframework.beans.factory.ObjectProvider;
@@ -64,7 +65,8 @@ class AccessConfiguration {
       Access access,
       AccessRules rules,
       AuthenticationManager keyCheck,
-      UnknownKeys unknownKeys) {
+      UnknownKeys unknownKeys,
+      CoordinationService service) {
     AccessProblems problems = new AccessProblems(rules);
     http
         // Browsers send no key by themselves, and ForeignRequestFilter refuses other sites.
@@ -99,7 +101,7 @@ class AccessConfiguration {
                                   .authorize(caller, call);
                         }));
     http.addFilterBefore(
-        new KeyFilter(access, keyCheck, unknownKeys, problems),
+        new KeyFilter(access, service.names().self(), keyCheck, unknownKeys, problems),
         AnonymousAuthenticationFilter.class);
     return http.build();
   }

@@ -1,6 +1,8 @@
 package io.grapevine.rest.access;
 
+import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.TunnelSecret;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.problem.Api;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
@@ -40,16 +42,19 @@ final class KeyFilter extends OncePerRequestFilter {
 
   private final BearerTokenResolver header = new DefaultBearerTokenResolver();
   private final Access access;
+  private final PeerId self;
   private final AuthenticationManager keyCheck;
   private final UnknownKeys unknownKeys;
   private final AccessProblems problems;
 
   KeyFilter(
       Access access,
+      PeerId self,
       AuthenticationManager keyCheck,
       UnknownKeys unknownKeys,
       AccessProblems problems) {
     this.access = access;
+    this.self = self;
     this.keyCheck = keyCheck;
     this.unknownKeys = unknownKeys;
     this.problems = problems;
@@ -83,7 +88,13 @@ final class KeyFilter extends OncePerRequestFilter {
     chain.doFilter(request, response);
   }
 
-  private @Nullable Authentication byKey(HttpServletRequest request) {
+  private @Nullable Authentication byKey(HttpServletRequest request) throws IOException {
+    if (Access.isFromReplica(request)) {
+      PeerId replica = PeerId.parse(request.getHeader(PeerHttp.CALLER));
+      return new KeyProofs(self, replica, request.getServletPath())
+          .check(access, request)
+          .orElse(null);
+    }
     String key = header.resolve(request);
     if (key == null && Api.isForModels(request)) {
       // Anthropic's clients send it here.

@@ -2,24 +2,35 @@ package io.grapevine.rest.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.coordination.PeerHttp;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
 import io.grapevine.job.KeyedDigest;
 import io.grapevine.libp2p.peer.PeerId;
+import jakarta.servlet.http.HttpServletRequest;
 import java.security.MessageDigest;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.springframework.security.core.Authentication;
+import org.springframework.security.web.authentication.preauth.PreAuthenticatedAuthenticationToken;
 
 /**
  * Shows a requester that the peer which forwards a call has one of the requester's keys, without
- * sending the key. A proof is an HMAC of both peers and the job, so it is of no use to any other
- * peer, at any other peer, or for any other job.
+ * sending the key. A proof is an HMAC of both peers and the resource, so it is of no use to any
+ * other peer, at any other peer, or for any other job or list.
+ *
+ * @param resource the id of a job, or the path of a list
  */
-public record KeyProofs(PeerId requester, PeerId forwarder, JobId job) {
+public record KeyProofs(PeerId requester, PeerId forwarder, String resource) {
   /** Most proofs of one call. */
   public static final int COUNT_MAX = 16;
+
+  /** The proofs for all calls about one job or batch. */
+  public KeyProofs(PeerId requester, PeerId forwarder, JobId job) {
+    this(requester, forwarder, job.toString());
+  }
 
   /** The proof of the key that a client sent. This peer need not know the key. */
   public String ofKey(String key) {
@@ -40,21 +51,28 @@ public record KeyProofs(PeerId requester, PeerId forwarder, JobId job) {
   }
 
   /**
-   * The client of this peer that the proofs show; empty if they fit none of its keys.
-   *
-   * @param client the name for which an administrator may have vouched. The forwarder has checked
-   *     the rights of that client.
+   * The client of this peer that the proofs of a forwarded call show; empty if they fit none of its
+   * keys. If an administrator vouches for the client, the forwarder has checked the client's
+   * rights.
    */
-  public Optional<Authentication> check(Access access, List<String> proofs, String client) {
+  public Optional<Authentication> check(Access access, HttpServletRequest call) {
+    String client = Objects.requireNonNullElse(call.getHeader(PeerHttp.CLIENT), "");
+    List<String> proofs =
+        List.of(Objects.requireNonNullElse(call.getHeader(PeerHttp.PROOF), "").split(",", -1));
     for (Access.HashedKey key : access.keys()) {
       if (contains(proofs, proof(key.digest(), ""))) {
-        return Optional.of(Access.authenticated(key.name(), key.right()));
+        return Optional.of(proven(key.name(), key.right(), key));
       }
       if (key.right() == Right.ADMIN && contains(proofs, proof(key.digest(), client))) {
-        return Optional.of(Access.authenticated(client, Right.SUBMIT));
+        return Optional.of(proven(client, Right.SUBMIT, key));
       }
     }
     return Optional.empty();
+  }
+
+  /** The credentials of the result are the digest of the key whose proof held. */
+  private static Authentication proven(String name, Right right, Access.HashedKey key) {
+    return new PreAuthenticatedAuthenticationToken(name, key.digest(), right.authorities());
   }
 
   private static boolean contains(List<String> proofs, String wanted) {
@@ -64,7 +82,8 @@ public record KeyProofs(PeerId requester, PeerId forwarder, JobId job) {
   }
 
   private String proof(Digest key, String client) {
-    String statement = "grapevine-proof %s %s %s %s".formatted(requester, forwarder, job, client);
+    String statement =
+        "grapevine-proof %s %s %s %s".formatted(requester, forwarder, resource, client);
     KeyedDigest proof = new KeyedDigest(Bytes.wrap(key.toBytes()));
     proof.add(Bytes.wrap(statement.getBytes(UTF_8)));
     return proof.finish().hex();

@@ -2,7 +2,6 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.BatchProgress;
@@ -13,10 +12,9 @@ import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WaitReason;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.BatchView;
-import io.grapevine.rest.model.PageView;
-import io.grapevine.rest.model.Views;
 import io.grapevine.rest.model.WaitText;
 import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.replicas.JobPages;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Map;
@@ -45,16 +43,20 @@ final class BatchController {
   private final BatchService batches;
   private final Submissions submissions;
   private final SubmissionReader reader;
+  private final JobPages pages;
 
   BatchController(
       CoordinationService service,
       BatchService batches,
       SubmissionReader reader,
-      Submissions submissions) {
+      Submissions submissions,
+      JobPages pages) {
     this.service = service;
     this.batches = batches;
     this.submissions = submissions;
     this.reader = reader;
+    this.pages = pages;
+    pages.serve(PATH);
   }
 
   @PostMapping(
@@ -83,27 +85,24 @@ final class BatchController {
   }
 
   @GetMapping(PATH)
-  PageView<BatchView> list(
+  JobPages.Page<BatchView> list(
       @RequestParam @Nullable String type,
       @RequestParam @Nullable String limit,
       @RequestParam @Nullable String cursor,
       HttpServletRequest request) {
-    JobPage page =
-        service
-            .journal()
-            .list(
-                new JobQuery(
-                    null,
-                    Parameters.workType(type),
-                    Map.of(),
-                    null,
-                    null,
-                    null,
-                    Parameters.jobId("cursor", cursor),
-                    Parameters.limit(limit),
-                    new JobQuery.Scope.Batches(),
-                    Callers.local(request)));
-    return new PageView<>(page.jobs().stream().map(this::view).toList(), Views.text(page.next()));
+    JobQuery query =
+        new JobQuery(
+            null,
+            Parameters.workType(type),
+            Map.of(),
+            null,
+            null,
+            null,
+            Parameters.jobId("cursor", cursor),
+            Parameters.limit(limit),
+            new JobQuery.Scope.Batches(),
+            Callers.local(request));
+    return pages.page(request, query, () -> service.journal().list(query), this::view);
   }
 
   @PostMapping({PATH + "/{id}/cancel", CRAWLS + "/{id}/cancel"})

@@ -5,22 +5,19 @@ import io.grapevine.coordination.PeerHttp;
 import io.grapevine.job.Client;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.AccessRules;
 import io.grapevine.rest.access.KeyProofs;
 import io.grapevine.rest.access.Right;
+import io.grapevine.rest.replicas.ClientProofs;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import org.springframework.http.HttpHeaders;
 import org.springframework.security.core.Authentication;
 
 /**
@@ -29,8 +26,6 @@ import org.springframework.security.core.Authentication;
  * that of a client of the forwarder, and checks the proof against its own keys.
  */
 final class Callers {
-  private static final String BEARER = "Bearer ";
-
   private final Access access;
   private final AccessRules rules;
   private final PeerId self;
@@ -41,35 +36,20 @@ final class Callers {
     this.self = self;
   }
 
-  /** The client that made a call at this peer. */
+  /** The client that made a call at this peer, or for which a replica asks for a list. */
   static Caller local(HttpServletRequest request) {
-    if (Access.isForwarded(request) || !(request.getUserPrincipal() instanceof Authentication by)) {
+    boolean isAboutOneJob = Access.isForwarded(request) && !Access.isFromReplica(request);
+    if (isAboutOneJob || !(request.getUserPrincipal() instanceof Authentication by)) {
       return new Caller(Set.of(), false);
     }
-    return Right.ADMIN.isHeldBy(by) ? Caller.ADMINISTRATOR : Caller.local(name(request));
-  }
-
-  private static String name(HttpServletRequest request) {
-    String proven = request.getRemoteUser();
-    return Access.EVERYONE.equals(proven) ? proven : Parameters.client(request, "");
+    return Right.ADMIN.isHeldBy(by)
+        ? Caller.ADMINISTRATOR
+        : Caller.local(ClientProofs.name(request));
   }
 
   /** The headers that tell a requester of the client. They contain neither its key nor a token. */
   Map<String, String> headers(PeerId requester, JobId job, HttpServletRequest request) {
-    KeyProofs proofs = new KeyProofs(requester, self, job);
-    Map<String, String> headers = new HashMap<>();
-    String key = Objects.requireNonNullElse(request.getHeader(HttpHeaders.AUTHORIZATION), "");
-    if (key.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
-      headers.put(PeerHttp.PROOF, proofs.ofKey(key.substring(BEARER.length()).strip()));
-    }
-    if (request.getUserPrincipal() instanceof Authentication client) {
-      headers.put(PeerHttp.CLIENT, name(request));
-      if (client.getName().startsWith(Client.SUBJECT)) {
-        String subject = Right.ADMIN.isHeldBy(client) ? "" : name(request);
-        headers.put(PeerHttp.PROOF, String.join(",", proofs.ofAdministrators(access, subject)));
-      }
-    }
-    return headers;
+    return ClientProofs.headers(access, new KeyProofs(requester, self, job), request);
   }
 
   /** The client of a call about a job. Tells a forwarder in the response if its proof holds. */
@@ -80,7 +60,6 @@ final class Callers {
     }
     PeerId forwarder = PeerId.parse(request.getHeader(PeerHttp.CALLER));
     String stated = Objects.requireNonNullElse(request.getHeader(PeerHttp.CLIENT), "");
-    String proofs = Objects.requireNonNullElse(request.getHeader(PeerHttp.PROOF), "");
     Set<Client> names = new HashSet<>();
     // A call without a name is that of a stranger to the forwarder.
     if (Client.isName(stated)) {
@@ -92,7 +71,7 @@ final class Callers {
     Right needed = rules.neededFor(request.getMethod(), request.getServletPath());
     Optional<Authentication> proven =
         new KeyProofs(self, forwarder, job)
-            .check(access, List.of(proofs.split(",", -1)), stated)
+            .check(access, request)
             .filter(client -> needed != null && needed.isHeldBy(client));
     if (proven.isPresent()) {
       response.setHeader(PeerHttp.PROOF, "accepted");

@@ -17,6 +17,9 @@ import io.grapevine.rest.model.JobTimeline;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.rest.replicas.Coverage;
+import io.grapevine.rest.replicas.ReplicaStreams;
+import io.grapevine.rest.replicas.Replicas;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -26,10 +29,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.http.HttpMethod;
@@ -45,13 +51,14 @@ import tools.jackson.databind.json.JsonMapper;
  * the next heartbeat sends the entry.
  */
 @Component
-final class EventStreams {
+final class EventStreams implements SmartLifecycle {
 
   /** Pause that collects the changes of a busy peer, so that each job is sent once for several. */
   private static final Duration COALESCING = Duration.ofMillis(100);
 
   private final CoordinationService service;
   private final JobChanges changes;
+  private final Replicas replicas;
   private final JsonMapper json;
   private final Duration heartbeat;
   private final Semaphore permits;
@@ -61,11 +68,17 @@ final class EventStreams {
   private final Map<String, Integer> clients = new ConcurrentHashMap<>();
 
   private final Set<Stream> open = ConcurrentHashMap.newKeySet();
+  private volatile boolean isRunning;
 
   EventStreams(
-      CoordinationService service, JobChanges changes, JsonMapper json, RestProperties properties) {
+      CoordinationService service,
+      JobChanges changes,
+      Replicas replicas,
+      JsonMapper json,
+      RestProperties properties) {
     this.service = service;
     this.changes = changes;
+    this.replicas = replicas;
     this.json = json;
     this.heartbeat = properties.eventStreamHeartbeat();
     this.permits = new Semaphore(properties.eventStreamsMax());
@@ -81,21 +94,27 @@ final class EventStreams {
   void sendHistory(JobId job, int sent, HttpServletRequest request, HttpServletResponse response) {
     admit(
         request,
-        new History(job, sent),
+        new History(job, sent, request),
         stream -> service.watch(job, _ -> stream.wakeUp()),
         response);
   }
 
   /**
-   * Sends each job that changes, until the client disconnects.
+   * Sends each job that changes here or at a replica, until the client disconnects.
    *
    * @param wanted only jobs that meet these conditions
-   * @param sent the last change that the client has; -1 if it must read the list first
+   * @param lastEventId of the last event that the client has, from any replica; null if it has none
    * @throws ProblemException if too many streams are open
    */
   void sendChanges(
-      JobQuery wanted, long sent, HttpServletRequest request, HttpServletResponse response) {
-    admit(request, new Changes(wanted, sent), stream -> changes.listen(stream::wakeUp), response);
+      JobQuery wanted,
+      @Nullable String lastEventId,
+      HttpServletRequest request,
+      HttpServletResponse response) {
+    Changes all = new Changes(wanted, lastEventId, request, response);
+    try (ReplicaStreams _ = all.others) {
+      admit(request, all, stream -> changes.listen(stream::wakeUp), response);
+    }
   }
 
   private void admit(
@@ -156,16 +175,33 @@ final class EventStreams {
     return open.size();
   }
 
-  /** Ends all streams, so that the web server can stop. */
+  /** Ends the streams of this peer's own clients, so that they move to another peer early. */
   @EventListener(ContextClosedEvent.class)
   void close() {
+    open.stream().filter(stream -> !stream.isForwarded).forEach(Stream::close);
+  }
+
+  @Override
+  public void start() {
+    isRunning = true;
+  }
+
+  /** Ends all streams. Those for other peers had to last while this one finished its jobs. */
+  @Override
+  public void stop() {
+    isRunning = false;
     open.forEach(Stream::close);
   }
 
-  private void write(OutputStream out, String id, String name, Object data) throws IOException {
-    String text =
-        "id: %s\nevent: %s\ndata: %s\n\n".formatted(id, name, json.writeValueAsString(data));
-    out.write(LineSeparators.escape(text.getBytes(UTF_8)));
+  @Override
+  public boolean isRunning() {
+    return isRunning;
+  }
+
+  /** Stops after the peer has drained, and before the web server waits for open requests. */
+  @Override
+  public int getPhase() {
+    return DEFAULT_PHASE - 1;
   }
 
   /** The history of one job. */
@@ -173,7 +209,8 @@ final class EventStreams {
     private final JobId job;
     private int sent;
 
-    History(JobId job, int sent) {
+    History(JobId job, int sent, HttpServletRequest request) {
+      super(request);
       this.job = job;
       this.sent = sent;
     }
@@ -184,50 +221,109 @@ final class EventStreams {
       for (JobEventView event : JobTimeline.of(history, service.names())) {
         if (event.sequence() > sent) {
           sent = event.sequence();
-          write(out, Integer.toString(sent), event.kind().name(), event);
+          write(out, Integer.toString(sent), event.kind().name(), json.writeValueAsString(event));
         }
       }
       return history.isEmpty() || history.getLast() instanceof JobEvent.Concluded;
     }
   }
 
-  /** The jobs of this peer, as they change. */
+  /** The jobs of this peer and of its replicas, as they change. */
   private final class Changes extends Stream {
     private final JobQuery wanted;
+    private final ReplicaStreams others;
     private long sent;
+    private boolean hasStarted;
 
-    Changes(JobQuery wanted, long sent) {
+    Changes(
+        JobQuery wanted,
+        @Nullable String lastEventId,
+        HttpServletRequest request,
+        HttpServletResponse response) {
+      super(request);
       this.wanted = wanted;
-      this.sent = sent;
+      this.sent = changes.changeOf(lastEventId);
+      this.others =
+          new ReplicaStreams(
+              replicas,
+              request,
+              ReplicaStreams.positionsIn(lastEventId).stream()
+                  .filter(position -> !changes.isOwn(position))
+                  .toList(),
+              sent < 0,
+              this::wakeUp,
+              job -> write(response.getOutputStream(), eventId(), ReplicaStreams.JOB, job));
+    }
+
+    @Override
+    Duration pauseMax() {
+      return ReplicaStreams.TICK;
     }
 
     @Override
     boolean sendNews(OutputStream out) throws IOException, InterruptedException {
-      Map<JobId, Long> changed = sent < 0 ? null : changes.after(sent);
+      if (!hasStarted) {
+        hasStarted = true;
+        others.start();
+        if (isForwarded && sent >= 0) {
+          send(out, ReplicaStreams.RESUMED, Map.of());
+        }
+      }
+      others.update();
+      others.relay();
+      Map<JobId, Long> changed = others.takeReload() ? null : changes.after(sent);
       if (changed == null) {
         sent = changes.count();
-        write(out, changes.eventId(sent), "reload", Map.of());
-        return false;
+        send(out, ReplicaStreams.RELOAD, Map.of());
       }
+      Optional<Coverage> coverage = others.takeCoverage();
+      if (coverage.isPresent()) {
+        send(out, "partial", coverage.get());
+      }
+      if (changed != null && !changed.isEmpty()) {
+        sendJobs(out, changed);
+        out.flush();
+        others.relayFor(COALESCING);
+      }
+      return false;
+    }
+
+    private void sendJobs(OutputStream out, Map<JobId, Long> changed) throws IOException {
       for (Map.Entry<JobId, Long> change : changed.entrySet()) {
         sent = change.getValue();
         Optional<Job> job = service.journal().find(change.getKey()).filter(wanted::matches);
         if (job.isPresent()) {
-          write(out, changes.eventId(sent), "job", JobView.summary(job.get(), service.names()));
+          send(out, ReplicaStreams.JOB, JobView.summary(job.get(), service.names()));
         }
       }
-      if (!changed.isEmpty()) {
-        out.flush();
-        Thread.sleep(COALESCING);
-      }
-      return false;
+    }
+
+    private void send(OutputStream out, String name, Object data) throws IOException {
+      write(out, eventId(), name, json.writeValueAsString(data));
+    }
+
+    private String eventId() {
+      StringJoiner id = new StringJoiner(".").add(changes.eventId(sent));
+      others.positions().forEach(id::add);
+      return id.toString();
     }
   }
 
   /** One stream. */
   private abstract class Stream {
+    final boolean isForwarded;
     private final Semaphore wakeUps = new Semaphore(0);
     private volatile boolean closed;
+    private long writtenAt = System.nanoTime();
+
+    Stream(HttpServletRequest request) {
+      this.isForwarded = Access.isForwarded(request);
+    }
+
+    /** The longest time between two calls of {@link #sendNews}, if less than the heartbeat. */
+    Duration pauseMax() {
+      return heartbeat;
+    }
 
     /** Sends what the client does not have yet; true if that was the end. */
     abstract boolean sendNews(OutputStream out) throws IOException, InterruptedException;
@@ -246,13 +342,29 @@ final class EventStreams {
     void run(HttpServletResponse response) throws IOException, InterruptedException {
       setHeaders(response);
       OutputStream out = response.getOutputStream();
-      while (!closed && !sendNews(out)) {
-        out.flush();
-        if (!wakeUps.tryAcquire(heartbeat.toNanos(), TimeUnit.NANOSECONDS)) {
-          out.write(":\n\n".getBytes(UTF_8));
+      long pause = Math.min(heartbeat.toNanos(), pauseMax().toNanos());
+      // A replica judges by the heartbeats whether this peer still works.
+      long silenceMax = isForwarded ? pause : heartbeat.toNanos();
+      // After the close, one more round sends the last changes.
+      boolean isLast = !isRunning;
+      while (!sendNews(out) && !isLast) {
+        if (System.nanoTime() - writtenAt >= silenceMax) {
+          write(out, ":\n\n");
         }
+        out.flush();
+        boolean _ = wakeUps.tryAcquire(pause, TimeUnit.NANOSECONDS);
+        isLast = closed;
       }
       out.flush();
+    }
+
+    void write(OutputStream out, String id, String name, String data) throws IOException {
+      write(out, "id: %s\nevent: %s\ndata: %s\n\n".formatted(id, name, data));
+    }
+
+    private void write(OutputStream out, String text) throws IOException {
+      out.write(LineSeparators.escape(text.getBytes(UTF_8)));
+      writtenAt = System.nanoTime();
     }
   }
 }

@@ -3,6 +3,7 @@ package io.grapevine.rest.jobs;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Watch;
 import io.grapevine.job.JobId;
+import io.grapevine.rest.replicas.ReplicaStreams;
 import jakarta.annotation.PreDestroy;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
@@ -52,13 +53,22 @@ final class JobChanges {
     return run + "-" + change;
   }
 
-  /** The change that belongs to an event id; -1 if the id is from another run or malformed. */
+  /**
+   * The last change of this process in an event id, which may have positions of replicas too; -1 if
+   * the id has none of this run, or is malformed.
+   */
   long changeOf(@Nullable String eventId) {
-    if (eventId == null || !eventId.matches(run + "-[0-9]{1,18}")) {
-      return -1;
-    }
-    long change = Long.parseLong(eventId.substring(run.length() + 1));
-    return change <= count() ? change : -1;
+    return ReplicaStreams.positionsIn(eventId).stream()
+        .filter(this::isOwn)
+        .map(position -> Long.parseLong(position.substring(run.length() + 1)))
+        .filter(change -> change <= count())
+        .findFirst()
+        .orElse(-1L);
+  }
+
+  /** Whether a position is one of this run. */
+  boolean isOwn(String position) {
+    return position.startsWith(run);
   }
 
   /**

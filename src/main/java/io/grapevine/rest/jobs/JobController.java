@@ -14,17 +14,15 @@ import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.LedgerEntry;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobView;
-import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.ResultView;
-import io.grapevine.rest.model.Views;
 import io.grapevine.rest.model.WaitText;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.rest.replicas.JobPages;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -50,18 +48,18 @@ final class JobController {
   private final CoordinationService service;
   private final SubmissionReader reader;
   private final Submissions submissions;
+  private final JobPages pages;
 
-  /**
-   * Limits how many pages are read at once. A long page needs much processor time, and a virtual
-   * thread does not yield meanwhile, so health checks would have to wait for all of them.
-   */
-  private final Semaphore pages =
-      new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2), true);
-
-  JobController(CoordinationService service, SubmissionReader reader, Submissions submissions) {
+  JobController(
+      CoordinationService service,
+      SubmissionReader reader,
+      Submissions submissions,
+      JobPages pages) {
     this.service = service;
     this.reader = reader;
     this.submissions = submissions;
+    this.pages = pages;
+    pages.serve(PATH);
   }
 
   @PostMapping(consumes = MediaType.APPLICATION_JSON_VALUE)
@@ -74,7 +72,7 @@ final class JobController {
   }
 
   @GetMapping
-  PageView<JobView> list(
+  JobPages.Page<JobView> list(
       JobFilter filter,
       @RequestParam @Nullable String batch,
       @RequestParam @Nullable String submittedAfter,
@@ -94,18 +92,14 @@ final class JobController {
             Parameters.limit(limit),
             shares == null ? new JobQuery.Scope.Jobs() : new JobQuery.Scope.SharesOf(shares));
     Predicate<Job> isFound = search == null ? _ -> true : new JobSearch(service, search);
-    pages.acquireUninterruptibly();
-    try {
-      JobPage page = service.journal().list(query);
-      return new PageView<>(
-          page.jobs().stream()
-              .filter(isFound)
-              .map(job -> JobView.summary(job, service.names()))
-              .toList(),
-          Views.text(page.next()));
-    } finally {
-      pages.release();
-    }
+    return pages.page(
+        request,
+        query,
+        () -> {
+          JobPage page = service.journal().list(query);
+          return new JobPage(page.jobs().stream().filter(isFound).toList(), page.next());
+        },
+        job -> JobView.summary(job, service.names()));
   }
 
   /** Other clients get the outcome, which is public. */

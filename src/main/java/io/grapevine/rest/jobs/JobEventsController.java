@@ -8,6 +8,7 @@ import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.JobEventView;
 import io.grapevine.rest.model.JobTimeline;
 import io.grapevine.rest.model.PageView;
+import io.grapevine.rest.replicas.Replicas;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.util.ArrayList;
@@ -27,13 +28,12 @@ import org.springframework.web.bind.annotation.RestController;
 final class JobEventsController {
 
   private final CoordinationService service;
-  private final JobChanges changes;
   private final EventStreams streams;
 
-  JobEventsController(CoordinationService service, JobChanges changes, EventStreams streams) {
+  JobEventsController(CoordinationService service, EventStreams streams, Replicas replicas) {
     this.service = service;
-    this.changes = changes;
     this.streams = streams;
+    replicas.serve(JobController.PATH + "/events");
   }
 
   /** One method for both forms, since a client that accepts anything would match two. */
@@ -87,6 +87,6 @@ final class JobEventsController {
       HttpServletResponse response) {
     JobQuery wanted =
         filter.toQuery(request, service.names(), null, null, null, 1, new JobQuery.Scope.Jobs());
-    streams.sendChanges(wanted, changes.changeOf(lastEventId), request, response);
+    streams.sendChanges(wanted, lastEventId, request, response);
   }
 }

@@ -1,14 +1,13 @@
 package io.grapevine.rest.network;
 
-import io.grapevine.coordination.Activity;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.rest.Parameters;
 import io.grapevine.models.api.ModelDirectory;
+import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.NetworkView;
 import io.grapevine.rest.model.PageView;
 import io.grapevine.rest.model.WorkTypeView;
@@ -76,17 +75,10 @@ final class NetworkController {
         null);
   }
 
-  @GetMapping("/activity")
-  Minutes activity() {
-    return new Minutes(service.activity());
-  }
-
   @GetMapping("/doctor")
   Findings examine() {
     return new Findings(doctor.examine());
   }
-
-  record Minutes(List<Activity> items) {}
 
   record Findings(List<Finding> findings) {}
 }

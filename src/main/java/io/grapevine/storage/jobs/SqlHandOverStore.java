@@ -28,6 +28,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.springframework.jdbc.core.RowMapper;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
@@ -137,6 +139,59 @@ final class SqlHandOverStore implements HandOverStore {
                 "SELECT peer FROM owners WHERE peer <> ?",
                 (row, _) -> Columns.peer(row.getString(1)),
                 self.toString()));
+  }
+
+  @Override
+  public Set<PeerId> sharersWithoutLease() {
+    Set<PeerId> peers = new HashSet<>(sharers());
+    peers.removeAll(
+        Set.copyOf(
+            query(
+                "SELECT peer FROM owners WHERE fenced = 0 AND lease_until >= "
+                    + database.dialect().nowMillis(),
+                (row, _) -> Columns.peer(row.getString(1)))));
+    return peers;
+  }
+
+  @Override
+  public List<KnownReplica> replicas() {
+    return query(
+        "SELECT peer, proofs, expires_at FROM replicas WHERE owner = ?",
+        (row, _) ->
+            new KnownReplica(
+                Columns.peer(row.getString(1)),
+                Arrays.stream(row.getString(2).split(" ", -1))
+                    .map(Digest::new)
+                    .collect(Collectors.toUnmodifiableSet()),
+                Instant.ofEpochMilli(row.getLong(3))),
+        self.toString());
+  }
+
+  @Override
+  public void saveReplica(KnownReplica replica) {
+    write(
+        batch -> {
+          batch.add(
+              "INSERT INTO replicas (owner, peer, proofs, expires_at) VALUES (?, ?, ?, ?)"
+                  + " ON CONFLICT (owner, peer) DO UPDATE"
+                  + " SET proofs = excluded.proofs, expires_at = excluded.expires_at",
+              self.toString(),
+              replica.peer().toString(),
+              replica.proofs().stream().map(Digest::hex).collect(Collectors.joining(" ")),
+              replica.expires().toEpochMilli());
+          // Peers that never came back to a shared database have left their rows.
+          batch.add("DELETE FROM replicas WHERE expires_at < ?", clock.millis());
+        });
+  }
+
+  @Override
+  public void deleteReplica(PeerId peer) {
+    write(
+        batch ->
+            batch.add(
+                "DELETE FROM replicas WHERE owner = ? AND peer = ?",
+                self.toString(),
+                peer.toString()));
   }
 
   @Override

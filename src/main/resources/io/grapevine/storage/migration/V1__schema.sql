@@ -222,3 +222,12 @@ CREATE TABLE client_usage (
   output   BIGINT NOT NULL,
   PRIMARY KEY (day, client, variant, machine)
 ) ${clustered};
+
+-- The peers that have HTTP keys of the owner, so that it knows after a restart whose jobs its lists lack.
+CREATE TABLE replicas (
+  owner      TEXT   NOT NULL,
+  peer       TEXT   NOT NULL,
+  proofs     TEXT   NOT NULL, -- one HMAC in hexadecimal for each common key, separated by spaces
+  expires_at BIGINT NOT NULL,
+  PRIMARY KEY (owner, peer)
+) ${clustered};

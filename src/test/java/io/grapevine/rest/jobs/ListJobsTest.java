@@ -21,7 +21,8 @@ class ListJobsTest extends RestTest {
 
   @Test
   void listIsEmptyAtFirst() throws Exception {
-    assertThat(get("/api/v1/jobs").body()).isEqualTo("{\"items\":[],\"nextCursor\":null}");
+    assertThat(get("/api/v1/jobs").body())
+        .isEqualTo("{\"items\":[],\"nextCursor\":null,\"partial\":false,\"missingReplicas\":[]}");
   }
 
   @Test

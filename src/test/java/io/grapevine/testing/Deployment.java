@@ -1,0 +1,177 @@
+package io.grapevine.testing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.GrapevineApplication;
+import io.grapevine.coordination.CoordinationService;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Whole peers in this process, on loopback, with a common network key as the Helm chart has. */
+public final class Deployment implements AutoCloseable {
+  public static final Duration PATIENCE = Duration.ofSeconds(90);
+
+  private final Path data;
+  private final HttpClient client = HttpClient.newHttpClient();
+  private final Map<String, ConfigurableApplicationContext> peers = new LinkedHashMap<>();
+
+  /** One server-sent event. */
+  public record Event(String id, String name, JsonNode data) {}
+
+  /** An open stream, with the events that it has had so far. */
+  public record Events(Queue<Event> all, Stream<String> lines) implements AutoCloseable {
+    /** The data of the events with this name. */
+    public List<JsonNode> named(String name) {
+      return all.stream().filter(event -> event.name().equals(name)).map(Event::data).toList();
+    }
+
+    @Override
+    public void close() {
+      lines.close();
+    }
+  }
+
+  public Deployment(Path data) {
+    this.data = data;
+  }
+
+  /** The URL of a SQLite database that only this peer uses. */
+  public String ownDatabase(String name) {
+    return "jdbc:sqlite:" + data.resolve(name).resolve("store.db");
+  }
+
+  /** Starts or restarts a peer, and waits until it is connected to all others. */
+  public void start(String name, String database, List<String> settings) {
+    List<String> arguments = new ArrayList<>(settings);
+    arguments.addAll(
+        List.of(
+            "--server.port=0",
+            "--grapevine.name=" + name,
+            "--grapevine.identity.key-file=" + data.resolve(name).resolve("peer.key"),
+            "--grapevine.access.key-file=" + data.resolve(name).resolve("access.key"),
+            "--grapevine.jobs.drain-limit=1s",
+            "--grapevine.network.key-file=" + data.resolve("swarm.key"),
+            "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+            "--grapevine.network.mdns=false",
+            "--grapevine.network.port-mapping=false",
+            "--grapevine.storage.url=" + database));
+    for (String other : peers.keySet()) { // Spring joins the values of a repeated option.
+      arguments.add(
+          "--grapevine.network.bootstrap=" + service(other).network().addresses().getFirst());
+    }
+    peers.put(
+        name,
+        new SpringApplicationBuilder(GrapevineApplication.class)
+            .run(arguments.toArray(String[]::new)));
+    await()
+        .atMost(PATIENCE)
+        .until(() -> peers.keySet().stream().allMatch(one -> isConnected(one, name)));
+  }
+
+  private boolean isConnected(String one, String other) {
+    return service(one).names().find(service(other).names().self()).isPresent()
+        && (one.equals(other)
+            || service(one).network().connections().stream()
+                .anyMatch(to -> to.peerId().equals(service(other).names().self())));
+  }
+
+  /** Stops a peer in order. */
+  public void stop(String name) {
+    Objects.requireNonNull(peers.remove(name)).close();
+  }
+
+  public <T> T bean(String peer, Class<T> type) {
+    return Objects.requireNonNull(peers.get(peer)).getBean(type);
+  }
+
+  public CoordinationService service(String peer) {
+    return bean(peer, CoordinationService.class);
+  }
+
+  /** The JSON of a successful call below {@code /api/v1/}. */
+  public JsonNode get(String peer, String path, String key) {
+    return JsonMapper.shared().readTree(send(to(peer, path, key)));
+  }
+
+  /** The body of a successful call below {@code /api/v1/}. */
+  public String post(String peer, String path, String key, String json) {
+    return send(
+        to(peer, path, key)
+            .header("Content-Type", "application/json")
+            .POST(BodyPublishers.ofString(json)));
+  }
+
+  /** Opens the stream of all jobs. An empty id begins a new one. */
+  public Events follow(String peer, String query, String key, String lastEventId)
+      throws IOException, InterruptedException {
+    HttpResponse<Stream<String>> response =
+        client.send(
+            to(peer, "jobs/events" + query, key).header("Last-Event-ID", lastEventId).build(),
+            BodyHandlers.ofLines());
+    assertThat(response.statusCode()).isEqualTo(200);
+    Events events = new Events(new ConcurrentLinkedQueue<>(), response.body());
+    Thread.startVirtualThread(() -> read(events));
+    return events;
+  }
+
+  private static void read(Events events) {
+    List<String> fields = new ArrayList<>();
+    try {
+      events
+          .lines()
+          .filter(line -> line.contains(": "))
+          .forEach(
+              line -> {
+                fields.add(line.substring(line.indexOf(": ") + 2));
+                if (line.startsWith("data: ")) {
+                  JsonNode data = JsonMapper.shared().readTree(fields.get(2));
+                  events.all().add(new Event(fields.get(0), fields.get(1), data));
+                  fields.clear();
+                }
+              });
+    } catch (UncheckedIOException closed) {
+      // The test has closed the stream.
+    }
+  }
+
+  private String send(HttpRequest.Builder request) {
+    HttpResponse<String> response =
+        client.sendAsync(request.timeout(PATIENCE).build(), BodyHandlers.ofString()).join();
+    assertThat(response.statusCode()).as(response.body()).isIn(200, 202);
+    return response.body();
+  }
+
+  private HttpRequest.Builder to(String peer, String path, String key) {
+    String port =
+        Objects.requireNonNull(peers.get(peer)).getEnvironment().getProperty("local.server.port");
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/api/v1/" + path))
+        .header("Authorization", "Bearer " + key);
+  }
+
+  @Override
+  public void close() {
+    client.shutdownNow();
+    List.copyOf(peers.keySet()).forEach(this::stop);
+  }
+}
