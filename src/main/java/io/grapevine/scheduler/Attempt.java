@@ -11,7 +11,10 @@ import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** One award of a job to one worker, from the dial to its end. {@link JobAttempts} changes it. */
+/**
+ * One award of a job to one worker, from the dial to its end. The {@link FailureDetector} moves it
+ * between its live phases and sets its timers; {@link JobAttempts} starts and ends it.
+ */
 final class Attempt {
   final AttemptId id;
   final PeerId worker;
@@ -86,7 +89,19 @@ final class Attempt {
     return min(dueAt, phase == Phase.RUNNING ? timesOutAt : giveUpAt);
   }
 
-  /** An attempt that did not begin is no start. */
+  /** When it started, but no later than now: a clock that was set back gives it no more time. */
+  Instant start(Instant now) {
+    return startedAt == null ? now : min(startedAt, now);
+  }
+
+  /** Notes that the contact with the worker is lost, and until when to dial it again. */
+  void lost(Instant until, String how) {
+    giveUpAt = until;
+    detail = how;
+    failedDials = 0;
+  }
+
+  /** Ends the attempt. If its work never began, it does not count towards {@code maxAttempts}. */
   void ended(AttemptEnd how, String why) {
     phase = Phase.OVER;
     end = how;

@@ -36,39 +36,51 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The attempts of one job, from its submission to its one outcome. While no attempt is live, the
- * job waits for a slot. A lost connection is not a lost job, and neither is a restart of the
- * requester: a worker that may have the job is dialled again before another one gets it. The first
- * result wins, even if it comes from a worker that was given up.
+ * Takes one job from its submission to exactly one outcome. It awards the job to a slot, and
+ * decides what follows whenever an attempt ends: another attempt, a pause, or the outcome. Whether
+ * a silent worker still counts as alive is a separate question, which the {@link FailureDetector}
+ * answers.
  *
- * <p>This class is longer than others because it is one idea: every way in which an attempt can
- * end, and what follows from it.
+ * <p>For example, a job with {@code maxAttempts} 3 is awarded to worker A, which declines because
+ * its slot has expired. That costs a dial but no attempt (see {@link AttemptBudget}). Worker B runs
+ * the job and reports a retryable failure, so B gets a pause (see {@link RetryBackoff}) and the job
+ * returns to its place in the queue. Worker C falls silent and is given up. While the job waits for
+ * its third start, C's result arrives after all. It is accepted, because the first result wins,
+ * whichever attempt it comes from.
+ *
+ * <p>Three rules limit fail-over. A failure that is not retryable ends the job, so bad input is not
+ * tried on every worker. An at-most-once job ends as soon as a worker that may have begun is lost.
+ * And a live job ends with its attempt once output has reached its client, who must not see any
+ * byte twice.
+ *
+ * <p>A job has one live attempt at a time, with one exception: while the worker of a long-running
+ * job is out of reach, a replacement is dialled beside it, and the first of the two to confirm
+ * keeps the job.
+ *
+ * <p>Every change is recorded through the {@link Outbox}, and {@link #resume} rebuilds the state
+ * from those entries after a restart. Workers that may have the job are then dialled before any
+ * other one gets it, since they may have finished meanwhile.
  */
 final class JobAttempts extends ActiveJob {
-  /** Longest search after a restart for the worker of a job that must run at most once. */
-  private static final Duration SEARCH_MAX = Duration.ofMinutes(10);
-
-  /** A job that no known worker may try in time ends after this pause, since others may bid. */
+  /** How long a job waits for new bidders when all known workers pause until after its deadline. */
   private static final Duration LAST_CHANCE = Duration.ofSeconds(1);
-
-  /** An attempt may be silent for so many leases if its worker is only slow, or the only one. */
-  private static final int LEASES_MAX = 4;
 
   private final SchedulerConfig config;
   private final WorkerPool pool;
-
   private final boolean isLongRunning;
   private final AttemptBudget attempts;
+  private final FailureDetector detector;
   private final OutcomeFactory outcomes;
   private final RetryBackoff backoff = new RetryBackoff();
 
   private Instant deadline;
+
+  /** When the job gives up unless a new worker has bid; see {@link #LAST_CHANCE}. */
   private Instant lastChance = Instant.MAX;
+
   private boolean mayRunTwice;
 
-  /** When any attempt was last known to run. */
-  private Instant heardAt = Instant.EPOCH;
-
+  /** Whether a timer has expired, and its handling waits until the latest award is durable. */
   private boolean isDeadlineWaiting;
 
   /** Whether the offers for this job reached a peer; absent before the first. */
@@ -77,7 +89,10 @@ final class JobAttempts extends ActiveJob {
   /** Whether output has left for the client of a live job. */
   private boolean hasOutput;
 
-  /** The lines of a share's finished items. They are its result if it ends without one. */
+  /**
+   * The NDJSON lines of the items that a share has finished. If its worker is lost, they are kept
+   * as a partial result.
+   */
   private @Nullable Bytes lines;
 
   /**
@@ -95,11 +110,12 @@ final class JobAttempts extends ActiveJob {
     super(spec, dispatcher, effects, finished);
     this.config = config;
     this.pool = dispatcher.pool(Kind.of(spec));
-
-    this.isLongRunning = config.longRunning().contains(spec.type()) && !spec.isLive();
+    this.isLongRunning = config.isLongRunning(spec);
     this.attempts = new AttemptBudget(spec.maxAttempts());
     this.outcomes = new OutcomeFactory(spec, config.self(), attempts);
     this.deadline = submittedAt.plus(spec.timeout());
+    this.detector =
+        new FailureDetector(spec, config, attempts, pool, outbox, effects::now, () -> deadline);
     this.mayRunTwice = mayRunTwice(spec);
   }
 
@@ -107,7 +123,10 @@ final class JobAttempts extends ActiveJob {
     return job.options().delivery() != Delivery.AT_MOST_ONCE && job.maxAttempts() > 1;
   }
 
-  /** A share has one attempt. Its batch says whether its items may run twice. */
+  /**
+   * Marks the job as a share of this batch. A share has one attempt, since the batch retries items
+   * itself, so the batch's options decide whether the work may run twice.
+   */
   void shareOf(JobSpec batch) {
     mayRunTwice = mayRunTwice(batch);
   }
@@ -129,15 +148,7 @@ final class JobAttempts extends ActiveJob {
     return !isOver()
         && isTimeLeft()
         && !attempts.isUsedUp()
-        && (hasWorker() ? wantsReplacement() : !backoff.isPausing(now()));
-  }
-
-  /** A dial is not counted as a start yet, so a second one beside it could exceed the budget. */
-  private boolean wantsReplacement() {
-    List<Attempt> live = attempts.live();
-    Attempt first = live.getFirst();
-    boolean isOverdue = first.isLost() && first.giveUpAt.equals(Instant.MAX);
-    return isOverdue && live.size() == 1 && first.startedAt != null;
+        && (hasWorker() ? detector.awaitsReplacement() : !backoff.isPausing(now()));
   }
 
   @Override
@@ -153,7 +164,7 @@ final class JobAttempts extends ActiveJob {
     return attempts.has(each -> each.worker.equals(worker));
   }
 
-  /** Long-running jobs are too different, unless they are items of one batch. */
+  /** The run times of long-running jobs vary too much, unless they are items of one batch. */
   @Override
   public boolean isPredictable() {
     return !isLongRunning || spec.batch() != null;
@@ -169,7 +180,7 @@ final class JobAttempts extends ActiveJob {
     return limit().filter(met -> backoff.isPausing(met.worker(), at));
   }
 
-  /** What the worker of the latest attempt said of a limit. */
+  /** The rate limit that ended the latest attempt, if one did. */
   private Optional<Refusal> limit() {
     Attempt last = attempts.last().orElse(null);
     return last != null && last.failure != null && last.failure.code().isLimit()
@@ -220,14 +231,16 @@ final class JobAttempts extends ActiveJob {
       case AttemptEvent _ when !attempt.isLive() -> {}
       case AttemptEvent.AwardConfirmed _ -> confirmed(attempt);
       case AttemptEvent.AwardDeclined it -> declined(attempt, it.reason(), it.detail());
-      case AttemptEvent.DialFailed it -> dialFailed(attempt, it.detail());
+      case AttemptEvent.DialFailed it ->
+          detector.dialFailed(attempt, it.detail()).ifPresent(this::failOver);
       case AttemptEvent.HeartbeatReceived it -> heartbeat(attempt, it.progress());
       // A new stream begins with the first line again.
       case AttemptEvent.LinesReceived(var _, Bytes all) ->
           lines = lines == null || all.size() > lines.size() ? all : lines;
       case AttemptEvent.InvalidResultReceived it -> invalidResult(attempt, it.detail());
       case AttemptEvent.WorkFailed failed -> workFailed(attempt, failed);
-      case AttemptEvent.ConnectionLost it -> connectionLost(attempt, it.detail());
+      case AttemptEvent.ConnectionLost it ->
+          detector.connectionLost(attempt, it.detail()).ifPresent(this::failOver);
     }
   }
 
@@ -246,7 +259,10 @@ final class JobAttempts extends ActiveJob {
         .forEach(attempt -> outbox.abandon(attempt.id(), AttemptEnd.CANCELLED));
   }
 
-  /** An offer for this job and those behind it reached so many peers. */
+  /**
+   * Records an offer for this job, but only the first of each wait and a later one that changes
+   * whether any peer was reached.
+   */
   void offered(long offer, int recipients) {
     Boolean isReached = recipients > 0;
     if (wantsSlot() && !hasWorker() && !isReached.equals(isOffered)) {
@@ -276,7 +292,9 @@ final class JobAttempts extends ActiveJob {
           .filter(end -> !end.isBefore(deadline) && !mayAnyoneStart())
           .ifPresent(this::endTooLate);
     }
-    attempts.live().stream().filter(each -> isPast(each.timer())).forEach(this::timeUp);
+    attempts.live().stream()
+        .filter(each -> isPast(each.timer()))
+        .forEach(each -> detector.timeUp(each).ifPresent(this::failOver));
   }
 
   private boolean mayAnyoneStart() {
@@ -311,7 +329,6 @@ final class JobAttempts extends ActiveJob {
   }
 
   private void end(Outcome outcome, @Nullable Content result) {
-
     outbox.conclude(outcome, result == null && lines != null ? ShareFormat.result(lines) : result);
   }
 
@@ -331,11 +348,6 @@ final class JobAttempts extends ActiveJob {
 
   private boolean isTimeLeft() {
     return now().isBefore(deadline);
-  }
-
-  /** The instant after this delay, or the deadline if that is earlier. */
-  private Instant atMostIn(Duration delay) {
-    return min(now().plus(delay), deadline);
   }
 
   // Award
@@ -364,36 +376,18 @@ final class JobAttempts extends ActiveJob {
             attempt.slot.reservation(),
             attempt.slot.origin(),
             bids));
-    // A small payload is sent before the worker confirms, if the job may run twice: the worker may
-    // begin unheard. That costs no attempt, so it is risked only once, and not for hours of work.
+    // Sending a small payload ahead of the confirmation saves a round trip. But if the dial then
+    // times out, the worker may run the job without that being counted as an attempt. So this is
+    // done only if the job may run twice, until a dial has failed, and not for long-running work.
     attempt.isEarly =
         mayRunTwice
             && !isLongRunning
             && !attempts.has(each -> each.end == AttemptEnd.DIAL_FAILED)
             && spec.payload().size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX;
-    dial(attempt, waiting);
+    detector.dial(attempt, waiting);
     if (attempt.isEarly) {
       outbox.sendPayload(attempt);
     }
-  }
-
-  private void dial(Attempt attempt, int waiting) {
-    attempt.dueAt = min(atMostIn(config.dialTimeout()), attempt.giveUpAt);
-    Duration limit = spec.options().attemptTimeout();
-    // The worker stops by itself after this time, even if no message reaches it.
-    Duration workTime =
-        limit == null ? timeLeft() : min(limit.plus(config.dialTimeout()), timeLeft());
-    outbox.dial(
-        attempt,
-        new SchedulerEffect.Dial(
-            spec,
-            attempt.id,
-            attempt.worker,
-            attempt.slot.reservation(),
-            waiting,
-            Duration.between(now(), attempt.dueAt),
-            workTime,
-            config.lease()));
   }
 
   private void confirmed(Attempt attempt) {
@@ -405,16 +399,7 @@ final class JobAttempts extends ActiveJob {
     if (attempt.isLost() || !attempt.isEarly) {
       outbox.sendPayload(attempt);
     }
-    Duration limit = spec.options().attemptTimeout();
-    attempt.timesOutAt = limit == null ? Instant.MAX : startOf(attempt).plus(limit);
-    if (attempt.isLost()) {
-      // A finished result comes next, and is accepted even if it is late.
-      attempt.timesOutAt = max(attempt.timesOutAt, now().plus(config.reconnect().grace()));
-      attempt.reconnects++;
-    }
-    attempt.phase = Phase.RUNNING;
-    attempt.dueAt = now().plus(lease(attempt));
-    heardAt = now();
+    detector.confirmed(attempt);
     if (isLongRunning) {
       attempts.live().stream()
           .filter(Attempt::isLost)
@@ -423,23 +408,7 @@ final class JobAttempts extends ActiveJob {
     }
   }
 
-  /** A clock that was set back gives an attempt no more time. */
-  private Instant startOf(Attempt attempt) {
-    return attempt.startedAt == null ? now() : min(attempt.startedAt, now());
-  }
-
-  /** How long the worker may be silent from now on. */
-  private Duration lease(Attempt attempt) {
-    if (isLongRunning) {
-      return max(
-          config.lease(), ReconnectPolicy.patience(Duration.between(startOf(attempt), now())));
-    }
-    // An overloaded worker is late with its heartbeats, and no other one may take over.
-    boolean isOnlyChance = spec.options().delivery() == Delivery.AT_MOST_ONCE;
-    return config.lease().multipliedBy(isOnlyChance ? LEASES_MAX : 1);
-  }
-
-  // Failures
+  // News from the worker
 
   /** The worker does not accept the award, or ends the stream before it has begun. */
   private void declined(Attempt attempt, DeclineReason reason, String detail) {
@@ -459,33 +428,10 @@ final class JobAttempts extends ActiveJob {
     failOver(attempt, AttemptEnd.DECLINED, why, isStartPossible);
   }
 
-  private void dialFailed(Attempt attempt, String detail) {
-    if (attempt.phase == Phase.DIALING) {
-      // An overloaded worker answers late. That delays the job, and is no start.
-      failOver(attempt, AttemptEnd.DIAL_FAILED, detail, false);
-    } else if (attempt.phase == Phase.REDIALING) {
-      dialLater(attempt, detail);
-    }
-  }
-
-  private void connectionLost(Attempt attempt, String detail) {
-    if (attempt.isLost()) {
-      dialFailed(attempt, detail);
-    } else if (attempt.phase == Phase.DIALING
-        // Output may be lost with the connection, so a live attempt cannot continue.
-        || spec.isLive()
-        || (attempt.reconnects >= ReconnectPolicy.PER_ATTEMPT_MAX && !isLongRunning)) {
-      failOver(attempt, AttemptEnd.CONNECTION_LOST, detail, attempt.mayHaveBegun());
-    } else {
-      reconnect(attempt, detail);
-    }
-  }
-
   private void heartbeat(Attempt attempt, @Nullable Progress reported) {
     if (attempt.phase == Phase.RUNNING) {
-      heardAt = now();
+      detector.renewLease(attempt);
       pool.worker(attempt.worker).works(now());
-      attempt.dueAt = now().plus(lease(attempt));
       attempt
           .progress
           .heard(reported, now())
@@ -518,7 +464,7 @@ final class JobAttempts extends ActiveJob {
       if (failure.code() == FailureCode.THROTTLED) {
         pool.throttle().refused(attempt, 0, failure, now());
       }
-      // Nothing was done, so the job waits again, whatever its delivery.
+      // The work did not begin, so even an at-most-once job may wait again.
       failOver(attempt, AttemptEnd.NOT_BEGUN, failure.detail(), false);
     } else if (isRetried(failure)) {
       failOver(attempt, AttemptEnd.WORK_FAILED, failure.detail(), true);
@@ -556,7 +502,7 @@ final class JobAttempts extends ActiveJob {
       return;
     }
     if (spec.batch() != null) {
-      // Now, since the slot gets its next share before the batch has read this one.
+      // The throttle must know now: the slot gets its next share before the batch reads this one.
       ItemResult.throttling(event.result())
           .ifPresent(
               met ->
@@ -579,101 +525,11 @@ final class JobAttempts extends ActiveJob {
     }
   }
 
-  /** A timer of an attempt has expired. */
-  private void timeUp(Attempt attempt) {
-    switch (attempt.phase) {
-      case DIALING -> dialFailed(attempt, silentFor(config.dialTimeout()));
-      case RUNNING -> runIsLate(attempt);
-      case REDIALING -> dialLater(attempt, "no answer");
-      case LOST -> dialAgain(attempt);
-      case OVER -> {}
-    }
-  }
-
-  private void runIsLate(Attempt attempt) {
-    if (isPast(attempt.timesOutAt)) {
-      failOver(attempt, AttemptEnd.TIMED_OUT, "", true);
-    } else if (isLongRunning) {
-      reconnect(attempt, silentFor(lease(attempt)));
-    } else if (isOnlySlow(attempt)) {
-      attempt.dueAt = now().plus(config.lease());
-    } else {
-      failOver(attempt, AttemptEnd.HEARTBEATS_MISSED, silentFor(lease(attempt)), true);
-    }
-  }
-
-  /** A worker that is heard on other attempts is overloaded. Beginning again would add to that. */
-  private boolean isOnlySlow(Attempt silent) {
-    Duration lease = config.lease();
-    return pool.worker(silent.worker).hasWorkedSince(max(heardAt, now().minus(lease)))
-        && !isPast(heardAt.plus(lease.multipliedBy(LEASES_MAX)));
-  }
-
-  private static String silentFor(Duration limit) {
-    return "silent for " + OutcomeFactory.seconds(limit);
-  }
-
-  // Lost connections
-
-  /** The first dial goes out at once, unless the connection was lost before. */
-  private void reconnect(Attempt attempt, String detail) {
-    ReconnectPolicy policy = config.reconnect();
-    // Waiting costs nothing if no other worker may have the job. Otherwise a worker that is gone
-    // for good must not delay the job for long.
-    Duration limit =
-        spec.options().delivery() == Delivery.AT_LEAST_ONCE
-            ? policy.lossLimit()
-            : min(policy.limit(), config.lease());
-    lose(attempt, min(atMostIn(isLongRunning ? lease(attempt) : limit), attempt.dueAt), detail);
-    if (attempt.reconnects > 0) {
-      dialLater(attempt, detail);
-    } else {
-      dialAgain(attempt);
-    }
-  }
-
-  private static void lose(Attempt attempt, Instant giveUpAt, String how) {
-    attempt.giveUpAt = giveUpAt;
-    attempt.detail = how;
-    attempt.failedDials = 0;
-  }
-
-  private void dialAgain(Attempt lost) {
-    if (isPast(lost.giveUpAt)) {
-      dialLater(lost, "no answer");
-    } else {
-      lost.phase = Phase.REDIALING;
-      dial(lost, 0);
-    }
-  }
-
-  /** Gives the attempt up if no time is left for another dial. */
-  private void dialLater(Attempt lost, String detail) {
-    lost.phase = Phase.LOST;
-    lost.dueAt = now().plus(config.reconnect().pause(lost));
-    lost.failedDials++;
-    if (lost.dueAt.isBefore(lost.giveUpAt)) {
-      return;
-    }
-    if (mayWaitForAnother(lost)) {
-      // The fault may be here, and the work would be lost for nothing.
-      lost.giveUpAt = Instant.MAX;
-    } else {
-      String why = "%s; it cannot be reached again: %s".formatted(lost.detail, detail);
-      failOver(lost, AttemptEnd.CONNECTION_LOST, why, true);
-    }
-  }
-
-  /** Whether the silent worker of a long-running job keeps it until another one has a slot. */
-  private boolean mayWaitForAnother(Attempt lost) {
-    return isLongRunning
-        && spec.options().delivery() == Delivery.AT_LEAST_ONCE
-        && attempts.live().size() == 1
-        && lost.startedAt != null
-        && !attempts.isUsedUp();
-  }
-
   // Ends
+
+  private void failOver(FailureDetector.Loss loss) {
+    failOver(loss.attempt(), loss.end(), loss.detail(), loss.mayHaveStarted());
+  }
 
   /** Ends a live attempt without a result. Then the job waits for another slot, or is over. */
   private void failOver(Attempt attempt, AttemptEnd end, String detail, boolean mayHaveStarted) {
@@ -709,7 +565,7 @@ final class JobAttempts extends ActiveJob {
 
   private void waitForNext() {
     Instant retryAt = backoff.end(now()).orElse(now());
-    // An invalid result can be the reason, and results are accepted after the deadline.
+    // The deadline can be past already, because a late result is accepted and may prove invalid.
     if (!isTimeLeft()) {
       end(outcomes.expired(attempts.last()), null);
     } else if (attempts.isUsedUp()) {
@@ -729,7 +585,7 @@ final class JobAttempts extends ActiveJob {
     }
   }
 
-  /** Cancels all live attempts except for the one that has decided the job by what it did. */
+  /** Cancels all live attempts but one. {@code what} says what that one did, for the history. */
   private void endOthers(Attempt decisive, String what) {
     for (Attempt each : attempts.live()) {
       if (each != decisive) {
@@ -820,7 +676,7 @@ final class JobAttempts extends ActiveJob {
       endedLast = Optional.of(attempt);
     }
     if (hasWorker()) {
-      attempts.live().forEach(attempt -> pool.started(attempt, startOf(attempt)));
+      attempts.live().forEach(attempt -> pool.started(attempt, attempt.start(now())));
       search(config.reconnect().grace(), "its requester was restarted");
     } else {
       continueWithoutWorkers(endedLast);
@@ -846,10 +702,7 @@ final class JobAttempts extends ActiveJob {
    * @return whether that was the case
    */
   private boolean wakeUp() {
-    Duration late = config.reconnect().grace();
-    if (spec.isLive()
-        || !attempts.has(each -> each.isLive() && isPast(min(each.timer(), deadline).plus(late)))
-        || attempts.has(each -> each.phase == Phase.DIALING)) {
+    if (!detector.wasAsleep()) {
       return false;
     }
     // The network takes some seconds to come back.
@@ -860,17 +713,7 @@ final class JobAttempts extends ActiveJob {
   /** Dials the workers after this requester was away. The job gets at least this time for it. */
   private void search(Duration least, String loss) {
     deadline = max(deadline, now().plus(least));
-    ReconnectPolicy policy = config.reconnect();
-    // If no other worker may have the job, the search lasts as long as a result is of use.
-    Duration search =
-        spec.options().delivery() == Delivery.AT_MOST_ONCE
-            ? max(policy.limit(), min(timeLeft().minus(policy.grace()), SEARCH_MAX))
-            : policy.limit();
-    for (Attempt attempt : attempts.live()) {
-      attempt.reconnects = 0;
-      lose(attempt, atMostIn(isLongRunning ? max(search, lease(attempt)) : search), loss);
-      dialAgain(attempt);
-    }
+    attempts.live().forEach(each -> detector.search(each, loss).ifPresent(this::failOver));
   }
 
   /** The end may have been decided before the restart without being written. */

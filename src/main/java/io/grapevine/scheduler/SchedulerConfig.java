@@ -1,5 +1,6 @@
 package io.grapevine.scheduler;
 
+import io.grapevine.job.JobSpec;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -30,4 +31,9 @@ public record SchedulerConfig(
     JobQueueLimits queue,
     ClientLimits clients,
     boolean durable,
-    int writesMax) {}
+    int writesMax) {
+  /** Whether the job's work type may run for hours. A live job never counts: its client waits. */
+  boolean isLongRunning(JobSpec job) {
+    return longRunning.contains(job.type()) && !job.isLive();
+  }
+}

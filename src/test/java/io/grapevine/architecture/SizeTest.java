@@ -35,7 +35,7 @@ class SizeTest {
           "Bidder.java",
           "one decision: which requester gets which slot",
           "JobAttempts.java",
-          "one state machine: the attempts of a job, from award to outcome");
+          "one decision: what follows from each way in which an attempt can end");
 
   private static final int METHOD_LINES_MAX = 60;
 
