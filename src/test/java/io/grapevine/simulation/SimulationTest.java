@@ -35,12 +35,6 @@ class SimulationTest {
     assertThat(ends).contains(AttemptEnd.DIAL_FAILED);
   }
 
-  /** In this world a late award met the bid of an attempt that was resumed after a restart. */
-  @Test
-  void lateAwardRunsNoAttemptAgainAfterARestart() {
-    Simulation.run(-21873243924622844L);
-  }
-
   @Test
   void worldsSeeEveryOutcomeEventAndEffect() {
     Set<JobStatus> outcomes = EnumSet.noneOf(JobStatus.class);

@@ -8,6 +8,8 @@ import static io.grapevine.worker.WorkerFixture.RESULT;
 import static io.grapevine.worker.WorkerFixture.TIME_LEFT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.job.AttemptId;
+import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Readiness;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Settings;
@@ -48,6 +50,23 @@ class WorkerResumeTest {
     assertThat(awardAgain().lines()).containsExactly("confirm #1");
     assertThat(after.worker.nextDeadline()).contains(after.now.plus(LEASE.dividedBy(3)));
     assertThat(completed().lines()).containsExactly("delete attempt #1", "result #1");
+  }
+
+  /** The attempt of a late award may have run before the restart, which this worker cannot know. */
+  @Test
+  void lateAwardOnTheBidOfAResumedAttemptIsDeclined() {
+    Assignment resumed = stored.assignment();
+    Assignment late =
+        new Assignment(
+            resumed.requester(), new AttemptId(JobSamples.job(2), 1), resumed.reservation());
+    found();
+    completed();
+    after.offer(REQUESTER, LONG_RUNNING, 1);
+
+    after.send(WorkerFixture.award(late, LONG_RUNNING, 0, TIME_LEFT, LEASE));
+
+    assertThat(after.only(WorkerEffect.DeclineAward.class).reason())
+        .isEqualTo(DeclineReason.NO_BID);
   }
 
   @Test
