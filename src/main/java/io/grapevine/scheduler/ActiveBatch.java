@@ -43,8 +43,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An unfinished batch. It waits for slots like a job. For each slot it cuts a share, which is a job
- * with as many items as take a moment, and collects their results.
+ * An unfinished batch: many items of one work type that were submitted together.
+ *
+ * <p>A job for each item would cost five journal entries and a round trip per item, and splitting
+ * the batch in advance would leave fast workers idle while a slow one finishes its part. So the
+ * batch waits in the queue like a single job, and each time it gets a slot, {@link #cut} takes the
+ * next few items and makes a <em>share</em> of them. A share is an ordinary job with one attempt.
+ * {@link ItemQueue} sizes it to about a quarter of a second of work, and smaller towards the end,
+ * as in guided self-scheduling (Polychronopoulos and Kuck, 1987).
+ *
+ * <p>The batch retries items, not shares. For example, a worker gets items 26 to 50, streams the
+ * results of the first ten, and is lost. Those ten count. The other fifteen return to the queue and
+ * go out in new shares. An item that fails is retried after a pause, preferably at another worker,
+ * and {@link ItemTally} isolates an item that may be what kills workers.
+ *
+ * <p>The batch itself stores only its submission and its outcome. After a restart it rebuilds its
+ * state by replaying its shares from the journal. A batch may also grow while it runs, when its
+ * {@link BatchPlan} finds further items in the results; the {@link Frontier} keeps those.
  */
 final class ActiveBatch extends ActiveJob {
   /** Pause after a share was not stored, and between attempts to read the journal. */
@@ -63,7 +78,7 @@ final class ActiveBatch extends ActiveJob {
   private final ItemTally tally;
   private final ItemQueue queue;
 
-  /** Shares that are not settled. */
+  /** The shares whose results have not been counted yet, with their items. */
   private final Map<JobId, List<BatchItem>> open = new LinkedHashMap<>();
 
   /** Reads that had no answer, and are repeated at {@link #checkAt}. */
@@ -72,10 +87,10 @@ final class ActiveBatch extends ActiveJob {
   /** Workers that have delivered a share. */
   private final Set<PeerId> workers = new LinkedHashSet<>();
 
-  /** Where items have failed that are tried again. */
+  /** For each item that waits for a retry, the worker at which it failed. */
   private final Map<Integer, PeerId> failedAt = new LinkedHashMap<>();
 
-  /** The worker that a group has refused lately. */
+  /** For each group of items, such as the pages of one host, the worker that last met its limit. */
   private final Map<String, PeerId> refusedAt = new LinkedHashMap<>();
 
   /** When waiting items first met a limit. */
@@ -129,7 +144,7 @@ final class ActiveBatch extends ActiveJob {
     if (open.isEmpty()) {
       return Math.max(queue.size(), queue.hasSuspects() ? 1 : 0);
     }
-    // A suspect's share is the only open one.
+    // An item that is suspected of killing workers runs alone, so that a loss can be blamed on it.
     return tally.isSuspect(open.values().iterator().next().getFirst().number()) ? 0 : queue.size();
   }
 
@@ -184,8 +199,8 @@ final class ActiveBatch extends ActiveJob {
    * Cuts a share for a slot, with the time that the batch has left. A worker gets items that failed
    * there only if there are no others.
    *
-   * @param slots known for such jobs
-   * @param itemsMax that the pace of such jobs allows
+   * @param slots the number of slots that all workers have for such jobs
+   * @param itemsMax the most items that the {@link Throttle} allows now
    */
   JobSpec cut(JobId shareId, PeerId worker, int slots, int itemsMax) {
     Instant now = effects.now();
@@ -213,7 +228,7 @@ final class ActiveBatch extends ActiveJob {
     advance();
   }
 
-  /** The shares are read first. */
+  /** Reads the shares from the journal; the batch continues in {@link #sharesRead}. */
   @Override
   void resume(List<JobEvent> history) {
     restoring = true;
@@ -232,7 +247,7 @@ final class ActiveBatch extends ActiveJob {
     }
   }
 
-  /** Goes through the shares of the journal as if they had just been cut. */
+  /** Rebuilds the state by replaying the shares in the journal. */
   private void restore(List<ShareResult> ended, List<JobSpec> running, FoundItems found) {
     NavigableMap<Integer, Bytes> sent = new TreeMap<>();
     Stream.concat(
@@ -365,7 +380,7 @@ final class ActiveBatch extends ActiveJob {
         frontier.leftOut());
   }
 
-  /** Lets items run whose pause is over, and ends the batch when all items are settled. */
+  /** Requeues the items whose pause is over, and ends the batch when all items are settled. */
   private void advance() {
     if (isOver() || restoring) {
       return;
@@ -386,7 +401,7 @@ final class ActiveBatch extends ActiveJob {
     open.remove(result.share());
     result.settle(tally);
     if (result.runTime() != null && result.done() > 0) {
-      // Not the time on the way, which does not depend on the number of items.
+      // This is the worker's own run time: network latency does not grow with the number of items.
       queue.learn(result.done(), result.runTime());
     }
     if (result.worker() != null) {
@@ -431,7 +446,10 @@ final class ActiveBatch extends ActiveJob {
     limit = limitedSince.isEmpty() ? null : limit;
   }
 
-  /** An item came too early. It pauses with its group, unless the {@link Throttle} paces all. */
+  /**
+   * Postpones an item that met a rate limit. Its whole group pauses with it, unless the limit holds
+   * for all jobs of its kind, which the {@link Throttle} handles.
+   */
   private void defer(BatchItem item, ItemResult line, ShareResult result) {
     Instant at = result.endedAt();
     Failure met = line.failure().orElse(null);
@@ -462,7 +480,6 @@ final class ActiveBatch extends ActiveJob {
   }
 
   private void conclude() {
-
     boolean succeeded =
         tally.failed() == 0
             || (plan.growth().isBestEffort() && ending == null && tally.succeeded() > 0);

@@ -39,17 +39,32 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings waiting jobs and free slots together. It goes through the queue, lets {@link Matching}
- * decide for the first job of each line, and asks for more slots if jobs are left.
+ * Assigns waiting jobs to free slots, and publishes offers when slots are lacking.
+ *
+ * <p>There is no auction for each job. An offer asks for capacity for all waiting jobs of one
+ * {@link Kind}, which is a work type with its requirements. The slots that workers bid go into the
+ * {@link WorkerPool} of that kind, and a slot returns there when its job has finished. So a steady
+ * stream of jobs needs hardly any gossip.
+ *
+ * <p>Whenever a job arrives or a slot appears, {@link #dispatch} makes one pass. It takes the next
+ * job in the order of the {@link FairQueue} and lets {@link Matching} choose a worker. If there is
+ * none, it skips that job's whole {@link KindQueue} for the rest of the pass, which avoids
+ * head-of-line blocking and keeps a pass short however many jobs wait. At the end, each kind that
+ * still has unserved jobs gets an offer if one is due (see {@link Offers}).
+ *
+ * <p>For example, 100 scrapes and one job that needs a GPU are waiting, and two workers have bid
+ * four slots each for scrapes. The pass awards eight scrapes and skips the other 92 at once. The
+ * GPU job finds no slot and causes an offer of its own. From then on, each result frees a slot for
+ * the next scrape.
  */
 final class Dispatcher {
-  /** Clients choose the kinds. So above this number, those are forgotten of which no job waits. */
+  /** Clients can make up any number of kinds, so above this number idle pools are evicted. */
   static final int KINDS_MAX = 1_000;
 
-  /** Most kinds that are checked for each new one. */
+  /** The most pools that are examined for eviction when a new one is added. */
   private static final int LOOKS_MAX = 16;
 
-  /** Most offers to which answers are accepted; the latest ones. */
+  /** Answers are accepted for this many of the latest offers. */
   private static final int OFFERS_MAX = 10_000;
 
   private final PeerId self;
@@ -140,7 +155,7 @@ final class Dispatcher {
 
   // What changes
 
-  /** A job waits, or a slot may be free. */
+  /** Asks for a new pass, because a job has begun to wait or a slot may have become free. */
   void changed() {
     isDue = true;
   }
@@ -182,7 +197,7 @@ final class Dispatcher {
     }
   }
 
-  /** Returns the job for which the offer was made. */
+  /** Notes how many peers an offer has reached, and returns the job for which it was made. */
   Optional<JobId> published(long offer, int recipients, int subscribers) {
     changed();
     Optional<Asked> known =
@@ -311,7 +326,10 @@ final class Dispatcher {
 
   // Questions
 
-  /** Why workers cannot do a job. A bid for smaller payloads or other clients is a refusal, too. */
+  /**
+   * Why workers cannot do a job. A bidder that does not accept its payload size or its client
+   * counts as refusing, too.
+   */
   List<Refusal> refusals(JobSpec job, Instant now) {
     return Stream.concat(
             present(job, now).filter(one -> !one.accepts(job)).map(one -> refusal(job, one)),
@@ -340,7 +358,7 @@ final class Dispatcher {
         .filter(worker -> worker.isPresent(now) && job.options().accepts(worker.id()));
   }
 
-  /** What the workers for a job said of their limits; empty if one of them has none. */
+  /** The rate limits of the workers for a job; empty unless every one of them is at a limit. */
   List<Refusal> limits(JobSpec job, Instant now) {
     Throttle throttle = pool(Kind.of(job)).throttle();
     List<KnownWorker> able = present(job, now).filter(one -> one.accepts(job)).toList();
@@ -357,7 +375,7 @@ final class Dispatcher {
         && some.stream().flatMap(job -> fairQueue.queueOf(job).stream()).anyMatch(pauses);
   }
 
-  /** What a job waits for that has no worker. */
+  /** Explains to a client why a job has no worker yet. */
   WaitReason waitReason(JobSpec job, Instant now) {
     Kind kind = Kind.of(job);
     double usual = pool(kind).usualSeconds();

@@ -17,21 +17,31 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A queue with three priorities. While jobs of all three wait that can start, of ten turns {@value
- * #HIGH} go to HIGH, {@value #NORMAL} to NORMAL and {@value #LOW} to LOW. Within a priority the
- * clients take turns, and the jobs of one client keep their order. Jobs are in lines: a line whose
- * first job cannot start holds up no other one.
+ * Decides which waiting job is next, so that no priority starves and no client can crowd out the
+ * others. It has three levels.
  *
- * <p>The shares of the priorities follow stride scheduling (Waldspurger and Weihl, 1995). The turns
- * of clients follow start-time fair queueing (Goyal, Vin and Chen, 1996): each job gets a number
- * that is one above that of the client's job before it, and the lowest number is next.
+ * <p>Priorities share the starts by stride scheduling (Waldspurger and Weihl, 1995). Each has a
+ * position that advances with every start, by a stride that is inversely proportional to its
+ * weight, and the lowest position is next. While jobs of all three can start, {@value #HIGH} of ten
+ * starts go to HIGH, {@value #NORMAL} to NORMAL and {@value #LOW} to LOW.
+ *
+ * <p>Within a priority, clients share by start-time fair queueing (Goyal, Vin and Chen, 1996). A
+ * new job gets a turn number one above that of its client's previous job, but not below the turn
+ * that is being served, and the lowest number is next. For example, Ada submits 1 000 jobs, which
+ * get the turns 0 to 999. While turn 40 is served, Bob submits three, which get 40, 41 and 42. They
+ * alternate with Ada's instead of waiting behind them.
+ *
+ * <p>Finally, each job is in a {@link KindQueue} with the jobs that need the same workers. If the
+ * head of one cannot start, the caller can {@link #hold} it, and {@link #next} goes on with the
+ * others. A job keeps its {@link Place} when it has to wait again, so a retry does not go to the
+ * back.
  */
 final class FairQueue {
   static final int HIGH = 6;
   static final int NORMAL = 3;
   static final int LOW = 1;
 
-  /** Divisible by each share. */
+  /** The stride of a priority of weight 1. Each weight divides it without remainder. */
   private static final int STRIDE_OF_ONE = HIGH * NORMAL * LOW;
 
   private final Map<Priority, Band> bands = new EnumMap<>(Priority.class);
@@ -68,7 +78,7 @@ final class FairQueue {
   /**
    * Adds a job, or moves it to another queue.
    *
-   * @param size for how many jobs it stands; a batch has many items
+   * @param size the number of slots that it could use: 1 for a job, more for a batch
    */
   void add(JobId job, KindQueue queue, Place place, int size) {
     Entry entry = new Entry(job, queue, place, size);
@@ -110,7 +120,8 @@ final class FairQueue {
     if (entry != null) {
       Band band = band(entry.place().priority());
       band.turn = Math.max(band.turn, entry.place().turn());
-      // A priority whose jobs could not start for long gets no more than a few turns back.
+      // A priority that was blocked for long may catch up by a few starts only, not in a long
+      // burst.
       band.position = Math.max(band.position, position - STRIDE_OF_ONE);
       position = Math.max(position, band.position);
       band.position += band.stride;
@@ -171,7 +182,7 @@ final class FairQueue {
         Comparator.comparingLong((Entry entry) -> entry.place().turn())
             .thenComparingLong(entry -> entry.place().order());
 
-    /** Most clients whose latest turn is remembered until all have had theirs. */
+    /** Above this number of clients, those whose turns have all been served are forgotten. */
     private static final int CLIENTS_MAX = 10_000;
 
     private final Map<KindQueue, SortedSet<Entry>> queues = new LinkedHashMap<>();

@@ -28,8 +28,25 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this requester knows of one worker for one kind of job: its free slots, the jobs that it has
- * from here, how long such jobs take there, and whether it failed lately.
+ * This requester's view of one worker, for one kind of job: the slots that it holds for us, our
+ * attempts that run there, how long they take, and whether it has failed lately. The view is built
+ * from bids and results, so it is always a little out of date; the worker has the last word, and
+ * may decline an award.
+ *
+ * <p>A worker can hold a slot ({@link #free}), or merely have room for one ({@link #hasRoom}). For
+ * example, an idle worker with eight slots answers an offer for two jobs with a bid of two. After
+ * both are awarded it has no free slot, but it has room for six more, so {@link Matching} may wait
+ * for its next bid rather than use a slower worker. When a result comes, the worker usually holds
+ * that slot for our next job, and it is free again without an offer.
+ *
+ * <p>The expected run time is the usual time for the kind, scaled by the worker's {@link Speed}.
+ * Until the worker has been compared with another one, the time in its own bid is used. If the
+ * median of its current attempts is longer than that, the median counts, so a machine that has
+ * slowed down is noticed before it delivers.
+ *
+ * <p>Failures work like a circuit breaker. After three in a row, or one silence, the worker
+ * <em>rests</em>: it gets a job only if no other worker can. The rest lasts a second and doubles
+ * with each further failure, up to 64 s. A success ends it.
  */
 final class KnownWorker {
   /** A worker that did not answer for this long may be gone. */
@@ -46,7 +63,10 @@ final class KnownWorker {
 
   private static final int REST_DOUBLINGS_MAX = 6;
 
-  /** A slot ends a little earlier here, since the award takes some time. */
+  /**
+   * A slot expires this much earlier here than at the worker, to leave time for the award to
+   * travel.
+   */
   private static final Duration AWARD_TIME = Duration.ofMillis(100);
 
   /** A worker that was passed over for so many times its run time is tried again. */
@@ -55,7 +75,7 @@ final class KnownWorker {
   private static final int LATEST_MIN = 2;
   private static final int LATEST_MAX = 8;
 
-  /** The part of a job by which a result may be late and still counts as in time. */
+  /** A result that is late by no more than this fraction of a run time still counts as in time. */
   private static final double DOUBT = 0.25;
 
   private static final int REFUSED_CLIENTS_MAX = 1_000;
@@ -64,7 +84,7 @@ final class KnownWorker {
   private final Deque<FreeSlot> slots = new ArrayDeque<>();
   private final Map<AttemptId, Stopwatch> running = new LinkedHashMap<>();
 
-  /** The runs that succeeded last; about one for each slot. */
+  /** The attempts that succeeded last; about one for each slot. */
   private final Deque<Stopwatch> latest = new ArrayDeque<>();
 
   private final Speed speed = new Speed();
@@ -76,7 +96,7 @@ final class KnownWorker {
   /** Slots that the worker would grant if it were asked, those in use included. */
   private int obtainable;
 
-  /** Its slots with other jobs than these, by its latest bid. */
+  /** The number of its slots that run jobs of other requesters or kinds, by its latest bid. */
   private int foreign;
 
   /** For how many seconds other workers have done such jobs since this one did. */
@@ -200,7 +220,7 @@ final class KnownWorker {
     return running.size() < obtainable;
   }
 
-  /** A job waits for its bid. Returns since when jobs have done so in vain. */
+  /** Notes that a job waits for this worker's bid, and returns when that wait began. */
   Instant awaitBid(Instant now) {
     if (bidAwaitedSince == null) {
       bidAwaitedSince = now;
@@ -251,7 +271,7 @@ final class KnownWorker {
    * An attempt is over.
    *
    * @param validFor how long its slot is held for the next one; zero if it is not
-   * @return its run, to be closed; absent if the attempt had ended before
+   * @return its stopwatch, which the caller closes; absent if the attempt had ended before
    */
   @Nullable Stopwatch ended(AttemptId attempt, Slot slot, Duration validFor, Instant now) {
     saidBusy = false;
@@ -263,7 +283,7 @@ final class KnownWorker {
     return running.remove(attempt);
   }
 
-  /** A job succeeded; the run is absent if its time says nothing about the worker. */
+  /** A job succeeded; the stopwatch is absent if its time says nothing about the worker. */
   void succeeded(@Nullable Stopwatch stopwatch) {
     failures = 0;
     restsUntil = Instant.MIN;
@@ -306,7 +326,10 @@ final class KnownWorker {
     return speed;
   }
 
-  /** Another worker has worked for so long. A worker that once was slow may no longer be. */
+  /**
+   * Notes that another worker has done so many seconds of work. A worker that gets no jobs cannot
+   * show that it has become faster, so after a while its rating is reset.
+   */
   void passedOver(double seconds, KnownWorker other, double usual) {
     passedOver += running.isEmpty() ? seconds : 0;
     if (passedOver > PASSED_OVER_MAX * usualSeconds(usual)) {
@@ -320,7 +343,7 @@ final class KnownWorker {
     return said == null ? 0 : said.toNanos() / 1e9;
   }
 
-  /** Its own word counts until it has been compared with another worker. */
+  /** The run time in its bid is trusted until it has been compared with another worker. */
   private double usualSeconds(double usual) {
     return speed.isKnown() || said == null ? usual * speed.slowness() : saidSeconds();
   }
@@ -367,7 +390,7 @@ final class KnownWorker {
     double jobs = 0;
     for (Stopwatch stopwatch : running.values()) {
       double left = Math.abs(each - stopwatch.seconds(now));
-      // In doubt the fast worker is the better one: the job may be longer than the others.
+      // Rounding favours the fast worker, since a long job would hurt more on the slow one.
       jobs += Math.max(0, Math.floor((seconds - left) / each + DOUBT));
     }
     return jobs;

@@ -19,18 +19,25 @@ import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Decides where the first job of a line goes. This is the whole decision:
+ * Chooses the worker for the job at the head of a queue, or decides that the job is better off
+ * waiting. The aim is the earliest expected result, which is not always the first free slot.
  *
  * <ol>
- *   <li>Only workers count that accept the job and did not fail a moment ago, and that the {@link
- *       Throttle} does not hold back. A worker at which this job failed comes last.
- *   <li>The slot with the soonest expected result wins. Among equally soon ones the least used
- *       worker does. With the policy {@link SelectionPolicy#FAIR}, the one that has done the least
- *       work wins.
- *   <li>The job waits for a moment if a better slot is likely to be an offer away.
- *   <li>A slow worker gets no job that faster ones, though busy, will have finished sooner together
- *       with all other waiting jobs.
+ *   <li>A worker is eligible if it accepts the job, has not failed a moment ago, and is not held
+ *       back by the {@link Throttle}. A worker that has tried this job before comes last.
+ *   <li>The slot with the soonest expected result wins. Estimates within 25 % count as equal, and
+ *       then the least used worker wins, as masa-oracle issue 507 asks. Missing a soft requirement
+ *       counts like being slower. With the policy {@link SelectionPolicy#FAIR}, the worker that has
+ *       done the least work wins instead.
+ *   <li>If a better worker has room but holds no slot, or answers to an offer are still due, the
+ *       job may wait for them for up to 250 ms, as in delay scheduling (Zaharia and others, 2010).
+ *   <li>A slow worker gets no job if the faster ones, though busy, will have emptied the whole
+ *       queue before it could finish. This avoids a straggler at the end of a burst.
  * </ol>
+ *
+ * <p>For example, a desktop with one slot needs 1 s for a job and has just begun one, and an idle
+ * laptop needs 10 s. In those 10 s the desktop can finish nine more jobs. So if five jobs wait, the
+ * laptop gets none and the last result comes after 6 s. If fifty wait, the laptop gets one at once.
  */
 final class Matching {
   /** Results that are expected within this factor of the soonest one are equally soon. */
@@ -42,10 +49,12 @@ final class Matching {
   /** A worker that meets all soft requirements may take so many times as long as one with none. */
   private static final double PREFERENCE = 3;
 
-  /** Jobs of this length wait for all answers to an offer. */
+  /**
+   * A job that is expected to take at least this long waits briefly for all answers to an offer.
+   */
   private static final double LONG_SECONDS = 1;
 
-  /** Longest wait for the answers to an offer, as part of the expected run time. */
+  /** A job waits for the answers to an offer for at most its expected run time divided by this. */
   private static final int PATIENCE_PARTS = 50;
 
   private static final Duration PATIENCE_MIN = Duration.ofMillis(20);
@@ -53,7 +62,9 @@ final class Matching {
   /** Also the longest wait for a worker that is known to be better and to have room. */
   private static final Duration PATIENCE_MAX = Duration.ofMillis(250);
 
-  /** Pauses between two looks at a job that waits for a faster worker, by its expected time. */
+  /**
+   * A job that waits for a faster worker is reconsidered this often within the slow one's run time.
+   */
   private static final int LOOKS = 16;
 
   /** Load is compared in steps, since a finer measure would send all requesters to one worker. */
@@ -64,7 +75,7 @@ final class Matching {
   private Instant lookAgainAt = Instant.MAX;
 
   /**
-   * A worker as it looks for one job.
+   * An eligible worker, with its estimates for one job.
    *
    * @param seconds until the result, once the job has a slot
    * @param cost these seconds, up to {@link #PREFERENCE} times if it misses soft requirements
@@ -72,7 +83,7 @@ final class Matching {
    */
   private record Option(
       KnownWorker worker, boolean isFree, double seconds, double cost, boolean isWarm) {
-    /** A cache decides between free workers. No job waits for it. */
+    /** A warm cache cancels the penalty for missed soft requirements, but no job waits for it. */
     double costIfFree() {
       return isWarm ? seconds : cost;
     }

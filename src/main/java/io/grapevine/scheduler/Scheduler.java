@@ -35,12 +35,35 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs all jobs of one requester from submission to outcome: admission, attempts, batches, and
- * recovery after a failure of the journal or a restart. The {@link Dispatcher} brings jobs and
- * slots together.
+ * The requester's side of the protocol: it runs all jobs of one peer from submission to outcome.
+ * This class admits jobs and routes each event to the job that it concerns. {@link JobAttempts} is
+ * the state machine of one job, {@link ActiveBatch} that of a batch, and the {@link Dispatcher}
+ * assigns waiting jobs to free slots.
  *
- * <p>This is a pure state machine: events and the time go in, effects come out. So the same class
- * runs in peers and in simulations. {@link Outbox} decides which messages wait for the journal.
+ * <p>The scheduler is sans-IO: it has no clock, thread, socket or database. Its driver calls {@link
+ * #handle} with an event and the time, carries out the effects that come back, and reports their
+ * results as further events. So the same class runs in a peer and in the deterministic simulations.
+ * The life of one job reads like this:
+ *
+ * <pre>
+ * event             effects
+ * Submitted         Write(Submitted), PublishOffer
+ * BidReceived       Write(Awarded), Dial
+ * Stored            SendPayload
+ * AwardConfirmed    Write(AttemptStarted)
+ * ResultReceived    Write(AttemptEnded), Write(Concluded)
+ * Stored            Publish, AcknowledgeResult
+ * </pre>
+ *
+ * <p>The offer and the dial overlap with the fsync, because they do no harm if the job is lost. The
+ * payload and the acknowledgement wait for it; {@link Outbox} has these rules.
+ *
+ * <p>The journal is the truth, and the state in memory is a cache of it. If a write fails, or this
+ * peer's lease on a shared store expires, the affected jobs are dropped from memory while their
+ * workers continue. {@link JobRecovery} reads their histories again later, and they resume exactly
+ * as after a restart. An exception in the state machine of one job fails that job and no other.
+ *
+ * <p>Not thread-safe: one thread makes all calls.
  */
 public final class Scheduler {
   private final SchedulerConfig config;
@@ -179,7 +202,7 @@ public final class Scheduler {
     if (job == null || job.hasWorker() || job.isOver()) {
       return Optional.empty();
     }
-    // The limit for which it pauses itself, or else those that hold for its kind.
+    // A rate limit that this job has met itself comes before those that hold back its whole kind.
     List<Refusal> limits =
         job.limit(now)
             .map(List::of)
@@ -193,7 +216,7 @@ public final class Scheduler {
         : Optional.of(dispatcher.waitReason(job.spec, now));
   }
 
-  /** Runs the delayed actions and awards jobs, until nothing is left. */
+  /** Runs the deferred actions and awards jobs, until neither causes further work. */
   private void settle() {
     do {
       for (Runnable next = later.poll(); next != null; next = later.poll()) {
@@ -361,7 +384,10 @@ public final class Scheduler {
     }
   }
 
-  /** Changes one job, if it is of this type. An exception ends this job only. */
+  /**
+   * Applies a change to one job, if it is of this type, and then updates its place in the queue and
+   * its timer. An exception fails this job only; {@code on} names the occasion for the log.
+   */
   private <T extends ActiveJob> void step(JobId id, Class<T> type, String on, Consumer<T> change) {
     ActiveJob job = jobs.get(id);
     if (!type.isInstance(job)) {
@@ -452,7 +478,8 @@ public final class Scheduler {
   }
 
   /**
-   * Removes a job that is over or goes on elsewhere. If it is a share, its batch reads the result.
+   * Removes a job that is over or is left to the journal. If it is a share, its batch reads the
+   * result.
    */
   private void finish(JobSpec spec) {
     remove(spec.id());

@@ -1,19 +1,27 @@
 package io.grapevine.scheduler;
 
 /**
- * How fast a worker is for a kind of job, compared with the other workers.
+ * A worker's speed for one kind of job, relative to the other workers.
  *
- * <p>Run times alone do not tell: a worker that happened to get the long jobs would seem slow. But
- * jobs that follow each other in a queue are mostly alike. So whenever two of them ran on different
- * workers, both ratings move towards the ratio of the two times, as in Elo's rating of chess
- * players (1978). Very short runs count little, and so does a ratio that is far from those before
- * it.
+ * <p>An average of run times would mislead, because a worker that happened to get the long jobs
+ * would seem slow. But jobs that follow each other in a queue are mostly alike. So whenever two
+ * neighbours have run on different workers, that is treated as a match between the two, and both
+ * ratings move towards the ratio of the two times, as in Elo's rating of chess players (1978).
+ *
+ * <p>For example, two new workers both have a {@link #slowness} of 1. A job takes 2 s on the first,
+ * and the next job 1 s on the second. Their slowness becomes about 1.4 and 0.7. Later comparisons
+ * move the ratings less, but old evidence decays exponentially, so a rating keeps following a
+ * machine whose speed changes.
+ *
+ * <p>Two things keep noise out. Runs far below 100 ms have little weight, since they measure the
+ * network and the JIT compiler. And a ratio that is far from its expectation is clipped, as in
+ * Huber's robust estimator, so one unusual job cannot ruin a rating.
  */
 final class Speed {
-  /** Weight of a comparison after each later one. */
+  /** The factor by which the weight of all earlier comparisons decays with each new one. */
   private static final double FADING = 0.9;
 
-  /** Runs well below this many seconds measure the network and the compiler, not the machine. */
+  /** Runs well below this many seconds measure the network and the JIT, not the machine. */
   private static final double NOISE_SECONDS = 0.1;
 
   /** A surprise counts up to so many times the usual one, as in Huber's estimator (1964). */

@@ -7,28 +7,41 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds how many runs of a work type the machine does best at once. It begins with the number of
- * processors, and probes from time to time with twice or half as many, as BBR does for bandwidth
- * (Cardwell and others, 2016). If runs take hardly longer with the higher number, the work mostly
- * waits, and that number stays. If they take longer in proportion, they only queue, and the lower
- * one stays.
+ * Finds the concurrency at which a machine does the most jobs of one work type. No fixed number
+ * fits: work that computes wants one slot for each processor, and work that waits for a network
+ * wants many more.
  *
- * <p>A probe in the wrong direction costs time, most of all at the end of a burst. So there is none
- * unless jobs will wait for some more rounds. A round is one run for each slot.
+ * <p>The limit starts at the number of processors. From time to time it probes with twice or half
+ * as many slots, as BBR probes for bandwidth (Cardwell and others, 2016), and compares the mean run
+ * times. By Little's law, throughput is concurrency divided by run time. So if runs take hardly
+ * longer with more slots, the higher limit stays; if they take longer in proportion, the jobs only
+ * queue for the processor, and the lower one stays.
+ *
+ * <p>For example, a machine with four processors runs four scrapes at once in 1 s each. With eight
+ * slots they take 1.1 s. That is 82 % more throughput, where doubling has to bring 60 %, so the
+ * limit stays at eight and the next probe tries sixteen. Had the jobs encoded video, they would
+ * have taken 2 s. The limit would have returned to four, and the next probe would have come only
+ * after a pause that doubles with each failure.
+ *
+ * <p>A probe in the wrong direction costs time, most of all at the end of a burst. So probes are
+ * made only while all slots are in use and enough jobs wait for several more <em>rounds</em>. A
+ * round is one run in each slot.
  */
 final class AdaptiveLimit {
   static final int LIMIT_MAX = 64;
 
-  /** The part of the additional runs that has to be a gain, above the number of processors. */
+  /** Above the number of processors, twice the slots must raise the throughput by this fraction. */
   private static final double GAIN_MIN = 0.6;
 
   /** The same below the number of processors, where a mistake leaves some of them idle. */
   private static final double GAIN_MIN_BELOW = 0.15;
 
-  /** Runs whose lengths deviate by no more than this part of their mean are quickly compared. */
+  /** Run times with at most this coefficient of variation are even enough for a short probe. */
   private static final double EVEN = 0.15;
 
-  /** Fewer additional runs at once say nothing: too few jobs came. */
+  /**
+   * If the actual concurrency grew by less than this factor, too few jobs came to judge a probe.
+   */
   private static final double GROWTH_MIN = 1.2;
 
   /** Rounds for which jobs must still wait before a probe with more slots, and with fewer. */
@@ -39,7 +52,7 @@ final class AdaptiveLimit {
   /** A queue that ends within this many seconds is not worth a first probe. */
   private static final double SECONDS_LEFT_MIN = 3;
 
-  /** Runs that end so soon after a queue began show the rush of its jobs' arrival. */
+  /** Runs that end this soon after a queue began are ignored: the burst of arrivals slows them. */
   private static final Duration SETTLING = Duration.ofMillis(2_500);
 
   /** Rounds after a probe that failed before there is another one; doubles each time. */
@@ -54,7 +67,7 @@ final class AdaptiveLimit {
   private int limit;
   private Sample sample;
 
-  /** What the machine did before the present probe; absent if there is none. */
+  /** The baseline that the current probe is compared with; absent while no probe runs. */
   private @Nullable Sample before;
 
   /** Run time at which the limit was last found right, in seconds. */
@@ -78,10 +91,10 @@ final class AdaptiveLimit {
   private static final class Sample {
     private static final int RUNS_MIN = 4;
 
-    /** Runs for a standard error of an eighth, if their deviation equals their mean. */
+    /** The sample size for a standard error of 1/8 at a coefficient of variation of 1. */
     private static final int RUNS_OF_VARIED = 64;
 
-    /** A shorter sample shows what else the machine did at that moment. */
+    /** A shorter sample would mostly measure what else the machine did at that moment. */
     private static final double SECONDS_MIN = 0.9;
 
     private final int limit;
@@ -111,7 +124,7 @@ final class AdaptiveLimit {
       return Math.max(sum / runs, 1e-6);
     }
 
-    /** Standard deviation as part of the mean; at most 1. */
+    /** The coefficient of variation (standard deviation divided by mean), capped at 1. */
     double variation() {
       return Math.sqrt(Math.clamp(squares / runs / (seconds() * seconds()) - 1, 0, 1));
     }
@@ -140,7 +153,7 @@ final class AdaptiveLimit {
     return limit;
   }
 
-  /** So many jobs wait at their requesters. */
+  /** Notes how many jobs of this type wait at all requesters together. */
   void waiting(int jobs, Instant now) {
     boolean isNewQueue = now.isAfter(heardAt.plus(SILENCE));
     if (isNewQueue) {
@@ -159,12 +172,14 @@ final class AdaptiveLimit {
     heardAt = now;
   }
 
-  /** More runs are left from a higher limit than the present one allows. They say nothing of it. */
+  /**
+   * Discards the sample, because runs from an earlier, higher limit still exceed the current one.
+   */
   void exceeded(Instant now) {
     sample = new Sample(limit, now);
   }
 
-  /** A run has failed. The cause may be that there are too many. */
+  /** A run has failed. That ends a probe with more slots, since overload may be the cause. */
   void failed(Instant now) {
     if (before != null && limit > before.limit) {
       conclude(before, false, now);
@@ -239,7 +254,8 @@ final class AdaptiveLimit {
     double needed = more.limit > processors ? GAIN_MIN : GAIN_MIN_BELOW;
     boolean isGain = growth / slowdown >= 1 + needed * (growth - 1);
     if (sample.isComplete()) {
-      // More runs at once make none shorter, and none longer than in proportion. Other jobs do.
+      // Concurrency makes no run shorter, and none longer than in proportion. If that was seen, the
+      // jobs have changed, and the result counts only if it leads back to the number of processors.
       boolean isComparable = growth >= GROWTH_MIN && slowdown > 0.6 && slowdown < 1.6 * growth;
       boolean isHomeward = isMore == (former.limit < processors) && former.limit != processors;
       conclude(former, isMore == isGain && (isComparable || isHomeward), now);

@@ -41,18 +41,31 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Grants slots to requesters. It remembers which ones wait, so a slot that becomes free needs no
- * new offer. There are two rules:
+ * Divides a worker's slots among the requesters that want them, and answers their offers.
  *
- * <ul>
- *   <li>A free slot goes to the requester that has the least of the machine. There each kind of job
- *       gets one, then those with more requirements, since fewer machines can do them. Equal ones
- *       share evenly and take turns.
- *   <li>Slots that are held and not used are released when other jobs need them.
- * </ul>
+ * <p>A bid is a reservation: its slots are taken from the {@link Capacity} until an award uses them
+ * or the bid expires. So a worker never promises more than it has, and jobs queue at their
+ * requesters, never here. For each requester and kind of job, a {@link Demand} remembers how many
+ * jobs wait there. When a slot becomes free, the worker sends a new bid for it without waiting for
+ * another offer.
+ *
+ * <p>Slots are shared in the spirit of dominant resource fairness (Ghodsi and others, 2011). A
+ * job's share of the machine is its largest share of any resource, slots included, and the next
+ * free slot goes to the requester whose jobs add up to the least. Equal requesters take turns.
+ * Within a requester, each kind of job gets one slot first; then kinds with more requirements are
+ * preferred, since fewer machines can run them.
+ *
+ * <p>For example, requester A has a long queue and uses all eight slots. Requester B sends an offer
+ * for ten jobs, and is answered {@code BUSY}. Nothing is preempted. But when one of A's jobs ends,
+ * its slot is not kept for A's next job as usual: B has the smaller share, and gets a bid. This
+ * repeats until both have four.
+ *
+ * <p>Two rules prevent waste and starvation. A slot that is reserved but not used is released early
+ * when another demand needs it. And a large job that does not fit yet keeps its turn while smaller
+ * ones drain, unless a single job that may run for days is in its way.
  */
 final class Bidder {
-  /** Most demands that are remembered, and most kinds of jobs whose run times are. */
+  /** The most demands that are remembered, and the most kinds of jobs whose run times are kept. */
   static final int DEMANDS_MAX = 1_000;
 
   /** A requester repeats its offer before this time is over, if it still wants slots. */
@@ -62,8 +75,8 @@ final class Bidder {
   private static final Duration AWARD_TIME = Duration.ofMillis(250);
 
   /**
-   * If other work types fill the machine and free no slot for so long, nor for as long as its own
-   * jobs take, a type gets one anyway.
+   * A work type without a slot gets one beyond the limit if other types fill the machine and have
+   * freed none for this long, or for the run time of its own jobs if that is longer.
    */
   private static final Duration BLOCKED_MAX = Duration.ofSeconds(2);
 
@@ -75,7 +88,7 @@ final class Bidder {
   private final RandomGenerator random;
   private final OfferRates rates = new OfferRates();
 
-  /** The one that got a slot last comes last. */
+  /** In LRU order: the demand that got a slot most recently is the last. */
   private final SequencedMap<Purpose, Demand> demands = new LinkedHashMap<>();
 
   /** The demands that have slots. They are few, however many kinds of jobs requesters make up. */
@@ -120,7 +133,7 @@ final class Bidder {
     return new Load(running, held, running + held + room(demand), rounded(cpu), rounded(memory));
   }
 
-  /** Two digits are enough to compare workers, and every history has them. */
+  /** Rounds to two digits, which is enough to compare workers and keeps stored bids short. */
   private static double rounded(double share) {
     return share >= 0 ? Math.round(Math.min(share, 1) * 100) / 100.0 : 0;
   }
@@ -133,7 +146,7 @@ final class Bidder {
     return sum;
   }
 
-  /** The demands whose slots leave less room for this one, which is among them. */
+  /** The demands that compete with this one for slots or resources, including itself. */
   private Predicate<Demand> rivalsOf(Demand demand) {
     Readiness own = demand.readiness;
     return other ->
@@ -212,7 +225,7 @@ final class Bidder {
     }
   }
 
-  /** At the limit, the demand without slots is forgotten that was silent for longest. */
+  /** Adds a demand. At the limit, it evicts the longest silent one among those without slots. */
   private Demand add(Purpose purpose, Offer offer, Readiness readiness) {
     if (demands.size() >= DEMANDS_MAX) {
       demands.values().stream()
@@ -289,7 +302,7 @@ final class Bidder {
     return new Refusal(offer.id(), context.self, reason, text, code);
   }
 
-  /** Those of the worker, with those of the handler. */
+  /** The attributes of the worker merged with those of the handler, which take precedence. */
   private Attributes attributes(Readiness readiness) {
     if (readiness.attributes().values().isEmpty()) {
       return config.attributes();
@@ -383,9 +396,10 @@ final class Bidder {
   }
 
   /**
-   * Whether a job that does not fit yet holds back smaller ones. It does if they use what it lacks,
-   * and only queues are in its way. A single job in its way may run for days, and the rest of the
-   * machine would be idle meanwhile.
+   * Whether a large job that does not fit yet blocks smaller ones, so that resources drain for it.
+   * It does if they need a resource that it lacks, and it would fit once the demands with queues
+   * have finished their current jobs. It does not wait like this for a lone job, which may run for
+   * days while the rest of the machine stands idle.
    */
   private boolean keepsTurn(Demand large, Demand small) {
     List<Demand> singles = holders.stream().filter(each -> each.waiting == 0).toList();
@@ -405,7 +419,10 @@ final class Bidder {
     demands.putLast(demand.purpose, demand);
   }
 
-  /** The bid tells of all slots that are held, so a restarted requester learns of earlier ones. */
+  /**
+   * Sends a bid for all slots that are held, not only new ones, so a restarted requester learns of
+   * them.
+   */
   private void bid(Demand demand) {
     // A new id each time, since a restarted requester may give an attempt number again.
     Reservation reservation = new Reservation(ReservationId.draw(random), demand.purpose);
