@@ -1,7 +1,6 @@
 package io.grapevine.libp2p.host;
 
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.libp2p.transport.MuxStream;
 import io.grapevine.libp2p.yamux.YamuxConfig;
 import java.io.IOException;
@@ -18,11 +17,6 @@ record HostStream(MuxStream mux, String protocol, InputStream input) implements 
   @Override
   public PeerId remotePeer() {
     return mux.connection().remotePeer();
-  }
-
-  @Override
-  public Optional<PreSharedKey> networkKey() {
-    return mux.connection().networkKey();
   }
 
   @Override

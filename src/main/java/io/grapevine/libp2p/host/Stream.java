@@ -1,12 +1,10 @@
 package io.grapevine.libp2p.host;
 
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.libp2p.pnet.PreSharedKey;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
-import java.util.Optional;
 
 /**
  * A two-way byte stream to a protocol of another peer. It is safe for one reading and one writing
@@ -23,11 +21,6 @@ public interface Stream extends AutoCloseable {
 
   /** The protocol id that both ends agreed on. */
   String protocol();
-
-  /** The key of the private network that secures the connection; empty if there is none. */
-  default Optional<PreSharedKey> networkKey() {
-    return Optional.empty();
-  }
 
   /**
    * Bytes from the remote; ends (-1) when the remote has closed its write side. Always the same

@@ -21,6 +21,5 @@ public interface Greeting {
    * @param outbound whether this side dialled
    * @throws IOException to end the connection; a dial fails with its message
    */
-  void exchange(PeerId peer, PreSharedKey key, boolean outbound, InputStream in, OutputStream out)
-      throws IOException;
+  void exchange(PeerId peer, boolean outbound, InputStream in, OutputStream out) throws IOException;
 }

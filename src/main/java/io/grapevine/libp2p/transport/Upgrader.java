@@ -173,8 +173,7 @@ public final class Upgrader {
     }
     ChannelStreams streams = new ChannelStreams(channel);
     PeerId peer = channel.noise().remotePeer();
-    PreSharedKey key = channel.networkKey().orElseThrow();
-    greeting.get().exchange(peer, key, outbound, streams.input(), streams.output());
+    greeting.get().exchange(peer, outbound, streams.input(), streams.output());
     streams.send();
     return streams.unread();
   }

@@ -6,7 +6,6 @@ import io.grapevine.libp2p.host.Host;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.Statement;
 import io.grapevine.network.wire.MemberMessage;
@@ -92,7 +91,7 @@ final class ListExchange {
     List<Statement> theirs =
         MemberCodec.statements(
             WireFields.read(stream.input(), MemberMessage.parser(), LIST_BYTES_MAX));
-    membership.learn(stream.remotePeer(), key(stream), theirs);
+    membership.learn(stream.remotePeer(), theirs);
     return theirs;
   }
 
@@ -104,9 +103,5 @@ final class ListExchange {
     }
     PeerId peer = stream.remotePeer();
     return list.members().contains(peer) ? list.statements() : list.newsFor(peer);
-  }
-
-  private static PreSharedKey key(Stream stream) throws IOException {
-    return stream.networkKey().orElseThrow(() -> new IOException("the connection has no key"));
   }
 }

@@ -7,7 +7,6 @@ import static io.grapevine.network.wire.MemberVerdict.MEMBER_VERDICT_NO_MEMBER;
 import io.grapevine.job.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.pnet.Greeting;
-import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.Statement;
 import io.grapevine.network.wire.MemberMessage;
@@ -40,8 +39,7 @@ final class MemberGreeting implements Greeting {
   }
 
   @Override
-  public void exchange(
-      PeerId peer, PreSharedKey key, boolean outbound, InputStream in, OutputStream out)
+  public void exchange(PeerId peer, boolean outbound, InputStream in, OutputStream out)
       throws IOException {
     if (outbound) {
       WireFields.send(out, statementsFor(peer, true));
@@ -51,9 +49,9 @@ final class MemberGreeting implements Greeting {
       WireFields.send(out, redeem(peer, Digest.of(theirs.getSecret().toByteArray())));
       return;
     }
-    membership.learn(peer, key, MemberCodec.statements(theirs));
+    membership.learn(peer, MemberCodec.statements(theirs));
     if (!outbound) {
-      boolean admits = membership.admits(peer, key);
+      boolean admits = membership.isMember(peer);
       MemberVerdict verdict = admits ? MEMBER_VERDICT_ADMITTED : MEMBER_VERDICT_NO_MEMBER;
       WireFields.send(out, statementsFor(peer, admits).setVerdict(verdict));
     } else if (theirs.getVerdict() != MEMBER_VERDICT_ADMITTED) {
@@ -86,8 +84,6 @@ final class MemberGreeting implements Greeting {
     if (verdict != MEMBER_VERDICT_ADMITTED || state.list() == null) {
       return MemberMessage.newBuilder().setVerdict(verdict);
     }
-    return MemberCodec.message(state.list().statements())
-        .addAllKeys(MemberCodec.encode(state.keys(), PreSharedKey::toBytes))
-        .setVerdict(verdict);
+    return MemberCodec.message(state.list().statements()).setVerdict(verdict);
   }
 }

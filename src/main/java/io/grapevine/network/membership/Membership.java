@@ -51,9 +51,6 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   /** A further invitation ends the oldest one. */
   static final int INVITATIONS_MAX = 100;
 
-  /** Most members that a network of an earlier version begins its list with. */
-  private static final int TAKEN_OVER_MAX = 256;
-
   private final KeyPair identity;
   private final @Nullable MembershipFile file;
   private final InstantSource clock;
@@ -155,7 +152,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
 
   @Override
   public boolean admits(PeerId peer, PreSharedKey key) {
-    return state.admits(peer, key) || isOwn(peer);
+    return isMember(peer);
   }
 
   @Override
@@ -199,9 +196,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   /** The peers that were heard or are connected, the latest ones last. */
   private SequencedSet<PeerId> known() {
     PeerNames heard = names;
-    KeyChanges changes = state.changes();
     SequencedSet<PeerId> known = new LinkedHashSet<>(heard == null ? List.of() : heard.peers());
-    known.removeIf(peer -> changes != null && changes.removed(peer));
     exchanges.forEach(exchange -> exchange.host().connectedPeers().forEach(known::addLast));
     known.addLast(identity.peerId());
     return known;
@@ -233,7 +228,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
           .limit(INVITATIONS_MAX - 1)
           .forEach(invitation -> open.put(invitation.getKey(), invitation.getValue()));
       open.put(Digest.of(ticket.secret().toBytes()), clock.instant().plus(INVITATION_LIFE));
-      commit(state.withList(list).withInvitations(open));
+      commit(state.withInvitations(open));
     }
     return new Invitation(keys().getFirst(), identity.peerId(), own(), ticket);
   }
@@ -308,13 +303,14 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     }
   }
 
-  /** The list to change. A network of an earlier version gets a first one from this peer. */
+  /**
+   * The list to change.
+   *
+   * @throws MembershipException if the network has none
+   */
   private MemberList list() throws MembershipException {
     MemberList list = state.list();
-    if (list != null) {
-      return list;
-    }
-    if (!state.isListed()) {
+    if (list == null) {
       throw new MembershipException(
           isPrivate()
               ? "This network has no list of members: its key comes from"
@@ -324,26 +320,20 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
                   + " is open to all. To begin a network, stop it and start it"
                   + " without grapevine.network.listen and grapevine.network.open.");
     }
-    list = MemberList.found(identity, random());
-    for (PeerId peer : known().reversed().stream().skip(1).limit(TAKEN_OVER_MAX).toList()) {
-      list = list.admit(identity, peer, random());
-    }
     return list;
   }
 
   /**
-   * Adds statements that a peer has shown. A network of an earlier version accepts its first list
-   * only from a peer that its keys admit, and then no other one.
+   * Merges the statements that a peer has shown into the list. Those of another list are ignored.
    *
    * @throws MalformedException if a signature is forged
    */
-  synchronized void learn(PeerId sender, PreSharedKey key, List<Statement> statements)
-      throws MalformedException {
+  synchronized void learn(PeerId sender, List<Statement> statements) throws MalformedException {
     MemberList list = state.list();
-    if (statements.isEmpty() || (list == null && !state.admits(sender, key))) {
+    if (statements.isEmpty() || list == null) {
       return;
     }
-    if (list != null && list.isForeign(statements)) {
+    if (list.isForeign(statements)) {
       LOG.atLevel(loggedForeign ? Level.DEBUG : Level.WARN)
           .log(
               "{} has the key of this network and another list of members. Run invite on an"
@@ -352,7 +342,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
       loggedForeign = true;
       return;
     }
-    MemberList merged = list == null ? MemberList.of(statements) : list.with(statements);
+    MemberList merged = list.with(statements);
     if (merged != list) {
       keep(state.withList(merged));
     }
@@ -397,21 +387,13 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     MemberList before = state.list();
     MemberList after = next.list();
     state = next;
-    if (after != null && after != before) {
+    if (before != null && after != null && after != before) {
       log(before, after);
       exchanges.forEach(exchange -> exchange.host().connectedPeers().forEach(exchange::send));
     }
   }
 
-  private void log(@Nullable MemberList before, MemberList after) {
-    if (before == null) {
-      PeerId first = after.administrators().getFirst();
-      LOG.info(
-          "This network now has a list of members. Its first administrator is {}, peer {}",
-          label(first),
-          first);
-      return;
-    }
+  private void log(MemberList before, MemberList after) {
     after.members().stream()
         .filter(peer -> !before.members().contains(peer))
         .forEach(peer -> LOG.info("{} is a member of this network", label(peer)));

@@ -3,6 +3,7 @@ package io.grapevine.network.membership;
 import static io.grapevine.network.membership.MemberCodec.decode;
 import static io.grapevine.network.membership.MemberCodec.encode;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grapevine.job.Digest;
 import io.grapevine.libp2p.identity.SecretFile;
@@ -12,7 +13,6 @@ import io.grapevine.libp2p.pnet.PreSharedKey;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.Statement;
 import io.grapevine.network.wire.NetworkFile;
-import io.grapevine.network.wire.WireFields;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,10 +63,7 @@ public record MembershipFile(Path path) {
   }
 
   private static NetworkState read(NetworkFile file) throws MalformedException {
-    KeyChanges changes = file.getChangesCount() == 0 ? null : new KeyChanges(file.getChangesList());
-    List<PreSharedKey> keys =
-        changes == null ? decode(file.getKeysList(), PreSharedKey::of) : changes.keys();
-    WireFields.require(!keys.isEmpty(), "it holds no key");
+    List<PreSharedKey> keys = List.of(PreSharedKey.of(file.getKey().toByteArray()));
     List<Statement> statements = decode(file.getStatementsList(), Statement::decode);
     Map<Digest, Instant> invitations = new HashMap<>();
     file.getInvitationsMap()
@@ -74,7 +71,6 @@ public record MembershipFile(Path path) {
     return new NetworkState(
         keys,
         statements.isEmpty() ? null : MemberList.of(statements),
-        changes,
         invitations,
         decode(file.getAddressesList(), Multiaddr::decode),
         decode(file.getOwnAddressesList(), Multiaddr::decode));
@@ -84,13 +80,9 @@ public record MembershipFile(Path path) {
   void save(NetworkState state) throws IOException {
     NetworkFile.Builder file =
         NetworkFile.newBuilder()
+            .setKey(ByteString.copyFrom(state.keys().getFirst().toBytes()))
             .addAllAddresses(encode(state.addresses(), Multiaddr::toBytes))
             .addAllOwnAddresses(encode(state.own(), Multiaddr::toBytes));
-    if (state.changes() == null) {
-      file.addAllKeys(encode(state.keys(), PreSharedKey::toBytes));
-    } else {
-      file.addAllChanges(state.changes().encoded());
-    }
     if (state.list() != null) {
       file.addAllStatements(encode(state.list().statements(), Statement::toBytes));
     }

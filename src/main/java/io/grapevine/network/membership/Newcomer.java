@@ -44,10 +44,11 @@ public final class Newcomer {
   public static void join(Invitation invitation, KeyPair identity, MembershipFile file)
       throws MembershipException, IOException {
     Invitation.Ticket ticket = invitation.ticket();
-    NetworkState state =
-        ticket == null
-            ? NetworkState.of(List.of(invitation.key()))
-            : accepted(ask(invitation, ticket, identity), ticket, identity.peerId());
+    NetworkState state = NetworkState.of(List.of(invitation.key()));
+    if (ticket != null) {
+      state =
+          state.withList(accepted(ask(invitation, ticket, identity), ticket, identity.peerId()));
+    }
     List<Multiaddr> addresses =
         invitation.addresses().stream()
             .map(address -> address.withPeer(invitation.inviter().toMultihash()))
@@ -86,7 +87,7 @@ public final class Newcomer {
     return answer;
   }
 
-  private static NetworkState accepted(MemberMessage answer, Invitation.Ticket ticket, PeerId self)
+  private static MemberList accepted(MemberMessage answer, Invitation.Ticket ticket, PeerId self)
       throws MembershipException {
     String refusal =
         switch (answer.getVerdict()) {
@@ -104,11 +105,10 @@ public final class Newcomer {
     }
     try {
       MemberList list = MemberList.of(MemberCodec.statements(answer));
-      List<PreSharedKey> keys = MemberCodec.decode(answer.getKeysList(), PreSharedKey::of);
       WireFields.require(
-          list.id().equals(ticket.network()) && list.members().contains(self) && !keys.isEmpty(),
+          list.id().equals(ticket.network()) && list.members().contains(self),
           "it does not admit this machine to the network of the invitation");
-      return NetworkState.of(keys).withList(list);
+      return list;
     } catch (MalformedException wrong) {
       throw new MembershipException(
           "The answer of the inviting machine is wrong: %s. Run invite again."
@@ -148,8 +148,7 @@ public final class Newcomer {
     }
 
     @Override
-    public void exchange(
-        PeerId peer, PreSharedKey used, boolean outbound, InputStream in, OutputStream out)
+    public void exchange(PeerId peer, boolean outbound, InputStream in, OutputStream out)
         throws IOException {
       ByteString secret = ByteString.copyFrom(ticket.secret().toBytes());
       WireFields.send(out, MemberMessage.newBuilder().setSecret(secret));

@@ -22,7 +22,6 @@ import io.grapevine.membership.Invitation;
 import io.grapevine.membership.MemberList;
 import io.grapevine.membership.Statement;
 import io.grapevine.testing.NoArchive;
-import io.grapevine.testing.Vectors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +30,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -295,38 +293,6 @@ class MembershipTest {
   }
 
   @Test
-  void oldNetworkKeepsItsRemovalsAndAcceptsNoListFromARemovedMachine() throws Exception {
-    Machine anna = old("anna", "after");
-    Machine bert = old("bert", "before");
-    Machine carl = old("carl", "before");
-    var _ = carl.membership.invite();
-
-    bert.connect(anna);
-
-    assertThatThrownBy(() -> carl.connect(anna)).hasMessageContaining("needs an invitation");
-    assertThat(anna.membership.administrators()).isEmpty();
-    assertThat(anna.membership.members()).containsExactlyInAnyOrder(anna.id(), bert.id());
-  }
-
-  @Test
-  void oldNetworkIsTakenOverByTheFirstInvitation() throws Exception {
-    Machine anna = old("anna", "after");
-    Machine off = old("bert", "before");
-    Machine carl = old("carl", "before");
-
-    Machine dora = invited("dora", anna);
-    dora.connect(off);
-
-    await().atMost(SOON).until(() -> off.membership.members().equals(dora.membership.members()));
-    Machine bert = restart(off);
-    assertThat(bert.membership.administrators()).containsExactly(anna.id());
-    assertThat(bert.membership.members()).containsOnly(anna.id(), bert.id(), dora.id());
-    var _ = carl.membership.invite();
-    assertThatThrownBy(() -> carl.connect(bert)).hasMessageContaining("needs an invitation");
-    bert.connect(anna);
-  }
-
-  @Test
   void machineThatMovesDoesNotDisplaceTheAddressesOfOthers() throws Exception {
     Machine anna = founder();
     Machine carl = invited("carl", anna);
@@ -416,20 +382,6 @@ class MembershipTest {
     KeyPair keys = KeyPair.generate(random);
     Membership.found(keys, file("anna"));
     return start("anna", keys, file("anna"));
-  }
-
-  /** A machine with a file that an earlier version wrote, before or after Carl's removal. */
-  private Machine old(String name, String when) throws Exception {
-    Files.write(file(name).path(), earlier(when));
-    return start(name, KeyPair.decodePrivateKey(earlier(name)), file(name));
-  }
-
-  private static byte[] earlier(String name) {
-    return Vectors.rows(MembershipTest.class, "earlier-version.txt").stream()
-        .filter(row -> row[0].equals(name))
-        .map(row -> HexFormat.of().parseHex(row[1]))
-        .findFirst()
-        .orElseThrow();
   }
 
   private Machine invited(String name, Machine by) throws Exception {
