@@ -81,6 +81,9 @@
     <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId></dependency>
     <dependency><groupId>org.flywaydb</groupId><artifactId>flyway-database-postgresql</artifactId></dependency>
 
+    <!-- Signatures of callbacks, by the reference library of Standard Webhooks -->
+    <dependency><groupId>com.standardwebhooks</groupId><artifactId>standardwebhooks</artifactId><version>1.3.0</version></dependency>
+
     <!-- Work types: payload schemas, HTTP calls to a checked address, HTML, character sets, PDF, Zstandard, Brotli, robots.txt -->
     <dependency>
       <groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><version>3.0.9</version>

@@ -499,6 +499,7 @@ paths:
         - $ref: "#/components/parameters/BatchRequirements"
         - $ref: "#/components/parameters/BatchWorker"
         - $ref: "#/components/parameters/BatchReader"
+        - $ref: "#/components/parameters/BatchCallback"
       requestBody:
         content:
           application/json:
@@ -659,6 +660,7 @@ paths:
         - $ref: "#/components/parameters/BatchRequirements"
         - $ref: "#/components/parameters/BatchWorker"
         - $ref: "#/components/parameters/BatchReader"
+        - $ref: "#/components/parameters/BatchCallback"
       requestBody:
         content:
           application/json:
@@ -1136,6 +1138,28 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Session"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/session/callback-secret:
+    get:
+      operationId: getCallbackSecret
+      tags: [access]
+      summary: Show the secret that signs your callbacks
+      description: >-
+        Give it to the receiver of your callbacks. It is derived from your key and reveals nothing of it. All replicas
+        answer with the same secret, and it changes when the key does.
+      security: [{key: [submit]}]
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/CallbackSecret"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1666,6 +1690,50 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+webhooks:
+  jobEnded:
+    post:
+      operationId: jobEnded
+      tags: [jobs]
+      summary: A job, batch or crawl has ended
+      description: >-
+        The peer posts this to the callback URL of the submission, at least once, by the Standard Webhooks
+        specification. Verify it with the secret from /api/v1/session/callback-secret, and answer within 15 seconds.
+        After a failure the peer tries again with growing pauses, 30 times in about three days.
+      security: []
+      parameters:
+        - name: webhook-id
+          in: header
+          required: true
+          description: The id of the job. It is the same in every attempt, so use it to drop duplicates.
+          schema: {type: string, format: uuid}
+        - name: webhook-timestamp
+          in: header
+          required: true
+          description: Time of this attempt, in seconds since 1970.
+          schema: {type: integer, format: int64}
+        - name: webhook-signature
+          in: header
+          required: true
+          description: "v1, a comma, and the HMAC-SHA256 of id.timestamp.body in Base64."
+          schema: {type: string}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CallbackMessage"}
+      responses:
+        2XX:
+          description: The callback is delivered.
+        "410":
+          description: The peer gives this callback up.
+        default:
+          description: The peer tries again. It follows no redirect.
+          headers:
+            Retry-After:
+              description: The shortest pause before the next attempt; at most a day is granted.
+              schema: {type: string}
+
 components:
   securitySchemes:
     key:
@@ -1702,6 +1770,11 @@ components:
       in: query
       description: A further client that may read and cancel it, as for a job; may be repeated.
       schema: {type: array, items: {type: string, pattern: "^[!-~]([ -~]{0,252}[!-~])?$"}, maxItems: 16}
+    BatchCallback:
+      name: callback
+      in: query
+      description: URL that gets one webhook when the whole batch has ended, as for a job.
+      schema: {type: string, maxLength: 2048, pattern: "^https?://"}
     BatchRequirements:
       name: requirements
       in: query
@@ -2201,6 +2274,11 @@ components:
         failure:
           $ref: "#/components/schemas/Failure"
           description: Why not every item has a result.
+        callback:
+          type: string
+          description: URL that gets a webhook when the batch has ended.
+        callbackStatus:
+          $ref: "#/components/schemas/CallbackStatus"
       required:
         [crawl, failed, id, items, labels, leftOut, queued, refusals, requester, running, shares, status, submittedAt,
         succeeded, type, workers]
@@ -2289,6 +2367,68 @@ components:
       type: string
       description: Ids of blocks, one per line. An id is the SHA-256, a dash, and the size of at most 4194304 bytes.
       pattern: ^([0-9a-f]{64}-(0|[1-9][0-9]{0,5}|([1-3][0-9]|40)[0-9]{5}|41[0-8][0-9]{4}|419[0-3][0-9]{3}|4194([0-2][0-9]{2}|30[0-4]))(\n|$))+$
+
+    CallbackMessage:
+      type: object
+      description: The body of a callback. It has no result; fetch that with your key.
+      properties:
+        type:
+          type: string
+          description: A crawl is a batch.
+          enum: [job.ended, batch.ended]
+        timestamp:
+          type: string
+          format: date-time
+          description: Time of the outcome.
+        data:
+          type: object
+          properties:
+            id: {type: string, format: uuid}
+            type: {type: string, description: Work type., example: echo}
+            status: {type: string, enum: [SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]}
+            labels: {type: object, additionalProperties: {type: string}}
+            failureCode:
+              type: string
+              description: The code of the failure; absent with SUCCEEDED.
+          required: [id, labels, status, type]
+      required: [data, timestamp, type]
+
+    CallbackSecret:
+      type: object
+      description: The secret with which the callbacks of a client are signed.
+      properties:
+        secret:
+          type: string
+          description: whsec_ and 32 bytes in Base64, as the libraries of Standard Webhooks expect it.
+      required: [secret]
+
+    CallbackStatus:
+      type: object
+      description: How far the delivery of a callback has come.
+      properties:
+        state:
+          type: string
+          description: >-
+            PENDING: the job has not ended, or the receiver has not accepted the callback yet. DELIVERED: it has
+            answered with 2xx. GIVEN_UP: it has answered with 410, or 30 attempts have failed.
+          enum: [PENDING, DELIVERED, GIVEN_UP]
+        attempts:
+          type: integer
+          format: int32
+          description: Requests that were begun, including one that is under way.
+        lastAttemptAt:
+          type: [string, "null"]
+          format: date-time
+          description: When the latest request began; null before the first.
+        lastError:
+          type: [string, "null"]
+          description: Why the latest finished request failed, in a sentence; null once it is delivered.
+          example: The receiver answered with status 503.
+        nextAttemptAt:
+          type: [string, "null"]
+          format: date-time
+          description: Null until the job has ended, and when the state is final.
+      required: [attempts, lastAttemptAt, lastError, nextAttemptAt, state]
 
     Connection:
       type: object
@@ -2625,13 +2765,20 @@ components:
         result:
           anyOf: [{$ref: "#/components/schemas/Result"}, {type: "null"}]
           description: What the worker delivered; only with SUCCEEDED.
+        callback:
+          type: [string, "null"]
+          description: URL that gets a webhook when the job has ended; null for none.
+        callbackStatus:
+          anyOf: [{$ref: "#/components/schemas/CallbackStatus"}, {type: "null"}]
+          description: Null without a callback, and in lists.
         outcomeOnly:
           type: boolean
           description: >-
             True if the job is that of another client, or its requester cannot be reached. Then the answer has only what
             the outcome told all peers; everything else is null or empty.
       required:
-        [attemptTimeout, attempts, bids, delivery, failure, finishedAt, id, labels, maxAttempts, outcomeOnly,
+        [attemptTimeout, attempts, bids, callback, callbackStatus,
+        delivery, failure, finishedAt, id, labels, maxAttempts, outcomeOnly,
         policy, priority, progress, queuedFor, readers, refusals, requester, requesterName, requirements, result,
         status, submittedAt, submitter, timeout, type, waitsFor, worker, workerName, workers]
 
@@ -2873,6 +3020,17 @@ components:
             x-errorMessage: must be the name of a client, such as alice or bob@nas
           maxItems: 16
           x-errorMessage: {type: must be a list of clients, maxItems: must have at most 16 clients}
+        callback:
+          type: [string, "null"]
+          description: >-
+            URL that gets the webhook jobEnded, whatever the outcome. Its address must be public, or in the peer's
+            grapevine.callbacks.allowed-networks. Not for live jobs. Default: none.
+          maxLength: 2048
+          pattern: ^https?://
+          x-errorMessage:
+            type: must be a string
+            maxLength: must have at most 2048 characters
+            pattern: must be a URL that begins with https:// or http://
       required: [payload, type]
       x-errorMessage:
         type: must be an object

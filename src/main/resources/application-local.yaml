@@ -9,6 +9,8 @@ grapevine:
     key-file: data/local/peer.key
   storage:
     url: jdbc:sqlite:data/local/grapevine.db
+  callbacks:
+    allowed-networks: 127.0.0.0/8, ::1/128
   local:
     workers: 3
   network:

@@ -9,6 +9,7 @@ import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.observability.CallbackMeters;
 import io.grapevine.observability.HostGauges;
 import io.grapevine.observability.JobLog;
 import io.grapevine.observability.JobMeters;
@@ -71,6 +72,11 @@ class ObservabilityConfiguration {
   @Bean
   MeterBinder grapevineHostGauges(Peer peer) {
     return HostGauges.of(peer.host());
+  }
+
+  @Bean
+  CallbackMeters grapevineCallbackMeters(Peer peer) {
+    return new CallbackMeters(peer.callbacks());
   }
 
   @Bean

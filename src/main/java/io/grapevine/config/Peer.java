@@ -1,5 +1,6 @@
 package io.grapevine.config;
 
+import io.grapevine.callback.CallbackSender;
 import io.grapevine.coordination.Consoles;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.PeerHttp;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param files moves trees of files between peers
  * @param consoles the standard streams of its jobs at their workers
  * @param journal the peer's jobs
+ * @param callbacks notifies clients that their jobs have ended
  * @param ledger the outcomes of all peers
  * @param ledgerSync reads missed outcomes from other peers
  * @param requesters shares keys and jobs with other requesters; absent in a network that is open,
@@ -41,6 +43,7 @@ public record Peer(
     FileExchange files,
     Consoles consoles,
     JobJournal journal,
+    CallbackSender callbacks,
     OutcomeLedger ledger,
     LedgerSync ledgerSync,
     @Nullable Requesters requesters)
@@ -70,6 +73,7 @@ public record Peer(
     if (requesters != null) {
       requesters.close();
     }
+    callbacks.close();
     ledgerSync.close();
     ledger.close();
     journal.close();

@@ -57,6 +57,7 @@ import org.springframework.util.FileSystemUtils;
  */
 @AutoConfiguration
 @EnableConfigurationProperties({
+  CallbackProperties.class,
   HttpProperties.class,
   IdentityProperties.class,
   InferenceProperties.class,

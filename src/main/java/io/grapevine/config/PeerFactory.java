@@ -1,5 +1,8 @@
 package io.grapevine.config;
 
+import io.grapevine.callback.CallbackSender;
+import io.grapevine.callback.WebhookClient;
+import io.grapevine.coordination.CallbackAdmission;
 import io.grapevine.coordination.LoadProbe;
 import io.grapevine.coordination.MachineLoad;
 import io.grapevine.coordination.MonotonicClock;
@@ -38,6 +41,8 @@ import io.grapevine.network.membership.Membership;
 import io.grapevine.network.requesters.Requesters;
 import io.grapevine.network.requesters.RequestersConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.work.http.NameResolver;
+import io.grapevine.work.http.TargetPolicy;
 import io.grapevine.work.runner.Availability;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.grapevine.work.runner.HandlerRunner;
@@ -45,6 +50,7 @@ import io.grapevine.work.runner.RunnerConfig;
 import io.grapevine.worker.WorkerConfig;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.Collections;
@@ -55,6 +61,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,6 +81,7 @@ final class PeerFactory {
   private final PeerClients clients;
   private final Membership membership;
   private final JobProperties jobs;
+  private final CallbackProperties callbacks;
   private final WorkerProperties worker;
   private final HandlerCatalog catalog;
   private final Spool spool;
@@ -99,6 +107,7 @@ final class PeerFactory {
       PeerClients clients,
       Membership membership,
       JobProperties jobs,
+      CallbackProperties callbacks,
       WorkerProperties worker,
       HandlerCatalog catalog,
       Spool spool) {
@@ -108,6 +117,7 @@ final class PeerFactory {
     this.clients = clients;
     this.membership = membership;
     this.jobs = jobs;
+    this.callbacks = callbacks;
     this.worker = worker;
     this.catalog = catalog;
     this.spool = spool;
@@ -173,6 +183,7 @@ final class PeerFactory {
     var limits = new NetworkConfig(spool, files, catalog::hasSecrets, jobs.allowedWorkers());
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
     HandlerRunner runner = runner(work, observers);
+    CallbackSender sender = callbackSender(journal, host, roles);
     PeerCoordination coordination =
         PeerCoordination.start(
             new PeerComponents(
@@ -190,7 +201,8 @@ final class PeerFactory {
                 VERSION,
                 names,
                 store.results(identity.peerId()),
-                new JobFiles(identity.peerId(), files, catalog, store.jobsKept().keptFor())));
+                new JobFiles(identity.peerId(), files, catalog, store.jobsKept().keptFor()),
+                clients.useHttp() ? sender : CallbackAdmission.NONE));
     LedgerSync ledgerSync =
         LedgerSync.start(peers, ledger, new MonotonicClock(), observers.network());
     Requesters requesters = null;
@@ -210,9 +222,32 @@ final class PeerFactory {
         files,
         new ConsoleStreams(host, runner),
         journal,
+        sender,
         ledger,
         ledgerSync,
         requesters);
+  }
+
+  /** Only a requester with an HTTP API sends callbacks, since only that has the keys of clients. */
+  private CallbackSender callbackSender(SqlJobJournal journal, Swarm host, Set<Role> roles) {
+    SSLContext tls;
+    try {
+      tls = SSLContext.getDefault();
+    } catch (NoSuchAlgorithmException unusable) {
+      throw new StartupException(
+          "TLS is not available. Check the javax.net.ssl options of Java.", unusable);
+    }
+    TargetPolicy policy =
+        new TargetPolicy(
+            callbacks.allowedNetworks(), () -> LocalMachine.addresses(host.addresses()));
+    InstantSource clock = InstantSource.system();
+    WebhookClient client =
+        new WebhookClient(policy, NameResolver.system(), tls, clients.callbackSecretOf(), clock);
+    CallbackSender sender = new CallbackSender(journal.callbacks(), client, clock);
+    if (roles.contains(Role.REQUESTER) && clients.useHttp()) {
+      sender.start();
+    }
+    return sender;
   }
 
   private void discover(

@@ -1,6 +1,7 @@
 package io.grapevine.coordination;
 
 import io.grapevine.job.Bytes;
+import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import io.grapevine.job.JobEvent;
@@ -23,8 +24,18 @@ public interface HandOverStore {
    * A job with all that the journal has of it.
    *
    * @param history with the bytes of the payload
+   * @param callback absent if the job has no callback or has not ended
    */
-  record WholeJob(List<JobEvent> history, @Nullable Content result, JobJournal.@Nullable Key key) {
+  record WholeJob(
+      List<JobEvent> history,
+      @Nullable Content result,
+      JobJournal.@Nullable Key key,
+      @Nullable CallbackStatus callback) {
+    /** The same job with another specification. */
+    public WholeJob withSpec(JobSpec spec) {
+      return new WholeJob(JobEvent.withSpec(history, spec), result, key, callback);
+    }
+
     /** The job as it was accepted. */
     public JobSpec spec() {
       return JobEvent.submission(history).spec();
@@ -79,6 +90,9 @@ public interface HandOverStore {
 
   /** The jobs and batches that finished last, the latest first. */
   List<SizedJob> finished(Instant since, int most);
+
+  /** The finished jobs and batches whose callbacks are pending, the oldest first. */
+  List<SizedJob> withPendingCallbacks();
 
   /** The shares of a batch. */
   List<SizedJob> shares(JobId batch);

@@ -88,6 +88,7 @@ public record JobRequest(
       out.writeUTF(String.valueOf(options.policy()));
       out.writeUTF(options.priority().name());
       out.writeUTF(String.valueOf(options.attemptTimeout()));
+      out.writeUTF(requireNonNullElse(options.callback(), ""));
       for (PeerId worker : options.workers()) {
         out.writeUTF(worker.toString());
       }

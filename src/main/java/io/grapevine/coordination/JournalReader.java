@@ -1,5 +1,6 @@
 package io.grapevine.coordination;
 
+import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -20,6 +21,11 @@ public interface JournalReader {
 
   /** The result; empty if there is none. The bytes of a large one are read when they are needed. */
   Optional<Content> result(JobId id);
+
+  /** The status of the job's callback; empty if it has none. */
+  default Optional<CallbackStatus> callbackStatus(Job job) {
+    return Optional.empty();
+  }
 
   /** Jobs that meet the conditions, the newest first; payloads are as in {@link #find}. */
   JobPage list(JobQuery query);

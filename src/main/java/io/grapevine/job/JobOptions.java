@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param attemptTimeout longest time for one attempt; absent for no limit but the job's own
  * @param workers the only ones that may have the job, in the order of their ids; empty for any
  * @param readers clients that may use the job besides its submitter; absent for none
+ * @param callback the URL that is notified when the job has ended; absent for none
  */
 public record JobOptions(
     @Nullable Duration timeout,
@@ -37,7 +38,8 @@ public record JobOptions(
     Priority priority,
     @Nullable Duration attemptTimeout,
     Set<PeerId> workers,
-    @Nullable List<Client> readers) {
+    @Nullable List<Client> readers,
+    @Nullable String callback) {
   /** Most workers that can be named. */
   public static final int WORKERS_MAX = 64;
 
@@ -86,7 +88,8 @@ public record JobOptions(
         .priority(priority)
         .attemptTimeout(attemptTimeout)
         .workers(workers)
-        .readers(readers);
+        .readers(readers)
+        .callback(callback);
   }
 
   /** Sets options by name, so that a caller names only those that it cares about. */
@@ -101,6 +104,7 @@ public record JobOptions(
     private @Nullable Duration attemptTimeout;
     private Set<PeerId> workers = Set.of();
     private @Nullable List<Client> readers;
+    private @Nullable String callback;
 
     private Builder() {}
 
@@ -154,6 +158,11 @@ public record JobOptions(
       return this;
     }
 
+    public Builder callback(@Nullable String callback) {
+      this.callback = callback;
+      return this;
+    }
+
     /** The options; throws as their constructor does. */
     public JobOptions build() {
       return new JobOptions(
@@ -166,7 +175,8 @@ public record JobOptions(
           priority,
           attemptTimeout,
           workers,
-          readers);
+          readers,
+          callback);
     }
   }
 }

@@ -49,6 +49,12 @@ public enum GrapevineMeter {
       "owner"),
   REQUESTS_REFUSED(COUNTER, "Submissions that were answered with 429 or 503", "reason"),
   TOKENS(COUNTER, "Tokens that clients used", "model", "machine", "key", "direction"),
+  CALLBACKS_PENDING(GAUGE, "Callbacks of finished jobs that are neither delivered nor given up"),
+  CALLBACK_ATTEMPTS(
+      COUNTER,
+      "Attempts to deliver a callback, by its state afterwards: delivered, pending (it failed and"
+          + " is tried again) or given_up",
+      "state"),
   STORE_COMMITS(TIMER, "Committed groups of writes, and their duration"),
   STORE_WRITES(COUNTER, "Committed writes"),
   STORE_WRITES_FAILED(COUNTER, "Writes that did not become durable"),

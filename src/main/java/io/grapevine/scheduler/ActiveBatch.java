@@ -214,6 +214,7 @@ final class ActiveBatch extends ActiveJob {
             spec.options().toBuilder()
                 .timeout(Duration.between(now, deadline))
                 .maxAttempts(1)
+                .callback(null) // Only the end of the whole batch is reported.
                 .build(),
             spec.id(),
             spec.client());

@@ -260,6 +260,10 @@ class PackageArrows {
               BASE + "libp2p.(?!resources.NetworkRange$|multiformats.MalformedException$).*");
 
   @ArchTest
+  static final ArchRule callbacksSeeTheirPortsAndTheHttpClient =
+      only("callback", with(HTTP_WORK, "coordination", "com.standardwebhooks"));
+
+  @ArchTest
   static final ArchRule storageIsAnAdapterOnSql =
       only(
           "storage",

@@ -48,11 +48,11 @@ public class ContractAgreementTest extends RestTest {
           "label",
           "submitBatch",
           "type delivery policy timeout label maxAttempts priority requirements worker reader"
-              + " attemptTimeout",
+              + " attemptTimeout callback",
           "submitCrawl",
           "depth maxPages scope sitemap timeout label maxAttempts priority requirements"
               + " attemptTimeout"
-              + " worker reader");
+              + " worker reader callback");
 
   private static final Map<Class<?>, String> JSON_TYPES =
       Map.of(

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /** Builds a peer that runs no work itself, unless {@link #worker} is called. */
@@ -114,6 +115,7 @@ public final class PeerComponentsBuilder {
         "unknown",
         new PeerNames(network.self(), network.self().toShortString(), new NoArchive()),
         results,
-        new JobFiles(network.self(), files, catalog, Duration.ofDays(1)));
+        new JobFiles(network.self(), files, catalog, Duration.ofDays(1)),
+        (_, _) -> Optional.empty());
   }
 }

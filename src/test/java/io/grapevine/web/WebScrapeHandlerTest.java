@@ -204,7 +204,7 @@ class WebScrapeHandlerTest extends ScrapeFixture {
     Failure failure = failureOf(handler(LOOPBACK, empty, FETCH_TIMEOUT), "http://nowhere.example/");
     assertThat(failure.code()).isEqualTo(FailureCode.UNREACHABLE);
     assertThat(failure.detail())
-        .isEqualTo("the host of http://nowhere.example/ is not known to this worker's name server");
+        .isEqualTo("the host of http://nowhere.example/ is not known to the name server");
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.Submission;
+import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -112,6 +113,11 @@ public final class LiveJobJournal implements JobJournal {
   @Override
   public Optional<Content> result(JobId id) {
     return live(id).map(JobInMemory::result).orElseGet(() -> lasting.result(id));
+  }
+
+  @Override
+  public Optional<CallbackStatus> callbackStatus(Job job) {
+    return lasting.callbackStatus(job);
   }
 
   @Override

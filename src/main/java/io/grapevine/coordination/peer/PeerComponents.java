@@ -1,5 +1,6 @@
 package io.grapevine.coordination.peer;
 
+import io.grapevine.coordination.CallbackAdmission;
 import io.grapevine.coordination.CoordinationConfig;
 import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.JobJournal;
@@ -35,6 +36,7 @@ import java.util.random.RandomGenerator;
  * @param names of all peers
  * @param results keeps the results of its own work until they are acknowledged
  * @param files keeps the trees that jobs name
+ * @param callbacks checks the callbacks of new jobs
  */
 public record PeerComponents(
     JobNetwork network,
@@ -51,7 +53,8 @@ public record PeerComponents(
     String version,
     PeerNames names,
     ResultStore results,
-    JobFiles files) {
+    JobFiles files,
+    CallbackAdmission callbacks) {
 
   /** Adds a place for live jobs, which no journal keeps. */
   public PeerComponents {

@@ -195,10 +195,16 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             .check(request)
             .or(() -> key.flatMap(scheduler::recall))
             .or(() -> components.files().refusal(request))
+            .or(() -> callbackRefusal(request))
             .orElseGet(
                 () -> key.isEmpty() ? submitNew(request, ids.next(), null) : submitOnce(request));
     listeners.notifyEach(each -> each.requestAnswered(answer));
     return answer;
+  }
+
+  private Optional<Submission> callbackRefusal(JobRequest request) {
+    return Optional.ofNullable(request.options().callback())
+        .flatMap(url -> components.callbacks().refusal(url, request.client()));
   }
 
   private Submission submitOnce(JobRequest request) {

@@ -12,6 +12,7 @@ import io.grapevine.job.BatchItem;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
+import io.grapevine.job.Delivery;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
@@ -67,6 +68,10 @@ final class RequestAdmission {
           "maxAttempts",
           "must be from 1 to %d, the grapevine.jobs.max-attempts of this peer"
               .formatted(config.maxAttempts()));
+    }
+    if (options.callback() != null && options.delivery() == Delivery.LIVE) {
+      return outOfRange(
+          "callback", "must be left out: a live job is not stored, and ends with its response");
     }
     boolean isBatch = request.isBatch();
     if (isBatch && request.payload().size() > Bytes.ARRAY_MAX) {

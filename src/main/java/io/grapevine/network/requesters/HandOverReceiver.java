@@ -129,6 +129,10 @@ final class HandOverReceiver {
           && !(Client.isName(client.toString()) && context.config().mayHandOver().test(client))) {
         return "It does no work for the client of job %s.".formatted(spec.id());
       }
+      if (!isReplica && spec.options().callback() != null) {
+        return "Job %s has a callback, which only a replica can sign. Let it end, or cancel it."
+            .formatted(spec.id());
+      }
       jobs.add(isReplica ? job : renamed(job, client));
     }
     Optional<String> refusal =
@@ -172,7 +176,7 @@ final class HandOverReceiver {
     JobSpec own =
         new JobSpec(
             spec.id(), spec.type(), spec.payload(), options, spec.batch(), client.toString());
-    return new WholeJob(JobEvent.withSpec(job.history(), own), job.result(), job.key());
+    return job.withSpec(own);
   }
 
   /** Answers a sender that has missed a verdict. Returns the refusal; empty if it was accepted. */

@@ -366,10 +366,13 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
         return;
       }
       List<PeerId> replicas = candidates(other -> other.isReplica);
-      if (replicas.isEmpty() && store.unfinished().isEmpty()) {
+      if (replicas.isEmpty()
+          && store.unfinished().isEmpty()
+          && store.withPendingCallbacks().isEmpty()) {
         return;
       }
       PeerId successor = handOverAll(replicas, begin.plus(STOP_LIMIT));
+      sender.copy(store.withPendingCallbacks(), successor, begin.plus(STOP_LIMIT));
       Instant since = context.clock().instant().minus(FINISHED_AGE);
       try {
         sender.copy(store.finished(since, KeyClaims.LATEST_MAX), successor, begin.plus(COPY_LIMIT));
@@ -378,7 +381,9 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
       }
       announceHandOver();
     } catch (HandOverException | JournalException failed) {
-      LOG.warn("Jobs that are left here continue when this peer is back. {}", failed.getMessage());
+      LOG.warn(
+          "Jobs and callbacks that are left here continue when this peer is back. {}",
+          failed.getMessage());
     }
   }
 

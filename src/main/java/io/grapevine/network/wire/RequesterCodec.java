@@ -10,6 +10,7 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.KeyClaim;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Bytes;
+import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -19,9 +20,11 @@ import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.identity.SignedEnvelope;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -33,6 +36,8 @@ public final class RequesterCodec {
   private static final byte[] PAYLOAD_TYPE = "/grapevine/1/hand-over".getBytes(US_ASCII);
   private static final int STATEMENT_BYTES_MAX = 320;
   private static final int ENTRIES_MAX = 5_000;
+  private static final int CALLBACK_ATTEMPTS_MAX = 1_000;
+  private static final int CALLBACK_ERROR_LENGTH_MAX = 1_000;
   private static final int ENTRY_LENGTH_MAX = 64 << 10;
   private static final int KEY_LENGTH_MAX = 512;
 
@@ -118,6 +123,9 @@ public final class RequesterCodec {
       if (whole.result() != null) {
         job.setResultMediaType(whole.result().mediaType()).setResult(bytes(whole.result()));
       }
+      if (whole.callback() != null) {
+        job.setCallback(encode(whole.callback()));
+      }
       JobJournal.Key key = whole.key();
       if (key != null && key.claim() != null) {
         job.setKey(encode(key.claim()));
@@ -127,6 +135,40 @@ public final class RequesterCodec {
       }
     }
     return transfer.build();
+  }
+
+  private static CallbackProgress encode(CallbackStatus status) {
+    return CallbackProgress.newBuilder()
+        .setState(CallbackProgress.State.valueOf(status.state().name()))
+        .setAttempts(status.attempts())
+        .setLastAttemptAt(millis(status.lastAttemptAt()))
+        .setLastError(Objects.requireNonNullElse(status.lastError(), ""))
+        .setNextAttemptAt(millis(status.nextAttemptAt()))
+        .build();
+  }
+
+  private static CallbackStatus decode(CallbackProgress progress) throws MalformedException {
+    WireFields.between(progress.getAttempts(), 0, CALLBACK_ATTEMPTS_MAX, "attempts of a callback");
+    String error = progress.getLastError();
+    require(error.length() <= CALLBACK_ERROR_LENGTH_MAX, "the error of a callback is too long");
+    require(
+        (progress.getState() == CallbackProgress.State.PENDING)
+            == (progress.getNextAttemptAt() != 0),
+        "a callback has a next attempt exactly if it is pending");
+    return new CallbackStatus(
+        CallbackStatus.State.valueOf(progress.getState().name()),
+        progress.getAttempts(),
+        time(progress.getLastAttemptAt()),
+        error.isEmpty() ? null : error,
+        time(progress.getNextAttemptAt()));
+  }
+
+  private static long millis(@Nullable Instant time) {
+    return time == null ? 0 : time.toEpochMilli();
+  }
+
+  private static @Nullable Instant time(long millis) {
+    return millis == 0 ? null : Instant.ofEpochMilli(millis);
   }
 
   private static ByteString bytes(Content content) {
@@ -151,7 +193,14 @@ public final class RequesterCodec {
                 ? null
                 : Content.of(job.getResultMediaType(), job.getResult().toByteArray());
         WholeJob whole =
-            new WholeJob(history, result, key(job, history.getFirst().job(), stranger));
+            new WholeJob(
+                history,
+                result,
+                key(job, history.getFirst().job(), stranger),
+                job.hasCallback() ? decode(job.getCallback()) : null);
+        require(
+            job.hasCallback() == (whole.isOver() && whole.spec().options().callback() != null),
+            "the progress of a callback does not fit its job");
         require(
             Job.of(history).status().isFinal() == whole.isOver(),
             "an outcome is not the last entry");

@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.coordination.UnsafeFileException;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Digest;
+import io.grapevine.job.KeyedDigest;
 import io.grapevine.libp2p.identity.SecretFile;
 import jakarta.servlet.ServletRequest;
 import jakarta.servlet.http.HttpServletRequest;
@@ -16,12 +18,14 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.web.authentication.preauth.PreAuthenticatedAuthenticationToken;
@@ -117,6 +121,40 @@ public final class Access {
   public @Nullable Long tokensPerDay(String client) {
     AccessProperties.Key key = configured.get(client);
     return key == null ? null : key.tokensPerDay();
+  }
+
+  /**
+   * The secret with which a client's callbacks are signed, as Standard Webhooks writes it: {@code
+   * whsec_} and 32 bytes in Base64.
+   *
+   * <p>It is an HMAC under a key, so it reveals nothing of that key, is stored nowhere, and is the
+   * same at all peers that have the key. A client with a configured key gets it from that key. All
+   * other clients, such as those of an OIDC issuer, get it from their name and the {@linkplain
+   * #rootKey root key}. Where no key is needed, names prove nothing, so all clients share one.
+   *
+   * @throws UncheckedIOException if no key is needed, and the key file cannot be used
+   */
+  public String callbackSecret(String client) {
+    AccessProperties.Key own = configured.get(client);
+    String key = own != null ? String.valueOf(own.key()) : rootKey();
+    KeyedDigest secret = new KeyedDigest(Bytes.wrap(Digest.of(key.getBytes(UTF_8)).toBytes()));
+    secret.add(
+        Bytes.wrap(("grapevine-callback " + (isOpen() ? EVERYONE : client)).getBytes(UTF_8)));
+    return "whsec_" + Base64.getEncoder().encodeToString(secret.finish().toBytes());
+  }
+
+  /**
+   * The configured key of an administrator, since replicas have that in common: the one named
+   * {@code admin}, or else the first by name. Without any, it is the key in the key file, which a
+   * peer that needs no key makes only now.
+   */
+  private String rootKey() {
+    return Stream.concat(Stream.of(OWN_NAME), configured.keySet().stream().sorted())
+        .flatMap(name -> Stream.ofNullable(configured.get(name)))
+        .filter(key -> key.right() == Right.ADMIN)
+        .map(key -> String.valueOf(key.key()))
+        .findFirst()
+        .orElseGet(() -> ownKey != null ? ownKey : readOrMake(keyFile));
   }
 
   /** The digests of the keys of administrators. */

@@ -21,6 +21,8 @@ public final class AccessRules {
 
   private static final Pattern HAND_OVER = Pattern.compile("/api/v1/jobs/[^/]+/requester/[^/]+");
 
+  private static final String CALLBACK_SECRET = "/api/v1/session/callback-secret";
+
   /** A client that can make a tree can name any block of this peer in it. */
   private static final Pattern FOR_FILES = Pattern.compile("/api/v1/(blocks|trees)(/.*)?");
 
@@ -72,7 +74,7 @@ public final class AccessRules {
       return ofFeature.get();
     }
     if (isReading(method)) {
-      return READ;
+      return path.equals(CALLBACK_SECRET) ? SUBMIT : READ;
     }
     if (method.equals("POST") && FOR_FILES.matcher(path).matches()) {
       return RUN;

@@ -5,6 +5,7 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.BatchProgress;
+import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Refusal;
@@ -128,9 +129,12 @@ final class BatchController {
         batch.status().isFinal() ? Optional.empty() : service.waitReason(batch.id());
     String waitsFor = reason.map(one -> WaitText.of(batch.spec(), one, service)).orElse(null);
     List<Refusal> refusals = reason.map(WaitReason::refusals).orElse(List.of());
+    CallbackStatus callback = service.journal().callbackStatus(batch).orElse(null);
     return batches
         .progress(batch.id())
-        .map(progress -> BatchView.of(batch, progress, waitsFor, refusals, service.names()))
+        .map(
+            progress ->
+                BatchView.of(batch, progress, waitsFor, refusals, callback, service.names()))
         .orElseGet(() -> bare(batch));
   }
 
@@ -138,6 +142,6 @@ final class BatchController {
   private BatchView bare(Job batch) {
     int items = ShareFormat.items(batch.spec().payload()).size();
     return BatchView.of(
-        batch, new BatchProgress(items, 0, 0, 0, 0, 0), null, List.of(), service.names());
+        batch, new BatchProgress(items, 0, 0, 0, 0, 0), null, List.of(), null, service.names());
   }
 }

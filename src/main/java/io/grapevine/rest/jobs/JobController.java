@@ -6,6 +6,7 @@ import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
@@ -149,7 +150,8 @@ final class JobController {
     Optional<WaitReason> reason = isWaiting ? service.waitReason(job.id()) : Optional.empty();
     String waitsFor = reason.map(one -> WaitText.of(job.spec(), one, service)).orElse(null);
     List<Refusal> refusals = reason.map(WaitReason::refusals).orElse(job.refusals());
-    return JobView.of(job, result, waitsFor, refusals, service.names());
+    CallbackStatus callback = service.journal().callbackStatus(job).orElse(null);
+    return JobView.of(job, result, waitsFor, refusals, callback, service.names());
   }
 
   /** The outcome that the requester of the job has broadcast. */

@@ -3,6 +3,7 @@ package io.grapevine.rest.model;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.BatchProgress;
+import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
@@ -40,7 +41,9 @@ public record BatchView(
     List<LeftOutView> leftOut,
     @Nullable String waitsFor,
     List<RefusalView> refusals,
-    @Nullable FailureView failure) {
+    @Nullable FailureView failure,
+    @Nullable String callback,
+    @Nullable CallbackStatus callbackStatus) {
 
   /**
    * The view of a batch.
@@ -52,6 +55,7 @@ public record BatchView(
       BatchProgress progress,
       @Nullable String waitsFor,
       List<Refusal> refusals,
+      @Nullable CallbackStatus callback,
       PeerNames names) {
     boolean begun = progress.shares() > 0 && !batch.status().isFinal();
     Outcome outcome = batch.outcome();
@@ -79,6 +83,8 @@ public record BatchView(
         progress.leftOut().stream().map(part -> LeftOutView.of(part, isCrawl)).toList(),
         waitsFor,
         latest.values().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
-        outcome == null || outcome.failure() == null ? null : FailureView.of(outcome.failure()));
+        outcome == null || outcome.failure() == null ? null : FailureView.of(outcome.failure()),
+        batch.spec().options().callback(),
+        callback);
   }
 }

@@ -3,6 +3,7 @@ package io.grapevine.rest.model;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Job;
@@ -47,6 +48,7 @@ public record JobView(
     List<RefusalView> refusals,
     @Nullable FailureView failure,
     @Nullable ResultView result,
+    @Nullable CallbackStatus callbackStatus,
     boolean outcomeOnly) {
 
   /** Names of all members but the options. */
@@ -58,7 +60,7 @@ public record JobView(
 
   /** The view of a job in a list, which does not load its result. */
   public static JobView summary(Job job, PeerNames names) {
-    return of(job, ResultView.summary(job), null, job.refusals(), names);
+    return of(job, ResultView.summary(job), null, job.refusals(), null, names);
   }
 
   /**
@@ -71,6 +73,7 @@ public record JobView(
       @Nullable ResultView result,
       @Nullable String waitsFor,
       List<Refusal> refusals,
+      @Nullable CallbackStatus callback,
       PeerNames names) {
     JobSpec spec = job.spec();
     Outcome outcome = job.outcome();
@@ -94,6 +97,7 @@ public record JobView(
         refusals.stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
         outcome == null ? null : FailureView.of(outcome.failure(), job, names),
         result,
+        callback,
         false);
   }
 
@@ -119,6 +123,7 @@ public record JobView(
         List.of(),
         List.of(),
         FailureView.of(outcome.failure()),
+        null,
         null,
         true);
   }

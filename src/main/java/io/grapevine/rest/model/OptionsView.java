@@ -38,14 +38,16 @@ public record OptionsView(
     @Nullable Priority priority,
     @Nullable String attemptTimeout,
     @Nullable List<String> workers,
-    @Nullable List<String> readers) {
+    @Nullable List<String> readers,
+    @Nullable String callback) {
   /** The options that a batch has in its query as plain text. */
   public static final List<String> IN_QUERY =
-      List.of("timeout", "attemptTimeout", "delivery", "policy", "priority");
+      List.of("timeout", "attemptTimeout", "delivery", "policy", "priority", "callback");
 
   /** For a job of which only the outcome is known. */
   static final OptionsView UNKNOWN =
-      new OptionsView(Map.of(), null, null, null, null, null, null, null, List.of(), List.of());
+      new OptionsView(
+          Map.of(), null, null, null, null, null, null, null, List.of(), List.of(), null);
 
   static OptionsView of(JobOptions options) {
     return new OptionsView(
@@ -60,7 +62,8 @@ public record OptionsView(
         options.workers().stream().map(PeerId::toString).toList(),
         options.readers() == null
             ? List.of()
-            : options.readers().stream().map(Client::toString).toList());
+            : options.readers().stream().map(Client::toString).toList(),
+        options.callback());
   }
 
   /**
@@ -75,6 +78,7 @@ public record OptionsView(
         .attemptTimeout(duration("/attemptTimeout", attemptTimeout, errors))
         .workers(peers(errors))
         .readers(readers(names, errors))
+        .callback(callback)
         .requirements(requirements(errors))
         .labels(labels(errors))
         .maxAttempts(maxAttempts)

@@ -52,7 +52,8 @@ final class JobTables {
           "DELETE FROM job_readers WHERE job = ?",
           "DELETE FROM job_events WHERE job = ?",
           "DELETE FROM job_contents WHERE job = ?",
-          "DELETE FROM job_keys WHERE job = ?");
+          "DELETE FROM job_keys WHERE job = ?",
+          "DELETE FROM callbacks WHERE job = ?");
 
   private final PeerId self;
   private final JdbcClient reads;

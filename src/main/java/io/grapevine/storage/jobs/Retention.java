@@ -22,8 +22,8 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 /**
  * Deletes finished jobs that are too old or too many, a few in each transaction, so that other
  * writes do not wait long. A batch is deleted with its shares: a share counts as a job, but its
- * result is read through the batch. Requesters that share a database each apply their own limits to
- * all jobs.
+ * result is read through the batch. A job stays as long as its callback is pending. Requesters that
+ * share a database each apply their own limits to all jobs.
  */
 final class Retention implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
@@ -38,8 +38,12 @@ final class Retention implements AutoCloseable {
   /** A single result may be larger than all that is kept. Its client has this long to read it. */
   private static final Duration LARGE_KEPT_MIN = Duration.ofMinutes(10);
 
+  /** Jobs that are spared are not deleted, and do not count towards the limits. */
   private static final String NOT_SPARED =
-      "(content_size <= " + Bytes.ARRAY_MAX + " OR finished_at < ?)";
+      "(content_size <= "
+          + Bytes.ARRAY_MAX
+          + " OR finished_at < ?) AND coalesce(batch, id) NOT IN "
+          + SqlCallbackOutbox.PENDING_JOBS;
 
   /** Jobs that are deleted in one transaction. */
   private static final int JOBS_PER_WRITE = 100;

@@ -8,6 +8,7 @@ import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.KeyClaim;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.Bytes;
+import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
@@ -56,6 +57,7 @@ final class SqlHandOverStore implements HandOverStore {
   private final JdbcClient reads;
   private final SqlJobJournal journal;
   private final JobTables tables;
+  private final SqlCallbackOutbox callbacks;
   private final Lease lease;
   private final InstantSource clock;
 
@@ -71,6 +73,7 @@ final class SqlHandOverStore implements HandOverStore {
       Database database,
       SqlJobJournal journal,
       JobTables tables,
+      SqlCallbackOutbox callbacks,
       Lease lease,
       InstantSource clock) {
     this.self = self;
@@ -78,6 +81,7 @@ final class SqlHandOverStore implements HandOverStore {
     this.reads = database.reads();
     this.journal = journal;
     this.tables = tables;
+    this.callbacks = callbacks;
     this.lease = lease;
     this.clock = clock;
   }
@@ -210,6 +214,11 @@ final class SqlHandOverStore implements HandOverStore {
   }
 
   @Override
+  public List<SizedJob> withPendingCallbacks() {
+    return sized("id IN " + SqlCallbackOutbox.PENDING_JOBS + " ORDER BY id");
+  }
+
+  @Override
   public List<SizedJob> shares(JobId batch) {
     return sized("batch = ? AND batch <> id ORDER BY id", (Object) Columns.id(batch));
   }
@@ -238,7 +247,10 @@ final class SqlHandOverStore implements HandOverStore {
       Content result = SqlJobJournal.read(() -> tables.content(job, JobTables.RESULT)).orElse(null);
       JobJournal.Key key =
           keys("job = ?", (Object) Columns.id(job)).stream().findFirst().orElse(null);
-      return history.isEmpty() ? Optional.empty() : Optional.of(new WholeJob(history, result, key));
+      CallbackStatus callback = callbacks.status(job).orElse(null);
+      return history.isEmpty()
+          ? Optional.empty()
+          : Optional.of(new WholeJob(history, result, key, callback));
     } catch (DamagedJobException damaged) {
       return Optional.empty();
     }
@@ -373,6 +385,7 @@ final class SqlHandOverStore implements HandOverStore {
           }
         });
     jobs.forEach(job -> delivered.remove(job.spec().id()));
+    callbacks.added();
     return load(jobs.stream().filter(job -> !job.isOver()).map(job -> job.spec().id()).toList());
   }
 
@@ -380,7 +393,7 @@ final class SqlHandOverStore implements HandOverStore {
   private WholeJob withParts(WholeJob job) {
     JobSpec spec = job.spec().withPayload(journal.keep(job.spec().payload()));
     Content result = job.result() == null ? null : journal.keep(job.result());
-    return new WholeJob(JobEvent.withSpec(job.history(), spec), result, job.key());
+    return new WholeJob(JobEvent.withSpec(job.history(), spec), result, job.key(), job.callback());
   }
 
   private void insert(WriteBatch batch, WholeJob whole) throws SQLException {
@@ -397,6 +410,9 @@ final class SqlHandOverStore implements HandOverStore {
     }
     if (whole.key() != null) {
       JobTables.insertKeyIfFree(batch, first.job(), whole.key());
+    }
+    if (whole.callback() != null) {
+      callbacks.insert(batch, first.spec(), whole.callback());
     }
     Job job = Job.of(history);
     tables.update(batch, Job.submitted(first), job, bytes);

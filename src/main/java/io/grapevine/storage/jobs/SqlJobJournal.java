@@ -1,5 +1,6 @@
 package io.grapevine.storage.jobs;
 
+import io.grapevine.coordination.CallbackOutbox;
 import io.grapevine.coordination.HandOverStore;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
@@ -8,6 +9,7 @@ import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.journal.EventCodec;
+import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -63,7 +65,9 @@ public final class SqlJobJournal implements JobJournal {
   private final Lease lease;
   private final Retention retention;
   private final boolean isDurable;
+  private final SqlCallbackOutbox callbacks;
   private final SqlHandOverStore handOvers;
+  private final InstantSource clock;
 
   /** Also jobs whose submission is not written yet. The limits of admission bound it. */
   private final Map<JobId, UnfinishedJob> unfinished = new ConcurrentHashMap<>();
@@ -89,7 +93,9 @@ public final class SqlJobJournal implements JobJournal {
     this.lease = new Lease(self, database, config.lease(), tables, this::load, this::markAllBroken);
     this.retention = new Retention(database, config, clock, this::forget);
     this.isDurable = database.isDurable();
-    this.handOvers = new SqlHandOverStore(self, database, this, tables, lease, clock);
+    this.callbacks = new SqlCallbackOutbox(self, database, tables);
+    this.handOvers = new SqlHandOverStore(self, database, this, tables, callbacks, lease, clock);
+    this.clock = clock;
   }
 
   /**
@@ -234,6 +240,9 @@ public final class SqlJobJournal implements JobJournal {
             tables.insertContent(batch, event.job(), JobTables.RESULT, result);
           }
           tables.update(batch, entry.before(), entry.after(), job.payload().size() + resultSize);
+          if (entry.triggersCallback()) {
+            callbacks.insert(batch, entry.after().spec(), CallbackStatus.dueAt(clock.instant()));
+          }
         };
     long bytes = ENTRY_BYTES + (result == null ? 0L : result.bytes().heapSize());
     boolean isAwaited = event instanceof JobEvent.Awarded || event instanceof JobEvent.Concluded;
@@ -255,6 +264,11 @@ public final class SqlJobJournal implements JobJournal {
     return handOvers;
   }
 
+  /** The callbacks of the jobs that have ended. */
+  public CallbackOutbox callbacks() {
+    return callbacks;
+  }
+
   /** Removes a job from memory that belongs to another requester now. */
   synchronized void unload(JobId id) {
     UnfinishedJob job = unfinished.remove(id);
@@ -274,6 +288,9 @@ public final class SqlJobJournal implements JobJournal {
       finished.add(job.withoutPayload(), result);
       unfinished.remove(entry.after().id());
       Optional.ofNullable(eraser).ifPresent(it -> it.finished(entry.after().spec()));
+    }
+    if (entry.triggersCallback()) {
+      callbacks.added();
     }
   }
 
@@ -343,6 +360,16 @@ public final class SqlJobJournal implements JobJournal {
         .find(id)
         .map(FinishedJobs.Finished::result)
         .or(() -> read(() -> tables.content(id, JobTables.RESULT)));
+  }
+
+  @Override
+  public Optional<CallbackStatus> callbackStatus(Job job) {
+    if (job.spec().options().callback() == null) {
+      return Optional.empty();
+    }
+    return job.status().isFinal()
+        ? callbacks.status(job.id())
+        : Optional.of(CallbackStatus.WAITING);
   }
 
   @Override

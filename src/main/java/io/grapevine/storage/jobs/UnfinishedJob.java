@@ -154,5 +154,10 @@ final class UnfinishedJob {
    */
   record Entry(JobEvent event, Job before, Job after, int seq) {
     static final int NOT_KEPT = -1;
+
+    /** Whether this entry ends a job that has a callback. */
+    boolean triggersCallback() {
+      return event instanceof JobEvent.Concluded && after.spec().options().callback() != null;
+    }
   }
 }

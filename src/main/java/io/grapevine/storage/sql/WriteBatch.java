@@ -67,7 +67,8 @@ public final class WriteBatch {
   }
 
   /** Runs a statement that returns rows now, before any row of this group is sent. */
-  public <T> List<T> query(String sql, RowMapper<T> mapper, Object... values) throws SQLException {
+  public <T> List<T> query(String sql, RowMapper<T> mapper, @Nullable Object... values)
+      throws SQLException {
     PreparedStatement query = queries.get(sql);
     if (query == null) {
       query = connection.prepareStatement(sql);

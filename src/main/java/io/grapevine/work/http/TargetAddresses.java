@@ -53,11 +53,32 @@ public final class TargetAddresses {
     }
     if (allowed.isEmpty()) {
       // The configuration does not change while the job lasts.
-      throw WorkException.unreachable(
-              "%s leads to a %s address. %s".formatted(target, reason, advice))
-          .after(Failure.RETRY_AFTER_MAX);
+      throw WorkException.unreachable(refused(target, reason)).after(Failure.RETRY_AFTER_MAX);
     }
     return allowed;
+  }
+
+  /**
+   * Why none of the host's addresses may be dialled. Empty if one may, and also if the name cannot
+   * be resolved now.
+   *
+   * @param deadline by {@link System#nanoTime}
+   */
+  public Optional<String> refusal(String host, int port, long deadline)
+      throws InterruptedException {
+    try {
+      List<Optional<String>> refusals =
+          resolve(host, host, deadline).stream().map(one -> policy.refusal(one, port)).toList();
+      return refusals.isEmpty() || refusals.stream().anyMatch(Optional::isEmpty)
+          ? Optional.empty()
+          : refusals.getLast().map(reason -> refused(host, reason));
+    } catch (WorkException unresolved) {
+      return Optional.empty();
+    }
+  }
+
+  private String refused(Object target, String reason) {
+    return "%s leads to a %s address. %s".formatted(target, reason, advice);
   }
 
   /**
@@ -74,7 +95,7 @@ public final class TargetAddresses {
     } catch (ExecutionException failed) {
       if (failed.getCause() instanceof UnknownHostException) {
         throw WorkException.unreachable(
-            "the host of %s is not known to this worker's name server".formatted(target));
+            "the host of %s is not known to the name server".formatted(target));
       }
       throw WorkException.unreachable("the name of %s cannot be resolved".formatted(target))
           .causedBy(failed);

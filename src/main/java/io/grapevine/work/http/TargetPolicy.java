@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Decides which addresses a worker fetches from for its clients: public ones, and those that its
+ * Decides which addresses a peer dials on behalf of its clients: public ones, and those that its
  * configuration allows. It refuses:
  *
  * <ul>
@@ -22,9 +22,9 @@ import java.util.stream.Stream;
  *   <li>IPv6 addresses that lead to such an IPv4 address by 6to4 (RFC 3056), NAT64 (RFC 6052) or
  *       ISATAP (RFC 5214)
  *   <li>the one public address where a cloud provider serves metadata to its machines
- *   <li>the worker's own addresses, also public ones: services that are open to the machine alone
+ *   <li>the machine's own addresses, also public ones: services that are open to the machine alone
  *       often listen there
- *   <li>the worker's own IPv6 networks, whose addresses are public though a router protects them
+ *   <li>the machine's own IPv6 networks, whose addresses are public though a router protects them
  *   <li>ports of mail and other services, which browsers block too (Fetch Standard, section 2.8)
  * </ul>
  */
@@ -65,7 +65,7 @@ public final class TargetPolicy {
   private final Supplier<Set<InetAddress>> own;
 
   /**
-   * @param allowed targets that are fetched from although they are not public
+   * @param allowed targets that are dialled although they are not public
    * @param own the present addresses of this machine
    */
   public TargetPolicy(List<AllowedTarget> allowed, Supplier<Set<InetAddress>> own) {
@@ -79,7 +79,7 @@ public final class TargetPolicy {
         .map(range -> Map.entry(NetworkRange.of(range), parts[0]));
   }
 
-  /** Why the address is not fetched from, such as "loopback"; empty if it is allowed. */
+  /** Why the address is not dialled, such as "loopback"; empty if it is allowed. */
   Optional<String> refusal(InetAddress address, int port) {
     if (allowed.stream().anyMatch(target -> target.contains(address, port))) {
       return Optional.empty();
@@ -89,7 +89,7 @@ public final class TargetPolicy {
     }
     Optional<String> mine =
         own.get().stream().anyMatch(each -> isSameNetwork(each, address))
-            ? Optional.of("worker's own")
+            ? Optional.of("machine's own")
             : Optional.empty();
     byte[] bytes = address.getAddress();
     if (SIX_TO_FOUR.contains(address)) {

@@ -81,6 +81,20 @@ CREATE TABLE job_keys (
 CREATE INDEX job_keys_by_job ON job_keys (job);
 CREATE INDEX job_keys_by_tag ON job_keys (tag);
 
+-- The outbox of callbacks. A row is written together with the outcome of a job that has a callback.
+CREATE TABLE callbacks (
+  job             ${bytes} NOT NULL PRIMARY KEY,
+  owner           TEXT     NOT NULL, -- the requester that sends it, as long as its lease holds
+  client          TEXT     NOT NULL,
+  receiver        TEXT     NOT NULL, -- host and port of the URL
+  state           TEXT     NOT NULL,
+  attempts        INTEGER  NOT NULL,
+  last_attempt_at BIGINT,
+  last_error      TEXT,
+  next_attempt_at BIGINT             -- null unless it is pending
+) ${clustered};
+CREATE INDEX callbacks_pending ON callbacks (next_attempt_at, owner, client, receiver) WHERE next_attempt_at IS NOT NULL;
+
 -- Large payloads and results are stored in parts, which are written before the row that names them.
 CREATE TABLE large_contents (
   id         ${bytes} NOT NULL PRIMARY KEY,

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -107,6 +108,37 @@ class AccessKeysTest {
     assertThatThrownBy(() -> properties(false, key(key)))
         .hasMessageContaining("grapevine.access.keys.ci.key")
         .hasMessageNotContaining("0123456789");
+  }
+
+  @Test
+  void callbackSecretsDifferByClientAndAreTheSameAtAllReplicas() {
+    var keys =
+        Map.of(
+            "ops", new AccessProperties.Key(KEY, Right.ADMIN, null),
+            "ci", new AccessProperties.Key(KEY + "2", Right.SUBMIT, null));
+    List<String> clients = List.of("ops", "ci", "admin", "oidc:ann", "oidc:bob");
+
+    assertThat(secrets("one", false, keys, clients))
+        .doesNotHaveDuplicates()
+        .allMatch(secret -> secret.matches("whsec_[A-Za-z0-9+/]{43}="))
+        .isEqualTo(secrets("other", false, keys, clients))
+        .doesNotContainAnyElementsOf(secrets("stranger", false, Map.of(), clients));
+  }
+
+  @Test
+  void callbackSecretOfAPeerWithoutKeysIsOneForAllAndItsOwn() {
+    List<String> clients = List.of("127.0.0.1", "10.0.0.7");
+
+    assertThat(secrets("one", true, Map.of(), clients))
+        .containsOnly(secrets("one", true, Map.of(), clients).getFirst())
+        .doesNotContainAnyElementsOf(secrets("other", true, Map.of(), clients));
+  }
+
+  private List<String> secrets(
+      String peer, boolean open, Map<String, AccessProperties.Key> keys, List<String> clients) {
+    Path file = directory.resolve(peer).resolve("access.key");
+    Access access = new Access(new AccessProperties(open, null, file, keys), false, false);
+    return clients.stream().map(access::callbackSecret).toList();
   }
 
   private Path file() {

@@ -6,6 +6,7 @@ import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.CallbackOutbox;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.job.Digest;
@@ -18,6 +19,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -68,6 +70,26 @@ class RetentionTest {
     assertThat(count("job_contents")).isEqualTo(21);
     assertThat(count("job_labels")).isZero();
     assertThat(count("job_keys")).isZero();
+  }
+
+  @Test
+  void batchWithAPendingCallbackStaysWithItsSharesAndDisplacesNoOtherJob() {
+    journal.admit(StoredJobs.withCallback(StoredJobs.share(1, 1), "http://a/"), null, false).join();
+    journal.admit(StoredJobs.share(2, 1), null, false).join();
+    journal.append(refused(2), null).join();
+    journal.append(refused(1), null).join();
+    finish(3, 2);
+    JournalConfig oneJob = new JournalConfig(LONG, 1, 1 << 20, LEASE);
+    InstantSource muchLater = InstantSource.fixed(START.plus(LONG.multipliedBy(2)));
+
+    assertThat(apply(oneJob)).containsExactly(job(3));
+    assertThat(apply(oneJob, muchLater)).containsExactly(job(4));
+
+    CallbackOutbox.Entry callback = journal.callbacks().pending(Set.of(), Set.of(), 1).getFirst();
+    journal.callbacks().record(callback.with(callback.status().delivered()));
+
+    assertThat(apply(oneJob, muchLater)).containsExactlyInAnyOrder(job(1), job(2));
+    assertThat(count("callbacks")).isZero();
   }
 
   @Test

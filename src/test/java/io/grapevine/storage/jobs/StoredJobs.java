@@ -13,6 +13,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
@@ -47,6 +48,15 @@ public final class StoredJobs {
             null,
             "ada");
     return new JobEvent.Submitted(job(number), START.plusNanos(number), spec, SELF);
+  }
+
+  /** The same submission with a callback. */
+  public static JobEvent.Submitted withCallback(JobEvent.Submitted plain, String url) {
+    JobSpec old = plain.spec();
+    JobOptions options = old.options().toBuilder().callback(url).build();
+    JobSpec spec =
+        new JobSpec(old.id(), old.type(), old.payload(), options, old.batch(), old.client());
+    return new JobEvent.Submitted(plain.job(), plain.at(), spec, plain.requester());
   }
 
   /** A share of a batch, or the batch itself if the numbers are the same. */

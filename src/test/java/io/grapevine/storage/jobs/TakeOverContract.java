@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.coordination.CallbackOutbox;
 import io.grapevine.coordination.HandOverStore;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JournalException;
@@ -19,10 +20,12 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.storage.sql.Database;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -55,6 +58,34 @@ abstract class TakeOverContract {
     for (AutoCloseable journal : opened) {
       journal.close();
     }
+  }
+
+  @Test
+  void callbackIsLeftToItsLivingRequesterAndThenClaimedByOneOther() {
+    JournalConfig longLease =
+        new JournalConfig(Duration.ofDays(9_999), 9, 1 << 20, Duration.ofHours(1));
+    SqlJobJournal owner =
+        SqlJobJournal.open(database(), peer(1), longLease, InstantSource.system());
+    owner
+        .admit(StoredJobs.withCallback(submitted(1), "https://A.example:8/x?y"), null, false)
+        .join();
+    owner.append(refused(1), null).join();
+    CallbackOutbox one = requester(2).callbacks();
+    CallbackOutbox other = requester(3).callbacks();
+    assertThat(one.pending(Set.of(), Set.of(), 9)).isEmpty();
+
+    owner.close();
+
+    assertThat(one.pendingByClient()).isEqualTo(Map.of("ada", 1));
+    assertThat(one.pending(Set.of("a.example:8"), Set.of(), 9)).isEmpty();
+    assertThat(one.pending(Set.of(), Set.of("ada"), 9)).isEmpty();
+    CallbackOutbox.Entry due = one.pending(Set.of(), Set.of(), 9).getFirst();
+    var attempt = due.with(due.status().attempted(Instant.EPOCH, Instant.EPOCH.plusSeconds(30)));
+    assertThat(one.claim(List.of(attempt))).containsExactly(attempt);
+    assertThat(other.claim(List.of(attempt))).isEmpty();
+    assertThat(other.pending(Set.of(), Set.of(), 9)).containsExactly(attempt);
+    one.record(attempt.with(attempt.status().delivered()));
+    assertThat(other.pendingByClient()).isEmpty();
   }
 
   @Test
@@ -148,7 +179,7 @@ abstract class TakeOverContract {
     HandOverStore successor = requester(1).handOvers();
     KeyClaim claim = new KeyClaim(Digest.of(new byte[1]), job(1), Digest.of(new byte[2]));
     var key = new JobJournal.Key("key", claim.seal(), claim);
-    var jobs = List.of(new HandOverStore.WholeJob(List.of(submitted(1)), null, key));
+    var jobs = List.of(new HandOverStore.WholeJob(List.of(submitted(1)), null, key, null));
     UUID late = new UUID(0, 1);
     UUID prompt = new UUID(0, 2);
 

@@ -137,22 +137,22 @@ class TargetPolicyTest {
   void ownAddressIsRefusedThoughItIsPublicUnlessAllowed() {
     Set<InetAddress> own = Set.of(address("8.8.1.1"), address("2606:4700::9"));
     TargetPolicy strict = new TargetPolicy(List.of(), () -> own);
-    assertThat(strict.refusal(address("8.8.1.1"), 80)).contains("worker's own");
-    assertThat(strict.refusal(address("2606:4700::9"), 80)).contains("worker's own");
-    assertThat(strict.refusal(address("2002:808:101::"), 80)).contains("worker's own");
+    assertThat(strict.refusal(address("8.8.1.1"), 80)).contains("machine's own");
+    assertThat(strict.refusal(address("2606:4700::9"), 80)).contains("machine's own");
+    assertThat(strict.refusal(address("2002:808:101::"), 80)).contains("machine's own");
     assertThat(strict.refusal(address("8.8.1.2"), 80)).isEmpty();
 
     TargetPolicy open = new TargetPolicy(List.of(AllowedTarget.parse("8.8.1.1/32:80")), () -> own);
     assertThat(open.refusal(address("8.8.1.1"), 80)).isEmpty();
-    assertThat(open.refusal(address("8.8.1.1"), 81)).contains("worker's own");
+    assertThat(open.refusal(address("8.8.1.1"), 81)).contains("machine's own");
   }
 
   @Test
   void networkOfAnOwnIpv6AddressIsRefused() {
     Set<InetAddress> own = Set.of(address("2600:1:2:3::9"), address("2002:808:808::7"));
     TargetPolicy strict = new TargetPolicy(List.of(), () -> own);
-    assertThat(strict.refusal(address("2600:1:2:3:ffff::1"), 80)).contains("worker's own");
-    assertThat(strict.refusal(address("2002:808:808::7"), 80)).contains("worker's own");
+    assertThat(strict.refusal(address("2600:1:2:3:ffff::1"), 80)).contains("machine's own");
+    assertThat(strict.refusal(address("2002:808:808::7"), 80)).contains("machine's own");
     assertThat(strict.refusal(address("2600:1:2:4::9"), 80)).isEmpty();
   }
 

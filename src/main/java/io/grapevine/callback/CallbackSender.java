@@ -1,0 +1,261 @@
+package io.grapevine.callback;
+
+import static io.grapevine.limits.Comparables.min;
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toSet;
+
+import io.grapevine.coordination.CallbackAdmission;
+import io.grapevine.coordination.CallbackOutbox;
+import io.grapevine.coordination.CallbackOutbox.Entry;
+import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.Submission;
+import io.grapevine.job.CallbackStatus;
+import io.grapevine.job.CallbackStatus.State;
+import io.grapevine.job.Job;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Delivers the callbacks of finished jobs, each at least once.
+ *
+ * <p>This is the relay of a transactional outbox. The journal stores a callback in the same
+ * transaction as the outcome of its job, so there is no moment at which a job has ended and its
+ * callback could be forgotten. All state is in that outbox, and this class only remembers which
+ * requests are under way.
+ *
+ * <p>Before a request is sent, it is <em>claimed</em>: its attempt is counted, and the next attempt
+ * is scheduled for 30 seconds later, like the visibility timeout of a message queue. The result of
+ * the request then replaces that schedule. For example, a peer claims a callback at 12:00:00, the
+ * receiver accepts it, and the peer is killed before it records that. At 12:00:30 the callback is
+ * due again, and the restarted peer, or another one on the same database, sends it with the same
+ * {@code webhook-id}. So a crash needs no recovery code, and costs a duplicate at worst.
+ *
+ * <p>Each request has a virtual thread, and bulkheads keep a receiver that hangs from delaying the
+ * others: one receiver and one client can each have only a part of all requests. The query for the
+ * next callbacks skips those whose part is full, so their backlog is not in the way either.
+ */
+public final class CallbackSender implements CallbackAdmission, AutoCloseable {
+  static final int REQUESTS_PER_RECEIVER = 8;
+  private static final int REQUESTS_PER_CLIENT = 128;
+  private static final int REQUESTS_MAX = 512;
+
+  /** Pending callbacks keep their jobs in the store, so a client with this many gets no more. */
+  static final int PENDING_PER_CLIENT = 10_000;
+
+  static final Duration CLAIM_TIME = WebhookClient.TIME_LIMIT.multipliedBy(2);
+
+  /** Nothing wakes the sender for the callbacks of a dead requester, or after a store outage. */
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
+
+  private static final Duration COUNT_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
+  private static final Duration QUOTA_RETRY_AFTER = Duration.ofMinutes(1);
+  private static final int CLAIMS_PER_WRITE = 64;
+  private static final Logger LOG = LoggerFactory.getLogger(CallbackSender.class);
+
+  private final CallbackOutbox outbox;
+  private final WebhookClient webhooks;
+  private final InstantSource clock;
+  private final ExecutorService threads =
+      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("grapevine-callback").factory());
+  private final Semaphore wakeUps = new Semaphore(0);
+  private final Set<Entry> underWay = ConcurrentHashMap.newKeySet();
+  private final Map<State, Long> attemptsByState = new ConcurrentHashMap<>();
+  private volatile Map<String, Integer> pendingByClient = Map.of();
+
+  /**
+   * Creates a sender that sends nothing before {@link #start}.
+   *
+   * @param webhooks is closed with the sender
+   */
+  public CallbackSender(CallbackOutbox outbox, WebhookClient webhooks, InstantSource clock) {
+    this.outbox = outbox;
+    this.webhooks = webhooks;
+    this.clock = clock;
+  }
+
+  /** Begins to send, first what an earlier process has left. */
+  public void start() {
+    outbox.onAdded(wakeUps::release);
+    threads.execute(this::run);
+  }
+
+  @Override
+  public Optional<Submission> refusal(String url, String client) {
+    if (pendingByClient.getOrDefault(client, 0) >= PENDING_PER_CLIENT) {
+      return Optional.of(
+          new Submission.OverQuota(
+              "This client has %d undelivered callbacks. Repair their receiver, or submit without a callback."
+                  .formatted(PENDING_PER_CLIENT),
+              QUOTA_RETRY_AFTER));
+    }
+    try {
+      return webhooks
+          .objection(url)
+          .map(reason -> new Submission.OutOfRange("callback", "cannot be used: " + reason));
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      return Optional.empty(); // The address is checked again before each request.
+    }
+  }
+
+  /** The number of callbacks that wait for an attempt or are in one, as of a few seconds ago. */
+  public int pending() {
+    return pendingByClient.values().stream().mapToInt(Integer::intValue).sum();
+  }
+
+  /** The number of attempts of this process that have left their callback in this state. */
+  public long attemptsEndingAs(State state) {
+    return attemptsByState.getOrDefault(state, 0L);
+  }
+
+  private void run() {
+    long countAt = System.nanoTime();
+    try {
+      while (!threads.isShutdown()) {
+        Duration pause = POLL_INTERVAL;
+        try {
+          if (System.nanoTime() - countAt >= 0) {
+            pendingByClient = outbox.pendingByClient();
+            countAt = System.nanoTime() + COUNT_INTERVAL.toNanos();
+          }
+          pause = sendDue();
+        } catch (JournalException | RejectedExecutionException unavailable) {
+          LOG.debug("Callbacks cannot be sent now", unavailable);
+        } catch (RuntimeException defect) {
+          LOG.error("Callbacks could not be sent", defect);
+        }
+        var _ = wakeUps.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
+        wakeUps.drainPermits();
+      }
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /**
+   * Begins requests for some of the callbacks that are due.
+   *
+   * @return the time until there may be more to do, unless a callback is added or a request ends
+   */
+  private Duration sendDue() {
+    List<Entry> busy = new ArrayList<>(underWay);
+    int room = Math.min(REQUESTS_MAX - busy.size(), CLAIMS_PER_WRITE);
+    List<Entry> next = outbox.pending(fullReceivers(busy), fullClients(busy), room);
+    Instant now = clock.instant();
+    List<Entry> attempts = new ArrayList<>();
+    for (Entry entry : next) {
+      if (!dueAt(entry).isAfter(now)
+          && !fullReceivers(busy).contains(entry.receiver())
+          && !fullClients(busy).contains(entry.client())) {
+        attempts.add(entry.with(entry.status().attempted(now, now.plus(CLAIM_TIME))));
+        busy.add(entry);
+      }
+    }
+    if (attempts.isEmpty()) {
+      return next.isEmpty()
+          ? POLL_INTERVAL
+          : min(Duration.between(now, dueAt(next.getFirst())), POLL_INTERVAL);
+    }
+    for (Entry attempt : outbox.claim(attempts)) {
+      underWay.add(attempt);
+      threads.execute(() -> send(attempt));
+    }
+    return Duration.ZERO;
+  }
+
+  private static Instant dueAt(Entry pending) {
+    return Objects.requireNonNull(pending.status().nextAttemptAt());
+  }
+
+  private static Set<String> fullReceivers(List<Entry> requests) {
+    return atLimit(requests, Entry::receiver, REQUESTS_PER_RECEIVER);
+  }
+
+  private static Set<String> fullClients(List<Entry> requests) {
+    return atLimit(requests, Entry::client, REQUESTS_PER_CLIENT);
+  }
+
+  private static Set<String> atLimit(List<Entry> requests, Function<Entry, String> key, int limit) {
+    return requests.stream().collect(groupingBy(key, counting())).entrySet().stream()
+        .filter(count -> count.getValue() >= limit)
+        .map(Map.Entry::getKey)
+        .collect(toSet());
+  }
+
+  /** If no result is recorded here, the claim expires and the callback is sent again. */
+  private void send(Entry attempt) {
+    try {
+      DeliveryResult result = post(attempt);
+      double random = ThreadLocalRandom.current().nextDouble();
+      CallbackStatus status =
+          RetrySchedule.after(attempt.status(), result, clock.instant(), random);
+      outbox.record(attempt.with(status));
+      attemptsByState.merge(status.state(), 1L, Long::sum);
+      if (status.state() == State.GIVEN_UP) {
+        // The rest of the URL is left out, since it may contain a token.
+        LOG.warn(
+            "The callback of job {} to {} was given up at attempt {}. {}",
+            attempt.job(),
+            attempt.receiver(),
+            status.attempts(),
+            status.lastError());
+      }
+    } catch (JournalException unavailable) {
+      LOG.debug("The callback of job {} has to wait for the store", attempt.job(), unavailable);
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+    } finally {
+      underWay.remove(attempt);
+      wakeUps.release();
+    }
+  }
+
+  private DeliveryResult post(Entry attempt) throws InterruptedException {
+    try {
+      Optional<Job> job = outbox.job(attempt.job());
+      if (job.isEmpty()) {
+        return new DeliveryResult.Rejected("The job is damaged in the store.");
+      }
+      return webhooks.post(job.get());
+    } catch (JournalException unavailable) {
+      throw unavailable;
+    } catch (RuntimeException defect) {
+      // It counts as a failure, so that it is not tried for ever.
+      LOG.error("The callback of job {} could not be sent", attempt.job(), defect);
+      return new DeliveryResult.Failed("The peer could not send the request. Its log says why.");
+    }
+  }
+
+  /** Gives the requests that are under way two seconds to end. The others are repeated later. */
+  @Override
+  public void close() {
+    threads.shutdown();
+    wakeUps.release();
+    try {
+      var _ = threads.awaitTermination(CLOSE_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException hurried) {
+      Thread.currentThread().interrupt();
+    }
+    threads.shutdownNow();
+    webhooks.close();
+  }
+}

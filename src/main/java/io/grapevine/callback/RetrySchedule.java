@@ -1,0 +1,53 @@
+package io.grapevine.callback;
+
+import static io.grapevine.limits.Comparables.max;
+import static io.grapevine.limits.Comparables.min;
+
+import io.grapevine.job.CallbackStatus;
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * Exponential backoff for callbacks: the pauses are 1, 2, 4, 8 … seconds up to four hours, so the
+ * 30 attempts span about three days. The limit is a number of attempts and not a time, so a peer
+ * that was switched off for a week still has all the attempts that it had left.
+ */
+final class RetrySchedule {
+  static final int ATTEMPTS_MAX = 30;
+
+  private static final Duration PAUSE_MAX = Duration.ofHours(4);
+
+  /** A receiver can ask for longer pauses than the usual ones, up to this. */
+  private static final Duration RETRY_AFTER_MAX = Duration.ofDays(1);
+
+  /** A pause is up to this fraction longer, so that callbacks which failed together spread out. */
+  private static final double JITTER = 0.2;
+
+  private RetrySchedule() {}
+
+  /**
+   * The status after an attempt.
+   *
+   * @param attempted the status while the attempt was under way
+   * @param random a number from 0 to 1, for the jitter
+   */
+  static CallbackStatus after(
+      CallbackStatus attempted, DeliveryResult result, Instant now, double random) {
+    return switch (result) {
+      case DeliveryResult.Accepted() -> attempted.delivered();
+      case DeliveryResult.Rejected(String error) -> attempted.givenUp(error);
+      case DeliveryResult.Failed(String error, Duration asked) -> {
+        if (attempted.attempts() >= ATTEMPTS_MAX) {
+          yield attempted.givenUp(error);
+        }
+        Duration pause = max(pause(attempted.attempts(), random), min(asked, RETRY_AFTER_MAX));
+        yield attempted.failed(error, now.plus(pause));
+      }
+    };
+  }
+
+  private static Duration pause(int failures, double random) {
+    Duration usual = min(Duration.ofSeconds(1L << (failures - 1)), PAUSE_MAX);
+    return usual.plusMillis((long) (usual.toMillis() * JITTER * random));
+  }
+}

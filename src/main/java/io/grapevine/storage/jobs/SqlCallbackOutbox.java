@@ -1,0 +1,196 @@
+package io.grapevine.storage.jobs;
+
+import io.grapevine.coordination.CallbackOutbox;
+import io.grapevine.job.CallbackStatus;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.storage.sql.Columns;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.WhereClause;
+import io.grapevine.storage.sql.Write;
+import io.grapevine.storage.sql.WriteBatch;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.core.RowMapper;
+
+/**
+ * The table of callbacks. Its writes need no fencing: a requester that has lost its lease can at
+ * worst repeat a callback, which receivers have to expect anyway.
+ */
+final class SqlCallbackOutbox implements CallbackOutbox {
+  /** A subquery for the ids of the jobs and batches whose callbacks are pending. */
+  static final String PENDING_JOBS =
+      "(SELECT job FROM callbacks WHERE next_attempt_at IS NOT NULL)";
+
+  private static final String STATUS =
+      "state, attempts, last_attempt_at, last_error, next_attempt_at";
+
+  private static final String COMPARE_AND_SET =
+      "UPDATE callbacks SET state = ?, attempts = ?, last_attempt_at = ?, last_error = ?,"
+          + " next_attempt_at = ? WHERE job = ? AND attempts = ? AND next_attempt_at IS NOT NULL"
+          + " RETURNING attempts";
+
+  private final PeerId self;
+  private final Database database;
+  private final JobTables tables;
+  private volatile Runnable listener = () -> {};
+
+  SqlCallbackOutbox(PeerId self, Database database, JobTables tables) {
+    this.self = self;
+    this.database = database;
+    this.tables = tables;
+  }
+
+  /** Adds the callback of a finished job. Call {@link #added} after the commit. */
+  void insert(WriteBatch batch, JobSpec job, CallbackStatus status) throws SQLException {
+    batch.add(
+        "INSERT INTO callbacks ("
+            + STATUS
+            + ", job, owner, client, receiver) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
+            + " ON CONFLICT DO NOTHING",
+        row(status, Columns.id(job.id()), self.toString(), job.client(), receiver(job)));
+  }
+
+  /** The authority of the URL: the text between {@code ://} and the path. */
+  private static String receiver(JobSpec job) {
+    return String.valueOf(job.options().callback())
+        .replaceFirst("(?s)^[^/]*//([^/?#]*).*", "$1")
+        .toLowerCase(Locale.ROOT);
+  }
+
+  void added() {
+    listener.run();
+  }
+
+  @Override
+  public void onAdded(Runnable listener) {
+    this.listener = listener;
+  }
+
+  /** Empty if the job has no callback or has not ended. */
+  Optional<CallbackStatus> status(JobId job) {
+    WhereClause where = new WhereClause().and("job = ?", Columns.id(job));
+    return query(STATUS, where, "", (row, _) -> status(row)).stream().findFirst();
+  }
+
+  @Override
+  public List<Entry> pending(Set<String> exceptReceivers, Set<String> exceptClients, int limit) {
+    WhereClause where = pendingHere();
+    exceptReceivers.forEach(receiver -> where.and("receiver <> ?", receiver));
+    exceptClients.forEach(client -> where.and("client <> ?", client));
+    return query(
+        "job, client, receiver, " + STATUS,
+        where,
+        "ORDER BY next_attempt_at LIMIT " + limit,
+        (row, _) -> entry(row));
+  }
+
+  @Override
+  public Map<String, Integer> pendingByClient() {
+    RowMapper<Map.Entry<String, Integer>> count =
+        (row, _) -> Map.entry(row.getString(1), row.getInt(2));
+    return query("client, count(*)", pendingHere(), "GROUP BY client", count).stream()
+        .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
+  }
+
+  private WhereClause pendingHere() {
+    return new WhereClause()
+        .and("next_attempt_at IS NOT NULL")
+        .and(
+            "(owner = ? OR owner IN (SELECT peer FROM owners WHERE lease_until < %s))"
+                .formatted(database.dialect().nowMillis()),
+            self.toString());
+  }
+
+  @Override
+  public List<Entry> claim(List<Entry> attempts) {
+    List<Entry> claimed = new ArrayList<>();
+    write(
+        batch -> {
+          claimed.clear(); // The writer may run this again after a rollback.
+          for (Entry attempt : attempts) {
+            if (compareAndSet(batch, attempt, attempt.status().attempts() - 1)) {
+              claimed.add(attempt);
+            }
+          }
+        });
+    return claimed;
+  }
+
+  @Override
+  public Optional<Job> job(JobId id) {
+    return Optional.ofNullable(SqlJobJournal.read(() -> tables.histories(List.of(id))).get(id))
+        .flatMap(UnfinishedJob::foldIfSound);
+  }
+
+  @Override
+  public void record(Entry result) {
+    write(batch -> compareAndSet(batch, result, result.status().attempts()));
+  }
+
+  private static boolean compareAndSet(WriteBatch batch, Entry next, int expectedAttempts)
+      throws SQLException {
+    var values = row(next.status(), Columns.id(next.job()), expectedAttempts);
+    return !batch.query(COMPARE_AND_SET, (_, _) -> true, values).isEmpty();
+  }
+
+  private <T> List<T> query(String columns, WhereClause where, String end, RowMapper<T> mapper) {
+    String sql = "SELECT " + columns + " FROM callbacks" + where + end;
+    return SqlJobJournal.read(
+        () -> database.reads().sql(sql).params(where.values()).query(mapper).list());
+  }
+
+  private void write(Write write) {
+    try {
+      database.writer().submit(write).join();
+    } catch (CompletionException failed) {
+      throw SqlJobJournal.journalException(failed);
+    }
+  }
+
+  /** The values of the {@link #STATUS} columns, followed by others. */
+  private static @Nullable Object[] row(CallbackStatus status, Object... others) {
+    List<@Nullable Object> row = new ArrayList<>();
+    row.add(status.state().name());
+    row.add(status.attempts());
+    row.add(status.lastAttemptAt() == null ? null : Columns.nanos(status.lastAttemptAt()));
+    row.add(status.lastError());
+    row.add(status.nextAttemptAt() == null ? null : Columns.nanos(status.nextAttemptAt()));
+    row.addAll(List.of(others));
+    return row.toArray();
+  }
+
+  private static Entry entry(ResultSet row) throws SQLException {
+    return new Entry(
+        Columns.job(row.getBytes("job")),
+        row.getString("client"),
+        row.getString("receiver"),
+        status(row));
+  }
+
+  private static CallbackStatus status(ResultSet row) throws SQLException {
+    return new CallbackStatus(
+        CallbackStatus.State.valueOf(row.getString("state")),
+        row.getInt("attempts"),
+        time(row, "last_attempt_at"),
+        row.getString("last_error"),
+        time(row, "next_attempt_at"));
+  }
+
+  private static @Nullable Instant time(ResultSet row, String column) throws SQLException {
+    long nanos = row.getLong(column);
+    return row.wasNull() ? null : Instant.EPOCH.plusNanos(nanos);
+  }
+}

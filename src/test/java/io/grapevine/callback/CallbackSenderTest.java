@@ -1,0 +1,271 @@
+package io.grapevine.callback;
+
+import static io.grapevine.storage.jobs.StoredJobs.refused;
+import static io.grapevine.storage.jobs.StoredJobs.submitted;
+import static io.grapevine.storage.jobs.StoredJobs.withCallback;
+import static io.grapevine.testing.JobSamples.content;
+import static io.grapevine.testing.JobSamples.job;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.coordination.Submission;
+import io.grapevine.job.CallbackStatus;
+import io.grapevine.job.CallbackStatus.State;
+import io.grapevine.job.JobEvent;
+import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.storage.jobs.StoredJobs;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.DatabaseConfig;
+import io.grapevine.testing.WebhookReceiver;
+import io.grapevine.work.http.AllowedTarget;
+import io.grapevine.work.http.TargetPolicy;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The sender with a real store and a real receiver. Its clock moves only when a test moves it. */
+@Tag("slow")
+class CallbackSenderTest {
+  private static final String SECRET = "whsec_" + "A".repeat(43) + "=";
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  private final AtomicReference<Instant> now = new AtomicReference<>(Instant.now());
+  private final InstantSource clock = () -> Objects.requireNonNull(now.get());
+  private final Map<String, String> nameServer = new ConcurrentHashMap<>();
+  private Database database;
+  private SqlJobJournal journal;
+  private WebhookReceiver receiver;
+  private CallbackSender sender;
+
+  @BeforeEach
+  void open() throws Exception {
+    database = Database.open(DatabaseConfig.of(Database.MEMORY));
+    journal = SqlJobJournal.open(database, StoredJobs.SELF, StoredJobs.CONFIG, clock);
+    receiver = new WebhookReceiver();
+    sender = startSender();
+  }
+
+  @AfterEach
+  void close() {
+    receiver.close();
+    sender.close();
+    journal.close();
+    database.close();
+  }
+
+  @Test
+  void callbackIsSignedAndCarriesTheOutcomeButNoResult() {
+    var submission = withCallback(submitted(1, Map.of("order", "ö7")), receiver.url());
+    journal.admit(submission, null, false).join();
+    assertThat(status(1)).isEqualTo(CallbackStatus.WAITING);
+    for (JobEvent event : StoredJobs.success(1, content("confidential"))) {
+      journal
+          .append(event, event instanceof JobEvent.Concluded ? content("confidential") : null)
+          .join();
+    }
+
+    assertThat(awaitStatus(1, status -> status.state() == State.DELIVERED))
+        .isEqualTo(new CallbackStatus(State.DELIVERED, 1, clock.instant(), null, null));
+    WebhookReceiver.Request request = receiver.requests().getFirst();
+    assertThat(request.isSignedWith(SECRET)).isTrue();
+    assertThat(request.id()).isEqualTo(job(1).toString());
+    assertThat(request.body())
+        .isEqualTo(
+            """
+            {"type":"job.ended","timestamp":"2030-01-01T00:00:01Z","data":{"id":"%s",\
+            "type":"echo","status":"SUCCEEDED","labels":{"order":"ö7"}}}\
+            """
+                .formatted(job(1)));
+  }
+
+  @Test
+  void jobWithoutACallbackLeavesNothingInTheOutbox() {
+    journal.admit(submitted(1), null, false).join();
+    journal.append(refused(1), null).join();
+
+    assertThat(journal.callbacks().pendingByClient()).isEmpty();
+    assertThat(journal.callbackStatus(journal.find(job(1)).orElseThrow())).isEmpty();
+  }
+
+  @Test
+  void failedCallbackIsRepeatedWithTheSameIdAfterTheReceiversPause() throws Exception {
+    receiver.answer(429, Map.of("Retry-After", "120"));
+    finish(1, receiver.url());
+
+    CallbackStatus failed = awaitStatus(1, status -> status.lastError() != null);
+    assertThat(failed.lastError()).isEqualTo("The receiver answered with status 429.");
+    assertThat(failed.nextAttemptAt()).isEqualTo(clock.instant().plusSeconds(120));
+
+    receiver.answer(200);
+    restartAfter(Duration.ofMinutes(2));
+
+    assertThat(awaitStatus(1, status -> status.state() == State.DELIVERED).attempts()).isEqualTo(2);
+    assertThat(receiver.requests()).hasSize(2).allMatch(one -> one.id().equals(job(1).toString()));
+  }
+
+  @Test
+  void callbackIsGivenUpWhenTheReceiverIsGone() {
+    receiver.answer(410);
+    finish(1, receiver.url());
+
+    assertThat(awaitStatus(1, status -> status.state() == State.GIVEN_UP).attempts()).isOne();
+    await().atMost(PATIENCE).until(() -> sender.attemptsEndingAs(State.GIVEN_UP) == 1);
+  }
+
+  @Test
+  void callbackThatAStopHasCutOffIsRepeatedWhenItsClaimExpires() throws Exception {
+    receiver.answer(WebhookReceiver.HANG);
+    finish(1, receiver.url());
+    await().atMost(PATIENCE).until(() -> receiver.requests().size() == 1);
+
+    receiver.answer(200);
+    restartAfter(CallbackSender.CLAIM_TIME);
+
+    assertThat(awaitStatus(1, status -> status.state() == State.DELIVERED).attempts()).isEqualTo(2);
+  }
+
+  @Test
+  void redirectIsAFailureAndIsNotFollowed() throws Exception {
+    try (WebhookReceiver other = new WebhookReceiver()) {
+      receiver.answer(307, Map.of("Location", other.url()));
+      finish(1, receiver.url());
+
+      assertThat(awaitStatus(1, status -> status.lastError() != null).lastError())
+          .contains("307", "no redirect");
+      assertThat(other.requests()).isEmpty();
+    }
+  }
+
+  @Test
+  void nameThatTurnsToAForbiddenAddressAfterTheSubmissionIsNotCalled() {
+    String url = receiver.url().replace("127.0.0.1", "rebound.example");
+    nameServer.put("rebound.example", "93.184.216.34");
+    assertThat(sender.refusal(url, "ada")).isEmpty();
+
+    nameServer.put("rebound.example", "127.0.0.2");
+    finish(1, url);
+
+    assertThat(awaitStatus(1, status -> status.lastError() != null).lastError())
+        .contains(
+            "rebound.example leads to a loopback address", "grapevine.callbacks.allowed-networks");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "http://169.254.169.254/latest, link-local",
+    "http://[::ffff:10.0.0.1]/, private",
+    "http://93.184.216.34:25/, another service",
+    "https://ann:secret@example.org/, user name",
+    "file:///etc/passwd, not an absolute http"
+  })
+  void submissionIsRefusedIfItsCallbackCanNeverBeSent(String url, String reason) {
+    assertThat(sender.refusal(url, "ada").orElseThrow())
+        .isInstanceOfSatisfying(
+            Submission.OutOfRange.class, refusal -> assertThat(refusal.detail()).contains(reason));
+  }
+
+  @Test
+  void submissionIsAcceptedIfItsReceiverHasNoAddressYet() {
+    assertThat(sender.refusal("https://later.example/", "ada")).isEmpty();
+  }
+
+  @Test
+  void submissionIsRefusedWhileItsClientHasTooManyPendingCallbacks() throws Exception {
+    database
+        .writer()
+        .submit(
+            rows -> {
+              for (int i = 0; i < CallbackSender.PENDING_PER_CLIENT; i++) {
+                rows.add(
+                    "INSERT INTO callbacks VALUES (?, ?, 'ada', 'a', 'PENDING', 1, NULL, NULL, ?)",
+                    i,
+                    StoredJobs.SELF.toString(),
+                    Long.MAX_VALUE);
+              }
+            })
+        .join();
+    restartAfter(Duration.ZERO);
+
+    await().atMost(PATIENCE).until(() -> sender.pending() == CallbackSender.PENDING_PER_CLIENT);
+    assertThat(sender.refusal(receiver.url(), "ada"))
+        .containsInstanceOf(Submission.OverQuota.class);
+    assertThat(sender.refusal(receiver.url(), "ben")).isEmpty();
+  }
+
+  @Test
+  void receiverThatHangsWithABacklogDelaysNoOtherReceiver() throws Exception {
+    receiver.answer(WebhookReceiver.HANG);
+    IntStream.rangeClosed(1, 200)
+        .mapToObj(number -> finishLater(number, receiver.url()))
+        .toList()
+        .forEach(CompletableFuture::join);
+    now.set(clock.instant().plusSeconds(1));
+
+    try (WebhookReceiver other = new WebhookReceiver()) {
+      finish(201, other.url());
+      awaitStatus(201, status -> status.state() == State.DELIVERED);
+    }
+
+    assertThat(sender.attemptsEndingAs(State.PENDING)).as("requests that timed out").isZero();
+    assertThat(IntStream.rangeClosed(1, 200).map(number -> status(number).attempts()).sum())
+        .isEqualTo(CallbackSender.REQUESTS_PER_RECEIVER);
+  }
+
+  private CallbackSender startSender() throws Exception {
+    TargetPolicy policy = new TargetPolicy(List.of(AllowedTarget.parse("127.0.0.1/32")), Set::of);
+    WebhookClient webhooks =
+        new WebhookClient(policy, this::resolve, SSLContext.getDefault(), _ -> SECRET, clock);
+    CallbackSender started = new CallbackSender(journal.callbacks(), webhooks, clock);
+    started.start();
+    return started;
+  }
+
+  private List<InetAddress> resolve(String host) throws UnknownHostException {
+    try {
+      return List.of(InetAddress.ofLiteral(nameServer.getOrDefault(host, host)));
+    } catch (IllegalArgumentException unknown) {
+      throw new UnknownHostException(host);
+    }
+  }
+
+  private void restartAfter(Duration pause) throws Exception {
+    sender.close();
+    now.set(clock.instant().plus(pause));
+    sender = startSender();
+  }
+
+  private void finish(int number, String url) {
+    finishLater(number, url).join();
+  }
+
+  private CompletableFuture<Void> finishLater(int number, String url) {
+    var _ = journal.admit(withCallback(submitted(number), url), null, false);
+    return journal.append(refused(number), null);
+  }
+
+  private CallbackStatus status(int number) {
+    return journal.callbackStatus(journal.find(job(number)).orElseThrow()).orElseThrow();
+  }
+
+  private CallbackStatus awaitStatus(int number, Predicate<CallbackStatus> condition) {
+    return await().atMost(PATIENCE).until(() -> status(number), condition);
+  }
+}
