@@ -624,6 +624,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/crawls:
+    x-feature: web
     post:
       operationId: submitCrawl
       tags: [crawls]
@@ -710,6 +711,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/crawls/{id}:
+    x-feature: web
     get:
       operationId: getCrawl
       tags: [crawls]
@@ -732,6 +734,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/crawls/{id}/cancel:
+    x-feature: web
     post:
       operationId: cancelCrawl
       tags: [crawls]
@@ -756,6 +759,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/crawls/{id}/results:
+    x-feature: web
     get:
       operationId: getCrawlResults
       tags: [crawls]
@@ -1566,6 +1570,7 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
 
   /api/v1/usage:
+    x-feature: models
     get:
       operationId: sumUsage
       tags: [models]
@@ -2208,9 +2213,10 @@ components:
       properties:
         id: {type: string, format: uuid}
         type: {type: string, example: echo}
-        crawl:
-          type: boolean
-          description: Whether it is a crawl, whose items are pages.
+        kind:
+          type: string
+          description: '`batch`, or the kind that a feature of the requester gives it: `crawl`, whose items are pages.'
+          example: batch
         status:
           type: string
           description: >-
@@ -2280,7 +2286,7 @@ components:
         callbackStatus:
           $ref: "#/components/schemas/CallbackStatus"
       required:
-        [crawl, failed, id, items, labels, leftOut, queued, refusals, requester, running, shares, status, submittedAt,
+        [failed, id, items, kind, labels, leftOut, queued, refusals, requester, running, shares, status, submittedAt,
         succeeded, type, workers]
 
     LeftOut:

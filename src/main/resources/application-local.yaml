@@ -1,4 +1,8 @@
 # A network of four peers in one process, for trying things out: this one asks, three others work.
+spring:
+  config:
+    # The settings of a feature are unknown in a build without it, so the feature brings its own.
+    import: optional:classpath:io/grapevine/web/local.yaml
 grapevine:
   roles: requester
   access:
@@ -16,9 +20,6 @@ grapevine:
   network:
     listen: /ip4/127.0.0.1/tcp/0
     mdns: false
-  web-scrape:
-    # The pages of this peer itself, and nothing else that listens on this machine.
-    allowed-networks: 127.0.0.1/32:${server.port}
   http:
     endpoints:
       http: http://127.0.0.1:9000/

@@ -13,7 +13,7 @@ import org.springframework.context.annotation.Import;
  * <p>Only the HTTP API is found by scanning. The peer and the features are auto-configurations, as
  * they are in any other application that depends on Grapevine.
  */
-@SpringBootApplication(scanBasePackages = {"io.grapevine.rest", "io.grapevine.models.api"})
+@SpringBootApplication(scanBasePackages = "io.grapevine.rest")
 @Import(ServiceConfiguration.class)
 public class GrapevineApplication {
 

@@ -12,7 +12,6 @@ import * as jobs from './jobs.js';
 import { live } from './live.js';
 import * as login from './login.js';
 import * as machine from './machine.js';
-import * as models from './model-list.js';
 import { network } from './network.js';
 import * as outcomes from './outcomes.js';
 import { problem, tick } from './parts.js';
@@ -20,9 +19,9 @@ import { current, link } from './router.js';
 import * as submit from './submit.js';
 
 /** By the first part of the address; those of one thing have its id as the second. */
-const VIEWS = new Map(Object.entries({ jobs, batches, new: submit, outcomes, models, add }));
+const VIEWS = new Map(Object.entries({ jobs, batches, new: submit, outcomes, add }));
 const VIEWS_OF_ONE = new Map(Object.entries({ jobs: job, batches: batch, machines: machine }));
-const PAGES = [['', 'Machines'], ['jobs', 'Jobs'], ['batches', 'Batches'], ['outcomes', 'Outcomes'], ['models', 'Models']];
+const PAGES = [['', 'Machines'], ['jobs', 'Jobs'], ['batches', 'Batches'], ['outcomes', 'Outcomes']];
 
 const main = document.getElementById('main');
 let session = { rights: [] };

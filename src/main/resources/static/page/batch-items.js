@@ -1,10 +1,10 @@
 // The items of a batch: reads their lines, and submits those that failed again.
 
 import { call, send } from './api.js';
-import { aboutType } from './features.js';
+import { aboutKind, aboutType } from './features.js';
 import { exactly } from './format.js';
 
-/** The lines of the items that failed, or of the others. Stops reading when it has enough: a crawl may have gigabytes. */
+/** The lines of the items that failed, or of the others. Stops reading when it has enough: a batch may have gigabytes. */
 export async function readItems(id, { failed, most = Infinity, signal }) {
   const response = await send('GET', `batches/${encodeURIComponent(id)}/results`, { parameters: { failed }, headers: { Accept: '*/*' }, signal });
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
@@ -28,18 +28,14 @@ export async function retry(batch) {
   const payload = await send('GET', `jobs/${encodeURIComponent(batch.id)}/payload`, { headers: { Accept: '*/*' } });
   const inputs = (await payload.text()).split('\n').filter(Boolean);
   const failed = (await readItems(batch.id, { failed: true })).sort((one, other) => one.item - other.item);
-  if (!batch.crawl) {
-    const items = failed.map(({ item }) => inputs[item - 1]);
-    items.forEach(payload => aboutType(batch.type).requireRepeatable?.(payload));
-    const body = items.join('\n');
-    return call('POST', `batches?${options(batch, 'type', 'delivery', 'policy')}`, { body, headers: { 'Content-Type': 'application/x-ndjson' } });
+  const ofKind = aboutKind(batch).retry;
+  if (ofKind) {
+    return ofKind(batch, { inputs, mediaType: payload.headers.get('Content-Type'), failed, options: options(batch) });
   }
-  // A crawl that ran to its end lacks only single pages. Any other begins again, since it has not found all its pages.
-  const [, depth, maxPages, scope] = /depth=(\d+);\s*pages=(\d+);\s*scope=(\w+)/.exec(payload.headers.get('Content-Type'));
-  const crawl = batch.status === 'SUCCEEDED'
-    ? { urls: failed.map(({ url }) => url), depth: 0 }
-    : { urls: inputs.map(input => JSON.parse(input).url), depth: Number(depth), maxPages: Number(maxPages), scope };
-  return call('POST', `crawls?${options(batch)}`, { body: JSON.stringify({ ...crawl, page: { ...JSON.parse(inputs[0]), url: undefined } }) });
+  const items = failed.map(({ item }) => inputs[item - 1]);
+  items.forEach(payload => aboutType(batch.type).requireRepeatable?.(payload));
+  const body = items.join('\n');
+  return call('POST', `batches?${options(batch, 'type', 'delivery', 'policy')}`, { body, headers: { 'Content-Type': 'application/x-ndjson' } });
 }
 
 function options(batch, ...more) {

@@ -1,10 +1,11 @@
-// One batch or crawl: its progress, why items failed, and its first results.
+// One batch: its progress, why items failed, and its first results.
 
 import { call, decoderFor, get, getBlob } from './api.js';
 import { readItems, retry } from './batch-items.js';
 import { progress } from './batches.js';
 import { downloadButton } from './content.js';
 import { h, render } from './dom.js';
+import { aboutKind, aboutType, answerText } from './features.js';
 import { count, plural } from './format.js';
 import { action, age, duration, errorText, heading, isOpen, labels, problem, status } from './parts.js';
 import { link } from './router.js';
@@ -26,7 +27,7 @@ export async function show({ element, id, signal, may }) {
     batch = { ...job, ...counts, workers: job.workers };
     return head(batch, may('submit') && (isOpen(batch)
       ? action('Cancel', () => call('POST', path + '/cancel'), { class: 'button quiet danger', 'data-key': 'cancel' })
-      : batch.failed > 0 && action(batch.crawl && batch.status !== 'SUCCEEDED' ? 'Crawl again' : 'Retry the failed ones', async () => {
+      : batch.failed > 0 && action(aboutKind(batch).retryText?.(batch) || 'Retry the failed ones', async () => {
         location.hash = link('batches/' + (await retry(batch)).id);
       }, { class: 'button' })));
   }
@@ -62,14 +63,15 @@ export async function show({ element, id, signal, may }) {
 }
 
 function head(batch, button) {
+  const { title = `Batch of ${batch.type}`, item = 'item', grows } = aboutKind(batch);
   const counts = { succeeded: batch.succeeded, failed: batch.failed, running: batch.running, waiting: batch.queued };
   return [
-    heading(batch.labels.name ?? (batch.crawl ? 'Crawl' : `Batch of ${batch.type}`), button),
+    heading(batch.labels.name ?? title, button),
     h('p', { class: 'summary' }, status(batch.status), batch.finishedAt ? ' after ' : ' for ',
       duration(batch.submittedAt, batch.finishedAt), batch.finishedAt && [', ', age(batch.finishedAt)], labels(batch.labels)),
     batch.waitsFor && h('p', { class: 'note plain' }, batch.waitsFor),
     progress(batch),
-    h('p', null, plural(batch.items, batch.crawl ? 'page' : 'item'), batch.crawl && isOpen(batch) && ' so far', ': ',
+    h('p', null, plural(batch.items, item), grows && isOpen(batch) && ' so far', ': ',
       Object.entries(counts).filter(([, number]) => number).map(([name, number]) => `${count(number)} ${name}`).join(', ')),
     batch.leftOut.map(part => h('p', { class: 'note plain' }, `At least ${count(part.count)} left out, such as ${part.example}. ${part.detail}`)),
   ];
@@ -108,10 +110,10 @@ function columns(type, { result, mediaType, base64 }) {
     const text = () => decoderFor(mediaType).decode(Uint8Array.from(atob(base64.slice(0, 4000)), letter => letter.charCodeAt(0)));
     return { result: mediaType.startsWith('text/') ? text() : mediaType };
   }
-  if (type === 'web-scrape') {
-    return { url: result?.url, status: result?.statusCode, title: result?.title ?? '', text: result?.text ?? '' };
+  if (aboutType(type).columns) {
+    return aboutType(type).columns(result);
   }
-  const answer = result?.choices?.[0]?.message?.content;
+  const answer = answerText(result);
   return answer ? { answer } : recordRows([result]) ? result : { result };
 }
 

@@ -1,4 +1,4 @@
-// The list of batches and crawls at this peer.
+// The list of batches at this peer.
 
 import { get } from './api.js';
 import { h, render } from './dom.js';
@@ -16,10 +16,10 @@ const LATEST = 3;
 export async function show({ element, parameters: { cursor }, signal }) {
   const read = async () => {
     const { items, nextCursor } = await get('batches', { limit: PAGE, cursor }, signal);
-    render(element, heading('Batches and crawls'),
+    render(element, heading('Batches'),
       items.length ? rows(items) : h('div', { class: 'empty' },
         h('p', null, 'No batch has been submitted to this peer yet.'),
-        h('p', null, 'A batch has many inputs of one work type. A crawl follows the links of web pages. Submit them through the ',
+        h('p', null, 'A batch has many inputs of one work type. Submit one through the ',
           h('a', { href: 'swagger-ui.html' }, 'API'), '.')),
       nextCursor && h('p', null, h('a', { href: link('batches', { cursor: nextCursor }) }, 'Older')));
   };
@@ -41,7 +41,7 @@ function rows(batches) {
   return h('ul', { class: 'rows short' }, batches.map(batch => h('li', { 'data-key': batch.id },
     h('a', { class: 'row', href: link('batches/' + batch.id) },
       status(batch.status),
-      h('span', { class: 'type' }, jobName(batch.crawl ? { ...batch, type: 'crawl' } : batch)),
+      h('span', { class: 'type' }, jobName(batch.kind === 'batch' ? batch : { ...batch, type: batch.kind })),
       h('span', { class: 'where' }, `${count(batch.succeeded)} of ${count(batch.items)}`,
         batch.failed > 0 && h('span', { class: 'tries' }, ` ${count(batch.failed)} failed`)),
       h('span', { class: 'labels' }, progress(batch)),

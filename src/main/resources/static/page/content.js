@@ -2,9 +2,9 @@
 
 import { getBlob, getText } from './api.js';
 import { h } from './dom.js';
+import { answerText } from './features.js';
 import { bytes, indentedJson } from './format.js';
 import { markdown } from './markdown.js';
-import { answerText } from './models.js';
 import { action } from './parts.js';
 import { csvRows, recordRows, table } from './table.js';
 

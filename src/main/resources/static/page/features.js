@@ -14,6 +14,17 @@
 //     advice(job)               a note below the summary of a job
 //     right                     the right that a new job needs, if that is not "submit"
 //     requireRepeatable(payload)   throws if the page cannot submit an equal job
+//     example(example)          adapts the example payload for the form
+//     livePayload(payload)      adapts the payload of a live job; the form then suggests to run it live
+//     isDerived(requirement)    whether the peer adds this requirement from the payload
+//     fallbackName(job)         the name of a job whose payload is not known
+//     columns(result)           the columns of a result in the table of a batch
+//   batchKinds   by the kind of a batch, an object that may have:
+//     title, item               what the batch and one of its items are called
+//     grows                     whether it finds further items while it runs
+//     retryText(batch)          the text of the button that repeats it
+//     retry(batch, {inputs, mediaType, failed, options})   submits what is missing, and returns the new batch
+//   answerText(value), thoughtText(value)   the prose in a JSON result or in a piece of a stream, and what precedes it
 
 export const features = [];
 
@@ -32,6 +43,15 @@ export async function loadFeatures() {
 
 /** What a feature says about a work type; empty for most types. */
 export const aboutType = name => features.find(one => Object.hasOwn(one.types ?? {}, name))?.types[name] ?? {};
+
+/** What a feature says about the kind of a batch; empty for an ordinary one. */
+export const aboutKind = batch => features.find(one => Object.hasOwn(one.batchKinds ?? {}, batch.kind))?.batchKinds[batch.kind] ?? {};
+
+/** The prose that a feature finds in a JSON value; empty if none does. */
+export const answerText = value => features.map(one => one.answerText?.(value)).find(Boolean) ?? '';
+
+/** The text to show until there is an answer; empty if no feature finds any. */
+export const thoughtText = value => features.map(one => one.thoughtText?.(value)).find(Boolean) ?? '';
 
 /** The buttons of all features. */
 export const featureActions = may => features.map(one => one.actions?.(may));

@@ -19,10 +19,10 @@ const TELLING = ['name', 'title', 'prompt', 'content', 'input', 'file', 'path', 
 /** By the id of the job; empty for a payload that is private. */
 const names = new Map();
 
-/** The label "name", else a text of the payload, else the model; empty if there is none. */
+/** The label "name", else a text of the payload, else what a feature calls it; empty if there is none. */
 export function nameOf(job, payload = '') {
   return job.labels?.name || excerpt(payload, job.type) || names.get(job.id)
-    || job.requirements?.hard.find(one => one.attribute === 'model')?.value || '';
+    || aboutType(job.type).fallbackName?.(job) || '';
 }
 
 /** The type and the name for a list. The end of the id stands in for a missing name. */

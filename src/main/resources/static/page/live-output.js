@@ -3,10 +3,10 @@
 import { decoderFor, get, send, uniqueKey } from './api.js';
 import { content, downloadButton, isText, piecesOf, SHOWN_MAX, suffix } from './content.js';
 import { announce, h, render } from './dom.js';
+import { answerText, thoughtText } from './features.js';
 import { bytes } from './format.js';
 import { every, paced } from './live.js';
 import { markdown } from './markdown.js';
-import { answerText, thoughtText } from './models.js';
 import { link } from './router.js';
 
 /** Output may be endless. Beyond this many bytes, only its end is shown. */
@@ -95,7 +95,7 @@ async function follow(response, place) {
   return size;
 }
 
-/** The end of a growing text. Of a language model it shows the thoughts, and then the answer. */
+/** The end of a growing text. If a feature finds prose in it, it shows the thoughts, and then the answer. */
 function tailView(decoder) {
   const box = h('div', { class: 'result', tabindex: 0 });
   const end = text => text.slice(-SHOWN_MAX);

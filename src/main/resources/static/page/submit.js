@@ -5,7 +5,6 @@ import { h, render } from './dom.js';
 import { aboutType, featureActions } from './features.js';
 import { exactly, indentedJson, milliseconds } from './format.js';
 import { liveOutput } from './live-output.js';
-import { INFERENCE, streamed, withKnownModel } from './models.js';
 import { network } from './network.js';
 import { heading, problem } from './parts.js';
 import { curlButton, optionsOf, requestBody } from './request.js';
@@ -26,8 +25,8 @@ export async function show({ element, parameters, signal, may }) {
     return;
   }
   const type = network.types.find(one => one.name === name);
-  const isModel = name === INFERENCE;
-  const payload = editor(type?.payloadSchema, isModel ? withKnownModel(type?.example) : type?.example, earlier?.payload);
+  const { example = usual => usual, livePayload } = aboutType(name);
+  const payload = editor(type?.payloadSchema, example(type?.example), earlier?.payload);
   const options = optionFields(earlier?.options ?? {});
   const output = liveOutput(signal);
   const failure = h('div');
@@ -35,10 +34,10 @@ export async function show({ element, parameters, signal, may }) {
   const key = uniqueKey();
 
   const body = () => requestBody(name, payload.text(), options.read());
-  const liveBody = labels => requestBody(name, isModel ? streamed(payload.text()) : payload.text(),
+  const liveBody = labels => requestBody(name, livePayload?.(payload.text()) ?? payload.text(),
     { ...options.read(), labels: { ...options.read().labels, ...labels } });
-  const stored = h('button', { type: 'submit', class: isModel ? 'button quiet' : 'button' }, 'Submit');
-  const live = h('button', { type: 'submit', class: isModel ? 'button' : 'button quiet' }, 'Run live');
+  const stored = h('button', { type: 'submit', class: livePayload ? 'button quiet' : 'button' }, 'Submit');
+  const live = h('button', { type: 'submit', class: livePayload ? 'button' : 'button quiet' }, 'Run live');
 
   async function submit(event) {
     event.preventDefault();
@@ -68,7 +67,7 @@ export async function show({ element, parameters, signal, may }) {
       payload.element,
       options.element,
       failure,
-      h('div', { class: 'actions' }, isModel ? [live, stored] : [stored, live]),
+      h('div', { class: 'actions' }, livePayload ? [live, stored] : [stored, live]),
       h('p', { class: 'hint' }, 'Submit stores the job and its result. Run live shows the output as it is written, stores nothing, and stops if you leave.'),
       curlButton(body),
       output.element));
@@ -78,9 +77,9 @@ export async function show({ element, parameters, signal, may }) {
 async function earlierJob(id, signal) {
   const path = 'jobs/' + encodeURIComponent(id);
   const [job, payload] = await Promise.all([get(path, {}, signal), getText(path + '/payload', signal)]);
-  if (job.type === INFERENCE && job.requirements) {
-    // The peer adds this requirement from the payload, which may now name another model.
-    job.requirements.hard = job.requirements.hard.filter(one => one.attribute !== 'model');
+  if (job.requirements) {
+    // The peer derives such requirements anew from the payload, which the user may change.
+    job.requirements.hard = job.requirements.hard.filter(one => !aboutType(job.type).isDerived?.(one));
   }
   return { type: job.type, payload, options: optionsOf(job) };
 }

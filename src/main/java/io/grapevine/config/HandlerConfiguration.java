@@ -1,10 +1,6 @@
 package io.grapevine.config;
 
 import io.grapevine.job.WorkType;
-import io.grapevine.models.InferenceHandler;
-import io.grapevine.models.PullHandler;
-import io.grapevine.models.RecentModels;
-import io.grapevine.web.WebScrapeHandler;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.echo.EchoHandler;
@@ -12,7 +8,6 @@ import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpEndpoint;
 import io.grapevine.work.http.HttpForwardHandler;
 import io.grapevine.work.http.HttpUrl;
-import io.grapevine.work.http.NameResolver;
 import io.grapevine.work.runner.HandlerCatalog;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
@@ -25,42 +20,25 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.core.env.Environment;
 
 /**
  * The work types of this peer: the built-in ones, one for each configured HTTP endpoint, and those
  * of the configured jar files.
  */
 @Configuration(proxyBeanMethods = false)
-@EnableConfigurationProperties({InferenceProperties.class, WebScrapeProperties.class})
 class HandlerConfiguration {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final int ECHOES_MAX = 64;
 
   /** As a property or as an environment variable. */
   private static final Pattern SECRET =
-      Pattern.compile("grapevine[._](http[._]endpoints.+headers|inference[._]key)");
-
-  /** An answer of a model that is not streamed is parsed on the heap. */
-  private static final int MODEL_ANSWER_SIZE_MAX = 8 << 20;
+      Pattern.compile("grapevine[._](http[._]endpoints.+headers|[a-z-]+[._]key$)");
 
   @Bean
   EchoHandler grapevineEchoHandler() {
     return new EchoHandler(ECHOES_MAX);
-  }
-
-  @Bean
-  WebScrapeHandler webScrapeHandler(WebScrapeProperties properties, ObjectProvider<Peer> peer)
-      throws NoSuchAlgorithmException {
-    return new WebScrapeHandler(
-        properties.toConfig(),
-        NameResolver.system(),
-        SSLContext.getDefault(),
-        () -> LocalMachine.addresses(peer.getObject().addresses()),
-        (type, site, interval) -> peer.getObject().pace().reserve(type, site, interval));
   }
 
   /**
@@ -72,28 +50,6 @@ class HandlerConfiguration {
   BoundedHttpClient grapevineEndpointClient() throws NoSuchAlgorithmException {
     // The worker's slots already limit the number of connections.
     return new BoundedHttpClient(SSLContext.getDefault(), CONNECT_TIMEOUT, Integer.MAX_VALUE);
-  }
-
-  @Bean
-  InferenceHandler inferenceHandler(
-      InferenceProperties properties,
-      BoundedHttpClient client,
-      RecentModels recent,
-      Environment environment) {
-    return new InferenceHandler(
-        client,
-        properties.urls(),
-        properties.keyForServers(),
-        properties.slotsOr(environment.getProperty("OLLAMA_NUM_PARALLEL", "")),
-        properties.modelsByAlias(),
-        recent,
-        MODEL_ANSWER_SIZE_MAX,
-        look -> Thread.ofVirtual().name("grapevine-models").start(look));
-  }
-
-  @Bean
-  PullHandler pullHandler(InferenceHandler models, InferenceProperties properties) {
-    return new PullHandler(models, properties.allowPull(), new FreeMemory(models::hasServer));
   }
 
   @Bean
@@ -157,8 +113,8 @@ class HandlerConfiguration {
   @ConditionalOnClass(SanitizingFunction.class)
   static class ActuatorConfiguration {
     /**
-     * Hides the keys of endpoints and model servers even if Actuator is configured to show all
-     * values.
+     * Hides the headers of endpoints, and each setting {@code grapevine.*.key}, even if Actuator is
+     * configured to show all values.
      */
     @Bean
     SanitizingFunction grapevineHiddenKeys() {

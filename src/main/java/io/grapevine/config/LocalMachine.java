@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Name, attributes and addresses of this machine. */
-final class LocalMachine {
+public final class LocalMachine {
   private static final String UNKNOWN = "unnamed";
 
   private LocalMachine() {}
@@ -76,7 +76,7 @@ final class LocalMachine {
    * The current addresses of the network interfaces, and those that the peer announces, which
    * differ behind address translation.
    */
-  static Set<InetAddress> addresses(List<Multiaddr> announced) {
+  public static Set<InetAddress> addresses(List<Multiaddr> announced) {
     try {
       return Stream.concat(
               NetworkInterface.networkInterfaces().flatMap(NetworkInterface::inetAddresses),

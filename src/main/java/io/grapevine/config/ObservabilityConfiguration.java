@@ -17,7 +17,6 @@ import io.grapevine.observability.JobTraces;
 import io.grapevine.observability.NetworkMeters;
 import io.grapevine.observability.PeerGauges;
 import io.grapevine.observability.Spans;
-import io.grapevine.observability.UsageMeters;
 import io.grapevine.storage.sql.GroupWriter;
 import io.grapevine.work.runner.HandlerCatalog;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -57,11 +56,6 @@ class ObservabilityConfiguration {
         new NetworkMeters(registry),
         List.of(new JobMeters(registry, identity.peerId(), catalog.concurrency().keySet()), jobs),
         tracing);
-  }
-
-  @Bean
-  UsageMeters usageMeters(MeterRegistry registry, InferenceProperties models) {
-    return new UsageMeters(registry, models.metersByKey());
   }
 
   @Bean

@@ -60,14 +60,12 @@ import org.springframework.util.FileSystemUtils;
   CallbackProperties.class,
   HttpProperties.class,
   IdentityProperties.class,
-  InferenceProperties.class,
   JobProperties.class,
   LocalNetworkProperties.class,
   NetworkAccessProperties.class,
   NetworkProperties.class,
   PeerProperties.class,
   StorageProperties.class,
-  WebScrapeProperties.class,
   WorkerProperties.class
 })
 @Import({
@@ -178,7 +176,6 @@ public class PeerAutoConfiguration {
       NetworkProperties network,
       PeerProperties own,
       HttpProperties http,
-      InferenceProperties inference,
       ObjectProvider<Finding.Check> further) {
     Path data = identity.keyFile().toAbsolutePath().resolveSibling("");
     PeerCoordination service = peer.coordination();
@@ -188,7 +185,6 @@ public class PeerAutoConfiguration {
         URI url = HandlerConfiguration.endpoint(one.getKey(), one.getValue()).url().uri();
         servers.add(new Server("work type " + one.getKey(), url, true));
       }
-      inference.urls().forEach(url -> servers.add(new Server("model server", url.uri(), false)));
     }
     List<Finding.Check> builtIn =
         List.of(

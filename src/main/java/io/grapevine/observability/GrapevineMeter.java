@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 /**
  * Every meter of Grapevine. The constant gives the name: {@code JOBS_ACTIVE} is {@code
  * grapevine.jobs.active}, and {@code grapevine_jobs_active} in Prometheus. Tags have few values:
- * never a job, and of work types, models and machines only the first ones.
+ * never a job, and of work types only the first ones.
  *
  * <p>Counters are {@linkplain #declare declared} at 0. Prometheus computes a rate from two samples,
  * so a series that is born with its first event hides that event from {@code rate()} and from
@@ -48,7 +48,6 @@ public enum GrapevineMeter {
       "Jobs that were resumed from the store: those of this requester (own) or of another (other)",
       "owner"),
   REQUESTS_REFUSED(COUNTER, "Submissions that were answered with 429 or 503", "reason"),
-  TOKENS(COUNTER, "Tokens that clients used", "model", "machine", "key", "direction"),
   CALLBACKS_PENDING(GAUGE, "Callbacks of finished jobs that are neither delivered nor given up"),
   CALLBACK_ATTEMPTS(
       COUNTER,

@@ -1,6 +1,6 @@
 /**
  * The HTTP API. Each front door has a package: {@code jobs} for work, {@code network} for the peers
- * and their outcomes, and {@code inference} for language models.
+ * and their outcomes.
  *
  * <p>The doors share {@code server} (the web server and its filters), {@code access} (keys and
  * rights), {@code problem} (errors), {@code model} (the JSON of responses), and this package, which

@@ -9,12 +9,12 @@ import io.grapevine.job.Requirements;
 import io.grapevine.job.SharedPace;
 import io.grapevine.job.WorkType;
 import io.grapevine.limits.HeapBudget;
+import io.grapevine.web.page.PlainText;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.http.NameResolver;
-import io.grapevine.web.page.PlainText;
 import java.net.InetAddress;
 import java.util.Map;
 import java.util.Set;
@@ -39,7 +39,8 @@ public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
   /** The tree of a page takes about this many times its bytes. */
   private static final int TREE_FACTOR = 12;
 
-  static final WorkType TYPE = new WorkType("web-scrape");
+  /** The name of this work type. */
+  public static final WorkType TYPE = new WorkType("web-scrape");
 
   /** Characters of a page with which a site refused. */
   private static final int SEEN_LENGTH_MAX = 200;

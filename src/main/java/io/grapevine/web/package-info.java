@@ -1,8 +1,11 @@
 /**
- * The built-in work type {@code web-scrape}, {@link io.grapevine.web.WebScrapeHandler}. {@code
- * PageFetcher} dials only addresses that {@link io.grapevine.work.http.TargetPolicy} allows, and
- * follows redirects; {@code DocumentReader} extracts the content as a {@link
- * io.grapevine.web.ScrapedPage}.
+ * The feature {@code web}: the work type {@code web-scrape}, and crawls. {@link
+ * io.grapevine.web.WebAutoConfiguration} plugs it in; the service does not know it.
+ *
+ * <p>{@link io.grapevine.web.WebScrapeHandler} handles one page. {@code PageFetcher} dials only
+ * addresses that {@link io.grapevine.work.http.TargetPolicy} allows and follows redirects, and the
+ * package {@code page} extracts the content. {@link io.grapevine.web.CrawlPlan} decides at the
+ * requester which links become further pages, and the package {@code api} has the HTTP calls.
  */
 @NullMarked
 package io.grapevine.web;

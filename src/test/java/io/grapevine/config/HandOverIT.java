@@ -70,7 +70,6 @@ class HandOverIT {
   private static final String JOB =
       "{\"type\":\"echo\",\"payload\":1,\"timeout\":\"PT1H\",\"delivery\":\"AT_MOST_ONCE\"}";
   private static final String BATCH = "{\"type\":\"echo\",\"items\":[1,2,3]}";
-  private static final String CRAWL = "{\"urls\":[\"http://127.0.0.1:1/\"]}";
 
   private final HttpClient client = HttpClient.newHttpClient();
   private final Map<String, ConfigurableApplicationContext> peers = new LinkedHashMap<>();
@@ -96,7 +95,7 @@ class HandOverIT {
   @Test
   @Order(1)
   void equalRequestsAtSeveralPeersAtOnceAreOneJob() throws Exception {
-    Map<String, String> bodies = Map.of("jobs", JOB, "batches", BATCH, "crawls", CRAWL);
+    Map<String, String> bodies = Map.of("jobs", JOB, "batches", BATCH);
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (String kind : bodies.keySet()) {
         List<Callable<String>> posts = new ArrayList<>();

@@ -53,9 +53,6 @@ import tools.jackson.databind.json.JsonMapper;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class NetworkIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
-  private static final String PAGE =
-      "<html lang=en><head><title>Vines</title><meta name=description content='On growing vines.'>"
-          + "</head><body><h1>Grapes</h1><p>They grow on vines.</p><a href=/more>more</a></body>";
   private static final HttpServer WEB = web();
 
   private final HttpClient http = HttpClient.newHttpClient();
@@ -69,7 +66,6 @@ class NetworkIT {
   static void endpoints(DynamicPropertyRegistry registry) {
     registry.add("grapevine.http.endpoints.http", () -> webAddress() + "/double");
     registry.add("grapevine.work-type-jars", NetworkIT::workTypeJar);
-    registry.add("grapevine.web-scrape.allowed-networks", () -> "127.0.0.0/8");
     registry.add("grapevine.identity.key-file", () -> "target/network-it/peer.key");
     registry.add("grapevine.storage.url", () -> "jdbc:sqlite:target/network-it/grapevine.db");
   }
@@ -108,31 +104,6 @@ class NetworkIT {
     assertThat(meters.lines().filter(line -> line.startsWith("grapevine_store_writes_total ")))
         .singleElement()
         .isNotEqualTo("grapevine_store_writes_total 0.0");
-  }
-
-  @Test
-  void webScrapeReadsAPage() {
-    JsonNode job =
-        submit(
-            "{\"type\":\"web-scrape\",\"payload\":{\"url\":\"%s/page\"}}".formatted(webAddress()));
-
-    assertThat(job.path("status").asString()).isEqualTo("SUCCEEDED");
-    JsonNode page = json.readTree(get("/api/v1/jobs/" + id(job) + "/result").body());
-    assertThat(page.path("title").asString()).isEqualTo("Vines");
-    assertThat(page.path("language").asString()).isEqualTo("en");
-    assertThat(page.path("description").asString()).isEqualTo("On growing vines.");
-    assertThat(page.path("statusCode").asInt()).isEqualTo(200);
-    assertThat(page.path("text").asString()).contains("They grow on vines.");
-    assertThat(page.path("links").get(0).asString()).isEqualTo(webAddress() + "/more");
-  }
-
-  @Test
-  void pageThatNoWorkerMayFetchFailsAfterAllHaveRefused() {
-    JsonNode job = submit("{\"type\":\"web-scrape\",\"payload\":{\"url\":\"http://10.1.2.3/\"}}");
-
-    assertThat(job.path("status").asString()).isEqualTo("FAILED");
-    assertThat(job.path("attempts")).as("one at each worker").hasSize(living().size());
-    assertThat(job.at("/failure/detail").asString()).contains("leads to a private address");
   }
 
   /** Compiled against the artifact that users get. */
@@ -211,16 +182,15 @@ class NetworkIT {
   @Test
   void invalidPayloadIsRefusedWithoutAnOffer() {
     Queue<byte[]> overheard = new ConcurrentLinkedQueue<>();
-    try (Eavesdropper eavesdropper =
-        new Eavesdropper("/grapevine/1/offers/web-scrape", overheard)) {
+    try (Eavesdropper eavesdropper = new Eavesdropper("/grapevine/1/offers/echo", overheard)) {
       await().atMost(PATIENCE).until(() -> eavesdropper.isHeardBy(requester));
 
-      HttpResponse<String> answer = post(markedScrape("42", "bad-job"), Optional.empty());
+      HttpResponse<String> answer = post(markedEcho("[]", "bad-job"), Optional.empty());
 
       assertThat(answer.statusCode()).isEqualTo(400);
       assertThat(answer.headers().firstValue("Content-Type")).hasValue("application/problem+json");
-      assertThat(answer.body()).contains("/payload/url");
-      submit(markedScrape("\"%s/page?good\"".formatted(webAddress()), "good-job"));
+      assertThat(answer.body()).contains("/payload/delay");
+      submit(markedEcho("\"PT0S\"", "good-job"));
       // The good one is heard, so the bad one would have been.
       await()
           .atMost(PATIENCE)
@@ -258,12 +228,12 @@ class NetworkIT {
   }
 
   /** An offer names no job, so the mark is a requirement that all workers meet. */
-  private static String markedScrape(String url, String mark) {
+  private static String markedEcho(String delay, String mark) {
     return """
-    {"type":"web-scrape","payload":{"url":%s},
+    {"type":"echo","payload":{"delay":%s},
      "requirements":{"hard":[{"attribute":"name","is":"DIFFERS","value":"%s"}]}}
     """
-        .formatted(url, mark);
+        .formatted(delay, mark);
   }
 
   private static boolean hasMark(String mark, byte[] offer) {
@@ -338,7 +308,6 @@ class NetworkIT {
     try {
       HttpServer server =
           HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-      serve(server, "/page", "text/html; charset=utf-8", PAGE);
       serve(server, "/double", "application/json", "{\"answer\":42}");
       server.start();
       return server;

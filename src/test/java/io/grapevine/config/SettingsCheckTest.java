@@ -24,10 +24,10 @@ import org.springframework.core.env.SimpleCommandLinePropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
-class SettingsCheckTest {
+public class SettingsCheckTest {
 
   /** An environment with these settings alone. */
-  static StandardEnvironment environment(
+  public static StandardEnvironment environment(
       Map<String, Object> variables, Map<String, Object> properties) {
     StandardEnvironment environment = new StandardEnvironment();
     MutablePropertySources sources = environment.getPropertySources();
@@ -144,14 +144,12 @@ class SettingsCheckTest {
         "worker.processors | many | not a whole number",
         "worker.processors | -1 | must be greater than or equal to 0",
         "worker.work-types | echo,Re_Size | Re_Size",
-        "inference.slots | 0 | must be greater than or equal to 1",
         "roles | boss | REQUESTER",
         "roles | '' | must be requester, worker, or both",
         "http.endpoints.resize.concurrency | many | not a whole number",
         "network.listen | /ip4/10.0.0.5/tcp/4001,10.0.0.6 | 10.0.0.6",
         "network.access.denied-networks | 10.0.0.1/8 | 10.0.0.1/8",
         "network.access.allowed-peers | nas | nas",
-        "web-scrape.allowed-networks | local | local",
         "storage.lease | 10ms | must be at least 1000ms.",
       })
   void wrongValueIsRefusedWithItsSetting(String name, String value, String reason) {

@@ -2,6 +2,7 @@ package io.grapevine.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSAlgorithm;
@@ -150,6 +151,9 @@ class WhoMayIT {
   @MethodSource("cells")
   void cellOfTheTableIsTrue(String column, String action, String cell) {
     assertThat(cell).matches("(yes|no)[¹²]?");
+    // The table also has a row for a feature, which a build may lack.
+    assumeTrue(
+        !action.contains("models") || ada.get("/page/features.json").body().contains("models"));
     assertThat(attempts(action, user(column))).containsOnly(cell.startsWith("yes"));
   }
 
@@ -189,9 +193,7 @@ class WhoMayIT {
               .toList();
       case "use language models" -> List.of(user.may("POST", "/v1/embeddings"));
       case "submit jobs" ->
-          Stream.of(JOBS, JOBS + "/live", BATCHES, "/api/v1/crawls")
-              .map(path -> user.may("POST", path))
-              .toList();
+          Stream.of(JOBS, JOBS + "/live", BATCHES).map(path -> user.may("POST", path)).toList();
       case "read a job that names it" -> reads(user, named);
       case "cancel a job that names it" -> cancels(user, named);
       case "read the jobs of others" -> reads(user, unnamed);
@@ -214,8 +216,7 @@ class WhoMayIT {
         user.get(job + "/events").statusCode() == 200,
         user.seesSecret(batch),
         user.seesSecret(batch + "/results"),
-        user.seesSecret(JOBS + "/" + work.batch() + "/payload"),
-        user.seesSecret("/api/v1/crawls/" + work.batch() + "/results"));
+        user.seesSecret(JOBS + "/" + work.batch() + "/payload"));
   }
 
   /** A client that may cancel hears that it is too late. */

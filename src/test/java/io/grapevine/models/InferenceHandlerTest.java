@@ -225,6 +225,16 @@ class InferenceHandlerTest {
   }
 
   @Test
+  void jobRequiresOnlyTheModelThatItsBodyNames() throws Exception {
+    InferenceHandler handler = handler();
+    assertThat(handler.requirements(job(CHAT, "{'model':'tiny'}").payload()).hard())
+        .isEqualTo(wanted("tiny").hard());
+    for (String body : List.of("{}", "{'model':7}", "{'x':{'model':'tiny'}}")) {
+      assertThat(handler.requirements(job(CHAT, body).payload()).hard()).isEmpty();
+    }
+  }
+
+  @Test
   void modelServerGetsItsKey() throws Exception {
     server.json(CHAT, "{}");
     handler(server).run(job(CHAT, "{'model':'m'}"));

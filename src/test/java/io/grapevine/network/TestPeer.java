@@ -42,13 +42,13 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.FileSystemUtils;
 
 /** A whole peer on a port of its own on loopback. */
-final class TestPeer implements AutoCloseable {
+public final class TestPeer implements AutoCloseable {
   /** Where a test does not say otherwise, its end does not wait for what still runs. */
   private static final Duration DRAIN_LIMIT = Duration.ofMillis(100);
 
   final PeerNetwork network;
   final Libp2pJobNetwork exchange;
-  final PeerCoordination coordination;
+  public final PeerCoordination coordination;
 
   /** Protocols and topics on which something was refused. */
   final List<String> complaints = new CopyOnWriteArrayList<>();
@@ -80,12 +80,12 @@ final class TestPeer implements AutoCloseable {
     network.discovery().ifPresent(discovery -> discovery.start(new Complaints()::peerDialled));
   }
 
-  static TestPeer requester(Networks networks) throws IOException {
+  public static TestPeer requester(Networks networks) throws IOException {
     return new TestPeer(networks, UnaryOperator.identity());
   }
 
   /** A requester with an identity and jobs of before. */
-  static TestPeer requester(KeyPair identity, JobJournal journal) throws IOException {
+  public static TestPeer requester(KeyPair identity, JobJournal journal) throws IOException {
     return new TestPeer(() -> Networks.own(identity), setup -> setup.journal(journal));
   }
 
@@ -123,16 +123,16 @@ final class TestPeer implements AutoCloseable {
   }
 
   /** A peer that is set up otherwise. */
-  static TestPeer of(Networks networks, UnaryOperator<PeerComponentsBuilder> change)
+  public static TestPeer of(Networks networks, UnaryOperator<PeerComponentsBuilder> change)
       throws IOException {
     return new TestPeer(networks, change);
   }
 
-  PeerId id() {
+  public PeerId id() {
     return network.host().peerId();
   }
 
-  void connect(TestPeer other) throws IOException {
+  public void connect(TestPeer other) throws IOException {
     network.host().connect(other.id(), other.network.host().addresses(), Duration.ofSeconds(5));
   }
 
@@ -167,7 +167,7 @@ final class TestPeer implements AutoCloseable {
   }
 
   /** Breaks all connections. The peer itself runs until it is closed. */
-  void kill() {
+  public void kill() {
     network.close();
   }
 

@@ -46,11 +46,7 @@ class GrapevineMeterTest {
             "protocol",
             "topic",
             "priority",
-            "owner",
-            // UsageMeters bounds these.
-            "model",
-            "machine",
-            "key");
+            "owner");
   }
 
   @Test
@@ -62,7 +58,6 @@ class GrapevineMeterTest {
     // exist as soon as they are bound to it.
     Set<GrapevineMeter> elsewhere =
         EnumSet.of(
-            GrapevineMeter.TOKENS,
             GrapevineMeter.STORE_WRITES,
             GrapevineMeter.STORE_WRITES_FAILED,
             GrapevineMeter.OUTCOMES_CONFLICTING,

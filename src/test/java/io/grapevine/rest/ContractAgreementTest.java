@@ -9,7 +9,7 @@ import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.OptionsView;
 import io.grapevine.rest.model.RawJson;
 import io.grapevine.rest.model.RequirementsView;
-import io.grapevine.rest.problem.Api;
+import io.grapevine.rest.problem.CompatibleApi;
 import io.grapevine.rest.problem.Problem;
 import io.grapevine.rest.replicas.JobPages;
 import java.lang.reflect.Parameter;
@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.core.ResolvableType;
 import org.springframework.http.ResponseEntity;
@@ -74,6 +75,7 @@ public class ContractAgreementTest extends RestTest {
   @Autowired RequestMappingHandlerMapping requestMappingHandlerMapping;
 
   @Autowired AccessRules rules;
+  @Autowired ObjectProvider<CompatibleApi> otherApis;
   private JsonNode contract = JSON.nullNode();
 
   /** The served contract has the paths of the features that a subclass has added. */
@@ -237,7 +239,7 @@ public class ContractAgreementTest extends RestTest {
             (mapping, handler) -> {
               for (RequestMethod method : mapping.getMethodsCondition().getMethods()) {
                 mapping.getPatternValues().stream()
-                    .filter(path -> Api.ofPath(path) == Api.GRAPEVINE)
+                    .filter(path -> otherApis.stream().noneMatch(api -> api.owns(path)))
                     .filter(path -> !path.matches("/(v3/api-docs|swagger-ui|page/).*"))
                     .forEach(path -> routes.add(new Route(method.name(), path, handler, contract)));
               }

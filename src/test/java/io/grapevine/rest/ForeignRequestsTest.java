@@ -158,33 +158,4 @@ class ForeignRequestsTest extends RestTest {
 
     assertThat(rawAnswer(line, headers)).startsWith("HTTP/1.1 " + status);
   }
-
-  @ParameterizedTest
-  @CsvSource({
-    "/v1/chat/completions, http://localhost:3000,     200",
-    "/api/chat,            https://ui.localhost,      200",
-    "/api/tags,            app://obsidian.md,         200",
-    "/api/v1/jobs,         http://localhost:3000,     403",
-    "/v1/files,            http://localhost:3000,     403",
-    "/api/%761/jobs,       http://localhost:3000,     403",
-    "/v1/chat/completions, http://localhost.evil.com, 403",
-    "/v1/chat/completions, http://evil.com,           403",
-    "/v1/chat/completions, null,                      403"
-  })
-  void languageModelsAnswerPagesOfLocalPrograms(String path, String origin, int status)
-      throws Exception {
-    String browser = "Host: localhost:8080\r\nSec-Fetch-Site: cross-site\r\nOrigin: " + origin;
-    String preflight =
-        "\r\nAccess-Control-Request-Method: POST"
-            + "\r\nAccess-Control-Request-Headers: authorization,content-type";
-
-    String allowed = rawAnswer("OPTIONS " + path, browser + preflight);
-    String answered = rawAnswer("GET " + path, browser);
-
-    assertThat(allowed).startsWith("HTTP/1.1 " + status);
-    assertThat(allowed.contains("Access-Control-Allow-Headers: authorization, content-type"))
-        .isEqualTo(status == 200);
-    assertThat(answered.contains("Access-Control-Allow-Origin: *")).isEqualTo(status == 200);
-    assertThat(answered.startsWith("HTTP/1.1 403")).isEqualTo(status == 403);
-  }
 }

@@ -7,11 +7,7 @@ import io.grapevine.config.PeerAutoConfiguration;
 import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.Spool;
-import io.grapevine.coordination.UsageStore;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.storage.jobs.SqlUsageStore;
-import io.grapevine.storage.sql.Database;
-import io.grapevine.storage.sql.DatabaseConfig;
 import io.grapevine.testing.FakeCoordinationService;
 import io.grapevine.testing.FakeFiles;
 import io.grapevine.testing.Settings;
@@ -145,16 +141,11 @@ public abstract class RestTest {
 
   /** Not a configuration class, so that scanning tests for components does not find it. */
   @EnableAutoConfiguration(exclude = PeerAutoConfiguration.class)
-  @ComponentScan({"io.grapevine.rest", "io.grapevine.models.api"})
+  @ComponentScan(basePackageClasses = RestProperties.class)
   static class Slice {
     @Bean
     FakeCoordinationService coordinationService() {
       return new FakeCoordinationService();
-    }
-
-    @Bean
-    UsageStore usageStore() {
-      return new SqlUsageStore(Database.open(DatabaseConfig.of(Database.MEMORY)));
     }
 
     @Bean

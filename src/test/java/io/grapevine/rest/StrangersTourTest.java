@@ -42,15 +42,7 @@ class StrangersTourTest extends RestTest {
 
   private static final List<String> RIGHTS = List.of("metrics", "read", "submit", "run", "admin");
   private static final Set<String> SUBMITTING =
-      Set.of(
-          "submitJob",
-          "runJob",
-          "cancelJob",
-          "handOverJob",
-          "submitBatch",
-          "cancelBatch",
-          "submitCrawl",
-          "cancelCrawl");
+      Set.of("submitJob", "runJob", "cancelJob", "handOverJob", "submitBatch", "cancelBatch");
 
   /** A call of the contract, or another one that this peer answers. */
   record Call(String method, String path, String operation) {
@@ -91,13 +83,9 @@ class StrangersTourTest extends RestTest {
             "/actuator/info",
             "/actuator/metrics",
             "/actuator/prometheus",
-            "/v1/models",
-            "/api/tags",
             "/nowhere")) {
       calls.add(new Call("GET", path, ""));
     }
-    calls.add(new Call("POST", "/v1/chat/completions", "runJob"));
-    calls.add(new Call("POST", "/api/chat", "runJob"));
     return calls.stream();
   }
 

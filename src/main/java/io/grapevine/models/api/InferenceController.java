@@ -13,12 +13,12 @@ import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
+import io.grapevine.models.InferenceHandler;
+import io.grapevine.models.ModelCall;
 import io.grapevine.rest.jobs.LiveResponses;
 import io.grapevine.rest.jobs.Submissions;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.models.InferenceHandler;
-import io.grapevine.models.ModelCall;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -108,7 +108,7 @@ final class InferenceController {
         InferenceCall.read(request.getServletPath(), body(request), conversationKey);
     String client = submissions.client(request);
     usage.requireTokens(client);
-    JobId job = submissions.acceptCounted(toJob(call, client)).id();
+    JobId job = submissions.acceptWithoutPolicy(toJob(call, client)).id();
     Answer answer = new Answer(call, client, job, response);
     try {
       responses.send(job, answer, request, response);

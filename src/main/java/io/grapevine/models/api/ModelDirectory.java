@@ -5,13 +5,14 @@ import static io.grapevine.limits.Comparables.max;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.WorkTypeDescription;
-import io.grapevine.rest.JsonBody;
-import io.grapevine.rest.problem.ProblemException;
-import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.models.InferenceHandler;
 import io.grapevine.models.Model;
 import io.grapevine.models.ModelNames;
 import io.grapevine.models.RecentModels;
+import io.grapevine.rest.JsonBody;
+import io.grapevine.rest.network.WorkTypeCustomizer;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -29,12 +30,10 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.springframework.stereotype.Component;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The language models of all machines, as their latest announcements say. */
-@Component
-public final class ModelDirectory implements AutoCloseable {
+final class ModelDirectory implements WorkTypeCustomizer, AutoCloseable {
   /** Most models that a sentence names. */
   private static final int NAMED_MAX = 20;
 
@@ -126,7 +125,8 @@ public final class ModelDirectory implements AutoCloseable {
   }
 
   /** The same work type, with a model in its example that a machine serves now. */
-  public WorkTypeDescription suggestingModel(WorkTypeDescription type) {
+  @Override
+  public WorkTypeDescription customize(WorkTypeDescription type) {
     if (!type.type().equals(InferenceHandler.TYPE)) {
       return type;
     }

@@ -32,7 +32,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.http.MediaType;
 import org.springframework.security.core.Authentication;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -50,7 +49,7 @@ final class UsageController {
   private final ModelDirectory models;
   private final UsageStore store;
   private final Access access;
-  private final ApplicationEventPublisher meters;
+  private final UsageMeters meters;
 
   record UsageView(
       List<Item> items, @Nullable Long tokensPerDay, @JsonUnwrapped Coverage coverage) {}
@@ -83,7 +82,7 @@ final class UsageController {
       ModelDirectory models,
       UsageStore store,
       Access access,
-      ApplicationEventPublisher meters) {
+      UsageMeters meters) {
     this.service = service;
     this.replicas = replicas;
     this.models = models;
@@ -151,7 +150,7 @@ final class UsageController {
     String machine = service.names().label(requireNonNull(job.worker()));
     Use use = new Use(client, model, machine, requests, input, answer.output(isWhole));
     store.add(today(), use);
-    meters.publishEvent(use);
+    meters.used(use);
   }
 
   private void changed(JobEvent event) {

@@ -1,6 +1,6 @@
 package io.grapevine.rest.access;
 
-import io.grapevine.rest.problem.Api;
+import io.grapevine.rest.problem.CompatibleApis;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
@@ -59,7 +59,7 @@ final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHand
     if (refused.getCause() != null) {
       return "";
     }
-    return Api.isForModels(request)
+    return CompatibleApis.isDropInCall(request)
         ? " Use a key with the right submit as API key. For programs on the machine of the peer,"
             + " its owner can set grapevine.access.open-models=true."
         : " Each peer has its own keys, such as the one in its data/access.key.";

@@ -6,7 +6,6 @@ import static io.grapevine.rest.access.Right.READ;
 import static io.grapevine.rest.access.Right.RUN;
 import static io.grapevine.rest.access.Right.SUBMIT;
 
-import io.grapevine.rest.problem.Api;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.Comparator;
 import java.util.List;
@@ -17,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** The right that each HTTP call needs: the service's own rules, and those of its features. */
 public final class AccessRules {
   private static final Pattern SUBMISSION =
-      Pattern.compile("/api/v1/(jobs(/live)?|(jobs|batches|crawls)(/[^/]+/cancel)?)");
+      Pattern.compile("/api/v1/(jobs(/live)?|(jobs|batches)(/[^/]+/cancel)?)");
 
   private static final Pattern HAND_OVER = Pattern.compile("/api/v1/jobs/[^/]+/requester/[^/]+");
 
@@ -82,7 +81,7 @@ public final class AccessRules {
     boolean isSubmission =
         (method.equals("POST") && SUBMISSION.matcher(path).matches())
             || (method.equals("PUT") && HAND_OVER.matcher(path).matches());
-    return isSubmission || Api.ofPath(path) != Api.GRAPEVINE ? SUBMIT : ADMIN;
+    return isSubmission ? SUBMIT : ADMIN;
   }
 
   /** The page and the contract are the same at every peer, so they need no key. */

@@ -3,7 +3,7 @@ package io.grapevine.rest.access;
 import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.TunnelSecret;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.rest.problem.Api;
+import io.grapevine.rest.problem.CompatibleApis;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
@@ -73,7 +73,7 @@ final class KeyFilter extends OncePerRequestFilter {
     try {
       client = access.isOpen() ? Access.everyone() : byKey(request);
     } catch (AuthenticationException refused) {
-      // OpenAI's clients insist on a key, so their users give them any text.
+      // Some clients of compatible APIs insist on a key, so their users give them any text.
       client = withoutKey(request);
       if (client == null) {
         if (!unknownKeys.forward(request, response)) {
@@ -96,8 +96,7 @@ final class KeyFilter extends OncePerRequestFilter {
           .orElse(null);
     }
     String key = header.resolve(request);
-    if (key == null && Api.isForModels(request)) {
-      // Anthropic's clients send it here.
+    if (key == null && CompatibleApis.isDropInCall(request)) {
       key = request.getHeader("X-Api-Key");
     }
     return key == null || key.isBlank()
@@ -107,7 +106,9 @@ final class KeyFilter extends OncePerRequestFilter {
 
   /** The right holds for this one call, so it reaches no job. */
   private @Nullable Authentication withoutKey(HttpServletRequest request) {
-    return access.areModelsOpen() && Api.isForModels(request) && isFromThisMachine(request)
+    return access.areModelsOpen()
+            && CompatibleApis.isDropInCall(request)
+            && isFromThisMachine(request)
         ? Access.authenticated(LOCAL_CLIENT, Right.SUBMIT)
         : null;
   }

@@ -15,7 +15,7 @@ public enum Right {
   METRICS,
   /** See machines, work types, outcomes, and the jobs that name the client. */
   READ,
-  /** Submit jobs, batches and crawls, cancel the client's own, and use language models. */
+  /** Submit jobs and batches, also through the calls of features, and cancel the client's own. */
   SUBMIT,
 
   /** Run commands on the machines that lend to this one. */

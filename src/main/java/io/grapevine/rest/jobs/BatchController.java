@@ -6,13 +6,16 @@ import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.BatchProgress;
 import io.grapevine.job.CallbackStatus;
+import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WaitReason;
+import io.grapevine.job.WorkType;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.BatchView;
+import io.grapevine.rest.model.LeftOutView;
 import io.grapevine.rest.model.WaitText;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.replicas.JobPages;
@@ -20,6 +23,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
@@ -33,24 +37,28 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Batches: submit, look up, list, cancel. Crawls are batches that grow, and share these calls. */
+/**
+ * Batches: submit, look up, list, cancel. The controller of a {@link BatchKind} delegates to the
+ * public methods.
+ */
 @RestController
 @RequestMapping(produces = MediaType.APPLICATION_JSON_VALUE)
-final class BatchController {
+public final class BatchController {
   static final String PATH = "/api/v1/batches";
-  static final String CRAWLS = "/api/v1/crawls";
 
   private final CoordinationService service;
   private final BatchService batches;
   private final Submissions submissions;
   private final SubmissionReader reader;
   private final JobPages pages;
+  private final BatchKinds kinds;
 
   BatchController(
       CoordinationService service,
       BatchService batches,
       SubmissionReader reader,
       Submissions submissions,
+      BatchKinds kinds,
       JobPages pages) {
     this.service = service;
     this.batches = batches;
@@ -58,6 +66,7 @@ final class BatchController {
     this.reader = reader;
     this.pages = pages;
     pages.serve(PATH);
+    this.kinds = kinds;
   }
 
   @PostMapping(
@@ -70,18 +79,20 @@ final class BatchController {
     return submissions.submit(batch, request, this::view, this::bare);
   }
 
-  @PostMapping(
-      path = CRAWLS,
-      consumes = {MediaType.APPLICATION_JSON_VALUE, MediaType.TEXT_PLAIN_VALUE})
-  ResponseEntity<BatchView> submitCrawl(
-      HttpServletRequest request, @RequestBody(required = false) byte @Nullable [] body) {
-    JobRequest crawl =
-        reader.crawl(request, body == null ? new byte[0] : body, submissions.client(request));
-    return submissions.submit(crawl, request, this::view, this::bare);
+  /**
+   * Submits a batch of a {@link BatchKind}, with the options in the query of the request.
+   *
+   * @param parser makes the payload of the body, or throws a {@link ProblemException}
+   */
+  public ResponseEntity<BatchView> submit(
+      HttpServletRequest request, byte[] body, WorkType type, Function<byte[], Content> parser) {
+    JobRequest batch = reader.batch(request, body, submissions.client(request), type, parser);
+    return submissions.submit(batch, request, this::view, this::bare);
   }
 
-  @GetMapping({PATH + "/{id}", CRAWLS + "/{id}"})
-  BatchView find(@PathVariable String id) {
+  /** Shows a batch. */
+  @GetMapping(PATH + "/{id}")
+  public BatchView find(@PathVariable String id) {
     return view(batch(id));
   }
 
@@ -106,9 +117,10 @@ final class BatchController {
     return pages.page(request, query, () -> service.journal().list(query), this::view);
   }
 
-  @PostMapping({PATH + "/{id}/cancel", CRAWLS + "/{id}/cancel"})
+  /** Cancels a batch, and shows it. */
+  @PostMapping(PATH + "/{id}/cancel")
   @ResponseStatus(HttpStatus.ACCEPTED)
-  BatchView cancel(@PathVariable String id) {
+  public BatchView cancel(@PathVariable String id) {
     return view(submissions.cancel(batch(id).id()).orElseThrow(() -> Parameters.batchNotFound(id)));
   }
 
@@ -132,16 +144,27 @@ final class BatchController {
     CallbackStatus callback = service.journal().callbackStatus(batch).orElse(null);
     return batches
         .progress(batch.id())
-        .map(
-            progress ->
-                BatchView.of(batch, progress, waitsFor, refusals, callback, service.names()))
+        .map(progress -> view(batch, progress, waitsFor, refusals, callback))
         .orElseGet(() -> bare(batch));
   }
 
   /** A batch that was accepted, before it has any progress. */
   private BatchView bare(Job batch) {
     int items = ShareFormat.items(batch.spec().payload()).size();
-    return BatchView.of(
-        batch, new BatchProgress(items, 0, 0, 0, 0, 0), null, List.of(), null, service.names());
+    return view(batch, new BatchProgress(items, 0, 0, 0, 0, 0), null, List.of(), null);
+  }
+
+  private BatchView view(
+      Job batch, BatchProgress progress, @Nullable String waitsFor, List<Refusal> refusals, @Nullable CallbackStatus callback) {
+    Optional<BatchKind> kind = kinds.of(batch.spec().payload());
+    List<LeftOutView> leftOut =
+        progress.leftOut().stream()
+            .map(
+                part ->
+                    LeftOutView.of(
+                        part, kind.flatMap(it -> it.explain(part.reason())).orElse(null)))
+            .toList();
+    String name = kind.map(BatchKind::name).orElse("batch");
+    return BatchView.of(batch, name, progress, leftOut, waitsFor, refusals, callback, service.names());
   }
 }

@@ -33,7 +33,7 @@ import org.springframework.web.bind.annotation.RestController;
  * read from the journal when the client has the last.
  */
 @RestController
-final class BatchResultsController {
+public final class BatchResultsController {
 
   private static final Pattern FAILURE =
       Pattern.compile("(?md)^\\{\"item\":[0-9]+,(\"url\":\"[^\"]*\",)?\"failure\":.*\n");
@@ -51,10 +51,11 @@ final class BatchResultsController {
     this.pause = properties.eventStreamHeartbeat();
   }
 
+  /** Writes the lines of a batch. The controller of a {@link BatchKind} delegates to this. */
   @GetMapping(
-      path = {BatchController.PATH + "/{id}/results", BatchController.CRAWLS + "/{id}/results"},
+      path = BatchController.PATH + "/{id}/results",
       produces = ShareFormat.ITEMS_MEDIA_TYPE)
-  void results(
+  public void results(
       @PathVariable String id,
       @RequestParam(defaultValue = "false") boolean follow,
       @RequestParam(defaultValue = "false") boolean failed,

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import org.apache.catalina.Lifecycle;
 import org.apache.catalina.connector.Connector;
 import org.apache.tomcat.util.threads.VirtualThreadExecutor;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
 import org.springframework.boot.web.server.WebServerFactoryCustomizer;
@@ -32,13 +33,19 @@ class ForwardedCallsConfiguration {
   }
 
   @Bean
+  BatchKinds batchKinds(ObjectProvider<BatchKind> kinds) {
+    return new BatchKinds(kinds.orderedStream().toList());
+  }
+
+  @Bean
   RequesterForwarding requesterForwarding(
       CoordinationService service,
       NetworkMembers members,
       PeerHttp peers,
       Callers callers,
+      BatchKinds kinds,
       RestProperties properties) {
-    return new RequesterForwarding(service, members, peers, callers, properties);
+    return new RequesterForwarding(service, members, peers, callers, kinds, properties);
   }
 
   @Bean
@@ -47,6 +54,7 @@ class ForwardedCallsConfiguration {
       PeerHttp peers,
       Callers callers,
       RequesterForwarding forwarding,
+      BatchKinds kinds,
       ForwardedCallsConnector connector,
       @Value("${server.servlet.context-path:}") String contextPath) {
     peers.serve(connector.socket, contextPath.replaceAll("/+$", ""));
@@ -55,10 +63,8 @@ class ForwardedCallsConfiguration {
       public void addInterceptors(InterceptorRegistry registry) {
         registry
             .addInterceptor(new JobGate(service, callers, forwarding))
-            .addPathPatterns(
-                JobController.PATH + "/{id}/**",
-                BatchController.PATH + "/{id}/**",
-                BatchController.CRAWLS + "/{id}/**");
+            .addPathPatterns(JobController.PATH + "/{id}/**")
+            .addPathPatterns(kinds.pathPatterns());
       }
     };
   }

@@ -66,6 +66,7 @@ final class RequesterForwarding implements UnknownKeys {
   private final NetworkMembers members;
   private final PeerHttp peers;
   private final Callers callers;
+  private final BatchKinds kinds;
   private final Semaphore permits;
   private final Semaphore unknownKeys = new Semaphore(UNKNOWN_KEYS_MAX);
 
@@ -74,11 +75,13 @@ final class RequesterForwarding implements UnknownKeys {
       NetworkMembers members,
       PeerHttp peers,
       Callers callers,
+      BatchKinds kinds,
       RestProperties properties) {
     this.service = service;
     this.members = members;
     this.peers = peers;
     this.callers = callers;
+    this.kinds = kinds;
     this.permits = new Semaphore(properties.eventStreamsMax());
   }
 
@@ -267,9 +270,9 @@ final class RequesterForwarding implements UnknownKeys {
         RESPONSE_LIMIT);
   }
 
-  /** Decoded, as the other peer expects it. Between peers a crawl is a batch. */
-  private static String path(HttpServletRequest request) {
-    return request.getServletPath().replace(BatchController.CRAWLS, BatchController.PATH);
+  /** Decoded, as the other peer expects it. That peer may not know this kind of batch. */
+  private String path(HttpServletRequest request) {
+    return kinds.asBatchPath(request.getServletPath());
   }
 
   /** Sends the requester's response to the client. */

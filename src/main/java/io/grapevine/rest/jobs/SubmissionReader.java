@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
 import org.springframework.http.converter.HttpMessageNotReadableException;
@@ -60,7 +61,6 @@ final class SubmissionReader {
           .collect(Collectors.toUnmodifiableSet());
 
   private final JsonSchema schema = Contract.schema("JobSubmission");
-  private final CrawlReader crawls = new CrawlReader();
   private final CoordinationService service;
   private final Spool spool;
 
@@ -183,18 +183,29 @@ final class SubmissionReader {
   }
 
   /**
-   * Reads a crawl. The options of the batch are in the query.
+   * Reads a batch of a {@link BatchKind}. Its options are in the query.
    *
-   * @throws ProblemException if a member or an option is wrong
+   * @param parser makes the payload of the body, within the memory for a tree of its values
+   * @throws ProblemException if the body or an option is wrong
    */
-  JobRequest crawl(HttpServletRequest query, byte[] body, String client) {
+  JobRequest batch(
+      HttpServletRequest query,
+      byte[] body,
+      String client,
+      WorkType type,
+      Function<byte[], Content> parser) {
     String key = Parameters.idempotencyKey(query);
-    Content pages;
-    try (var _ = reserveFor(body, CrawlReader.treeSize(body))) {
-      pages = crawls.read(query, body);
+    Content items;
+    try (var _ = reserveFor(body, treeSize(body))) {
+      items = parser.apply(body);
     }
-    return request(
-        options(query, CrawlReader.TYPE), pages, client, key, SubmissionReader::invalidQuery);
+    return request(options(query, type.name()), items, client, key, SubmissionReader::invalidQuery);
+  }
+
+  /** The memory for the values of a body, besides their characters, in bytes. */
+  private static long treeSize(byte[] body) {
+    return 100
+        * IntStream.range(0, body.length).filter(at -> "\r\n,[{".indexOf(body[at]) >= 0).count();
   }
 
   private static HeapBudget.Reserved reserveFor(byte[] body, long more) {

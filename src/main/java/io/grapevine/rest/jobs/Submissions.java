@@ -6,20 +6,16 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
+import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
-import io.grapevine.models.InferenceHandler;
-import io.grapevine.models.PullHandler;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
-import io.grapevine.rest.access.Access;
-import io.grapevine.rest.access.Right;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
-import io.grapevine.web.CrawlPlan;
 import jakarta.servlet.http.HttpServletRequest;
 import java.net.URI;
 import java.time.Duration;
@@ -57,7 +53,7 @@ public final class Submissions {
 
   private final CoordinationService service;
   private final RequesterForwarding forwarding;
-  private final Access access;
+  private final BatchKinds kinds;
   private final List<SubmissionPolicy> policies;
   private final Duration waitMax;
   private final String clientHeader;
@@ -66,11 +62,11 @@ public final class Submissions {
       CoordinationService service,
       RequesterForwarding forwarding,
       RestProperties properties,
-      Access access,
+      BatchKinds kinds,
       ObjectProvider<SubmissionPolicy> policies) {
     this.policies = policies.orderedStream().toList();
     this.forwarding = forwarding;
-    this.access = access;
+    this.kinds = kinds;
     this.service = service;
     this.waitMax = properties.waitMax();
     this.clientHeader = properties.clientHeader();
@@ -85,7 +81,7 @@ public final class Submissions {
    * Submits a job or batch, and waits for its outcome if the client prefers that. The response is
    * 200 with the outcome, else 202.
    *
-   * @param call to the address of all jobs, batches or crawls
+   * @param call to the address of all jobs, or of all batches of a kind
    * @param full makes the response
    * @param bare does so without reading the journal: a client must hear of a job that is accepted
    * @throws ProblemException if the job is not accepted
@@ -209,23 +205,13 @@ public final class Submissions {
     return accepted(answer(request), request);
   }
 
-  /** The same for a call of a language model, whose tokens the caller limits. */
-  public Job acceptCounted(JobRequest request) {
+  /** The same without the {@link SubmissionPolicy}, for a controller that has rules of its own. */
+  public Job acceptWithoutPolicy(JobRequest request) {
     return accepted(service.submit(request), request);
   }
 
   private Submission answer(JobRequest request) {
     Authentication client = SecurityContextHolder.getContext().getAuthentication();
-    if (request.type().equals(PullHandler.TYPE)
-        && (client == null || !Right.ADMIN.isHeldBy(client))) {
-      throw ProblemException.of(
-          ProblemType.RIGHT_MISSING, "Pulling a model needs the right admin. Use another key.");
-    }
-    if (request.type().equals(InferenceHandler.TYPE)
-        && access.tokensPerDay(request.client()) != null) {
-      throw ProblemException.of(
-          ProblemType.RIGHT_MISSING, "This key has a limit of tokens. Use the calls below /v1.");
-    }
     JobRequest admitted = request;
     for (SubmissionPolicy policy : policies) {
       if (policy.type().equals(request.type())) {
@@ -235,7 +221,7 @@ public final class Submissions {
     return service.submit(admitted);
   }
 
-  private static Job accepted(Submission answer, JobRequest request) {
+  private Job accepted(Submission answer, JobRequest request) {
     return switch (answer) {
       case Submission.Elsewhere(JobId id) -> throw unreachable(id);
       case Submission.KeyUnchecked unchecked ->
@@ -255,11 +241,7 @@ public final class Submissions {
               "Job %s used this Idempotency-Key for another request. Use a new one."
                   .formatted(conflict.existing()));
       case Submission.InvalidPayload(List<PayloadError> errors) ->
-          throw CrawlPlan.isCrawl(request.payload())
-              ? ValidationErrors.invalidJob("", CrawlReader.errors(errors))
-              : request.payload().mediaType().equals(ShareFormat.ITEMS_MEDIA_TYPE)
-                  ? ValidationErrors.invalidItems(errors)
-                  : ValidationErrors.invalidJob("/payload", errors);
+          throw invalid(request.payload(), errors);
       case Submission.OutOfRange range ->
           throw ValidationErrors.invalidJob(
               "", List.of(new PayloadError("/" + range.field(), range.detail())));
@@ -281,6 +263,16 @@ public final class Submissions {
           throw ProblemException.temporary(
               ProblemType.NOT_ACCEPTING, not.detail(), not.retryAfter());
     };
+  }
+
+  private ProblemException invalid(Content payload, List<PayloadError> errors) {
+    Optional<BatchKind> kind = kinds.of(payload);
+    if (kind.isPresent()) {
+      return ValidationErrors.invalidJob("", kind.get().errorsOfSubmission(errors));
+    }
+    return payload.mediaType().equals(ShareFormat.ITEMS_MEDIA_TYPE)
+        ? ValidationErrors.invalidItems(errors)
+        : ValidationErrors.invalidJob("/payload", errors);
   }
 
   private Job awaited(Job job, Duration limit) {

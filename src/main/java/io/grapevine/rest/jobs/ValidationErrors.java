@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Makes problems of the errors in a submission, which quote what the client sent. */
-final class ValidationErrors {
+public final class ValidationErrors {
   /** Most errors in one response. */
   static final int COUNT_MAX = 20;
 
@@ -25,7 +25,7 @@ final class ValidationErrors {
    *
    * @param prefix pointer to the value in which the errors are; empty for the whole job
    */
-  static ProblemException invalidJob(String prefix, List<PayloadError> errors) {
+  public static ProblemException invalidJob(String prefix, List<PayloadError> errors) {
     List<ValidationError> shown = shown(prefix, errors);
     String detail =
         shown.stream()

@@ -11,7 +11,6 @@ import io.grapevine.job.Refusal;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.model.JobView.FailureView;
 import io.grapevine.rest.model.JobView.RefusalView;
-import io.grapevine.web.CrawlPlan;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public record BatchView(
     String id,
     String type,
-    boolean crawl,
+    String kind,
     JobStatus status,
     Map<String, String> labels,
     Instant submittedAt,
@@ -52,7 +51,9 @@ public record BatchView(
    */
   public static BatchView of(
       Job batch,
+      String kind,
       BatchProgress progress,
+      List<LeftOutView> leftOut,
       @Nullable String waitsFor,
       List<Refusal> refusals,
       @Nullable CallbackStatus callback,
@@ -61,11 +62,10 @@ public record BatchView(
     Outcome outcome = batch.outcome();
     Map<PeerId, Refusal> latest = new LinkedHashMap<>();
     refusals.forEach(refusal -> latest.put(refusal.worker(), refusal));
-    boolean isCrawl = CrawlPlan.isCrawl(batch.spec().payload());
     return new BatchView(
         batch.id().toString(),
         batch.spec().type().name(),
-        isCrawl,
+        kind,
         begun ? JobStatus.RUNNING : batch.status(),
         batch.spec().options().labels(),
         batch.submittedAt(),
@@ -80,7 +80,7 @@ public record BatchView(
         progress.failed(),
         progress.shares(),
         progress.workers(),
-        progress.leftOut().stream().map(part -> LeftOutView.of(part, isCrawl)).toList(),
+        leftOut,
         waitsFor,
         latest.values().stream().map(refusal -> RefusalView.of(refusal, names)).toList(),
         outcome == null || outcome.failure() == null ? null : FailureView.of(outcome.failure()),

@@ -5,9 +5,9 @@ import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.Load;
+import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.models.Model;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +33,14 @@ public record WorkerView(
     }
   }
 
+  /** The variants that a worker loads into its memory; see {@code Variant} in peer.proto. */
+  private static List<String> loadable(Announcement said) {
+    return said.variants().stream()
+        .filter(variant -> variant.details().find("loaded").isPresent())
+        .map(Variant::name)
+        .toList();
+  }
+
   private static @Nullable Long free(Announcement said, String detail) {
     return said.variants().stream()
         .flatMap(variant -> variant.details().find(detail).stream())
@@ -49,7 +57,7 @@ public record WorkerView(
         said.peer().toString(),
         Views.name(names, said.peer()),
         said.workTypes().stream().map(WorkType::name).toList(),
-        Model.allOf(said).stream().map(Model::name).toList(),
+        loadable(said),
         free(said, "free-memory-mb"),
         free(said, "free-gpu-memory-mb"),
         said.load(),

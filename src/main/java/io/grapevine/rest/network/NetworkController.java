@@ -4,9 +4,9 @@ import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.Finding;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.NetworkSnapshot;
+import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.models.api.ModelDirectory;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.model.NetworkView;
 import io.grapevine.rest.model.PageView;
@@ -14,6 +14,7 @@ import io.grapevine.rest.model.WorkTypeView;
 import io.grapevine.rest.model.WorkerView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestMapping;
@@ -25,12 +26,15 @@ import org.springframework.web.bind.annotation.RestController;
 @RequestMapping(path = "/api/v1", produces = MediaType.APPLICATION_JSON_VALUE)
 final class NetworkController {
   private final CoordinationService service;
-  private final ModelDirectory models;
+  private final List<WorkTypeCustomizer> customizers;
   private final Finding.Doctor doctor;
 
-  NetworkController(CoordinationService service, ModelDirectory models, Finding.Doctor doctor) {
+  NetworkController(
+      CoordinationService service,
+      ObjectProvider<WorkTypeCustomizer> customizers,
+      Finding.Doctor doctor) {
     this.service = service;
-    this.models = models;
+    this.customizers = customizers.orderedStream().toList();
     this.doctor = doctor;
   }
 
@@ -68,11 +72,16 @@ final class NetworkController {
   @GetMapping("/work-types")
   PageView<WorkTypeView> workTypes() {
     return new PageView<>(
-        service.catalog().all().stream()
-            .map(models::suggestingModel)
-            .map(WorkTypeView::of)
-            .toList(),
+        service.catalog().all().stream().map(this::customized).map(WorkTypeView::of).toList(),
         null);
+  }
+
+  private WorkTypeDescription customized(WorkTypeDescription type) {
+    WorkTypeDescription shown = type;
+    for (WorkTypeCustomizer customizer : customizers) {
+      shown = customizer.customize(shown);
+    }
+    return shown;
   }
 
   @GetMapping("/doctor")

@@ -1,7 +1,9 @@
 package io.grapevine.rest.problem;
 
+import jakarta.servlet.ServletContext;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Optional;
 import org.apache.catalina.Context;
 import org.apache.catalina.connector.Request;
 import org.apache.catalina.connector.Response;
@@ -17,13 +19,12 @@ import org.jspecify.annotations.Nullable;
 public final class ProblemErrorReportValve extends ErrorReportValve {
   private static final Log log = LogFactory.getLog(ProblemErrorReportValve.class);
 
-  /** The path of the only application, which the request may not know yet. */
-  private String contextPath() {
+  /** The only application, which the request may not know yet. */
+  private Optional<ServletContext> application() {
     return Arrays.stream(getContainer().findChildren())
         .filter(Context.class::isInstance)
-        .map(child -> ((Context) child).getPath())
-        .findFirst()
-        .orElse("");
+        .map(child -> ((Context) child).getServletContext())
+        .findFirst();
   }
 
   @Override
@@ -34,7 +35,11 @@ public final class ProblemErrorReportValve extends ErrorReportValve {
     }
     try {
       Problem problem = problemOf(status, request.getHeader("Host"));
-      ProblemWriter.write(Api.of(request), response, problem.below(contextPath()));
+      Optional<ServletContext> application = application();
+      ProblemWriter.write(
+          application.flatMap(context -> CompatibleApis.of(request, context)).orElse(null),
+          response,
+          problem.below(application.map(ServletContext::getContextPath).orElse("")));
       response.finishResponse();
     } catch (IOException gone) {
       log.debug("the client left before its error was sent", gone);

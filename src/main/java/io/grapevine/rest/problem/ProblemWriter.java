@@ -6,6 +6,7 @@ import io.grapevine.job.LineSeparators;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
 import tools.jackson.databind.json.JsonMapper;
@@ -36,7 +37,8 @@ public final class ProblemWriter {
 
   static void write(HttpServletRequest request, HttpServletResponse response, Problem problem)
       throws IOException {
-    write(Api.of(request), response, problem.below(request.getContextPath()));
+    write(
+        CompatibleApis.of(request).orElse(null), response, problem.below(request.getContextPath()));
   }
 
   /**
@@ -48,23 +50,31 @@ public final class ProblemWriter {
   public static boolean writeInStream(
       HttpServletRequest request, HttpServletResponse response, ProblemException cause)
       throws IOException {
-    Api api = Api.of(request);
+    CompatibleApi api = CompatibleApis.of(request).orElse(null);
     String type = String.valueOf(response.getContentType());
     boolean hasEvents = type.startsWith(MediaType.TEXT_EVENT_STREAM_VALUE);
-    if (!hasEvents && !(api == Api.OLLAMA && type.startsWith(MediaType.APPLICATION_NDJSON_VALUE))) {
+    boolean hasLines = type.startsWith(MediaType.APPLICATION_NDJSON_VALUE);
+    if (!hasEvents && !(hasLines && api != null && api.hasErrorLines())) {
       return false;
     }
     String error =
-        JSON.writeValueAsString(api.error(cause.problem().below(request.getContextPath())));
+        JSON.writeValueAsString(body(api, cause.problem().below(request.getContextPath())));
     String text = hasEvents ? "\nevent: error\ndata: " + error + "\n\n" : error + "\n";
     response.getOutputStream().write(LineSeparators.escape(text.getBytes(UTF_8)));
     return true;
   }
 
-  static void write(Api api, HttpServletResponse response, Problem problem) throws IOException {
-    byte[] body = JSON.writeValueAsBytes(api.error(problem));
-    response.setStatus(api.status(problem));
-    response.setContentType(api.errorType().toString());
+  private static Object body(@Nullable CompatibleApi api, Problem problem) {
+    return api == null ? problem : api.error(problem);
+  }
+
+  /** Answers in the form of an API, or with the problem itself if that is null. */
+  static void write(@Nullable CompatibleApi api, HttpServletResponse response, Problem problem)
+      throws IOException {
+    byte[] body = JSON.writeValueAsBytes(body(api, problem));
+    response.setStatus(api == null ? problem.status() : api.status(problem));
+    response.setContentType(
+        api == null ? MediaType.APPLICATION_PROBLEM_JSON_VALUE : MediaType.APPLICATION_JSON_VALUE);
     response.setContentLength(body.length);
     response.getOutputStream().write(body);
   }

@@ -2,7 +2,7 @@ package io.grapevine.rest.server;
 
 import io.grapevine.job.Bytes;
 import io.grapevine.limits.HeapBudget;
-import io.grapevine.rest.problem.Api;
+import io.grapevine.rest.problem.CompatibleApis;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
@@ -24,7 +24,7 @@ import org.springframework.web.filter.OncePerRequestFilter;
  * Refuses bodies over a limit: by their declared length before anything is read, and chunked ones
  * when they pass the limit. All bodies together have a budget, since many clients could otherwise
  * do what one may not. Compressed bodies can hide any size and are refused. The body of a job or of
- * a call for a model may have any size, since only its beginning stays on the heap.
+ * a drop-in call may have any size, since only its beginning stays on the heap.
  */
 final class BodyLimitFilter extends OncePerRequestFilter {
   private static final Set<String> SPOOLED = Set.of("/api/v1/jobs", "/api/v1/jobs/live");
@@ -46,7 +46,8 @@ final class BodyLimitFilter extends OncePerRequestFilter {
   protected void doFilterInternal(
       HttpServletRequest request, HttpServletResponse response, FilterChain chain)
       throws ServletException, IOException {
-    boolean isSpooled = SPOOLED.contains(request.getServletPath()) || Api.isForModels(request);
+    boolean isSpooled =
+        SPOOLED.contains(request.getServletPath()) || CompatibleApis.isDropInCall(request);
     if (!isSpooled && request.getContentLengthLong() > Bytes.ARRAY_MAX) {
       ProblemWriter.write(request, response, tooLarge());
       return;

@@ -1,7 +1,7 @@
 package io.grapevine.rest.server;
 
 import io.grapevine.coordination.LocalHostName;
-import io.grapevine.rest.problem.Api;
+import io.grapevine.rest.problem.CompatibleApis;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
@@ -28,8 +28,8 @@ import org.springframework.web.filter.OncePerRequestFilter;
  * <p>Two signs tell such a request, and a page can forge neither. {@code Host} is an unknown name,
  * which its owner pointed at this peer (DNS rebinding). Or {@code Sec-Fetch-Site} and {@code
  * Origin} name another site. Programs that are not browsers send an address or a known name, and
- * neither of the other two headers. Language models also answer the pages of programs on the user's
- * machine, as Ollama does.
+ * neither of the other two headers. Drop-in calls also answer the pages of programs on the user's
+ * machine.
  */
 final class ForeignRequestFilter extends OncePerRequestFilter {
   /**
@@ -100,7 +100,9 @@ final class ForeignRequestFilter extends OncePerRequestFilter {
 
   private boolean isFromAnotherSite(HttpServletRequest request, String host) {
     String origin = request.getHeader(HttpHeaders.ORIGIN);
-    if (origin != null && Api.isForModels(request) && LOCAL_PROGRAM.matcher(origin).matches()) {
+    if (origin != null
+        && CompatibleApis.isDropInCall(request)
+        && LOCAL_PROGRAM.matcher(origin).matches()) {
       return false;
     }
     return switch (request.getHeader("Sec-Fetch-Site")) {

@@ -3,7 +3,7 @@ package io.grapevine.rest.server;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.ClientConnection;
 import io.grapevine.rest.RestProperties;
-import io.grapevine.rest.problem.Api;
+import io.grapevine.rest.problem.CompatibleApis;
 import io.grapevine.rest.problem.ProblemErrorReportValve;
 import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpServletResponse;
@@ -59,7 +59,7 @@ class ServerConfiguration {
   }
 
   /**
-   * Lets browsers show a page the answers of language models. The filter before chooses the pages.
+   * Lets browsers show a page the answers of drop-in calls. The previous filter chooses the pages.
    */
   @Bean
   FilterRegistrationBean<CorsFilter> crossOriginFilter() {
@@ -68,7 +68,7 @@ class ServerConfiguration {
     all.addAllowedMethod(CorsConfiguration.ALL);
     all.addAllowedHeader(CorsConfiguration.ALL);
     all.addExposedHeader(CorsConfiguration.ALL);
-    return inOrder(6, new CorsFilter(request -> Api.isForModels(request) ? all : null));
+    return inOrder(6, new CorsFilter(request -> CompatibleApis.isDropInCall(request) ? all : null));
   }
 
   /** Outside of the limit for bodies, which are not needed any more when the response is sent. */
@@ -145,7 +145,7 @@ class ServerConfiguration {
 
   private static void configure(Connector connector) {
     connector.setProperty("continueResponseTiming", "onRead");
-    // Names of models have encoded slashes. Spring Security refuses them in all other paths.
+    // A feature may admit encoded slashes in its paths. Spring Security refuses all others.
     connector.setEncodedSolidusHandling("decode");
     ProtocolHandler http = connector.getProtocolHandler();
     if (http.getExecutor() instanceof VirtualThreadExecutor threads) {

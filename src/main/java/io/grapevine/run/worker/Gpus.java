@@ -4,7 +4,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -31,18 +30,6 @@ public final class Gpus {
   static Gpus ofThisMachine() {
     String[] query = {"--query-gpu=index,utilization.gpu", "--format=csv,noheader,nounits"};
     return new Gpus(() -> Programs.ask("nvidia-smi", query).orElse(""));
-  }
-
-  /** The free memory of all GPUs together; empty if there is none. May take seconds. */
-  public static Optional<Long> freeMemoryMb() {
-    return Programs.ask("nvidia-smi", "--query-gpu=memory.free", "--format=csv,noheader,nounits")
-        .flatMap(
-            report ->
-                report
-                    .lines()
-                    .filter(line -> line.matches("\\d{1,9}"))
-                    .map(Long::valueOf)
-                    .reduce(Long::sum));
   }
 
   /** Finds the GPUs and their load. May take seconds. */

@@ -19,54 +19,71 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.WorkType;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Settings;
-import io.grapevine.work.http.BoundedHttpClient;
-import io.grapevine.models.InferenceHandler;
-import io.grapevine.models.RecentModels;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkHandler;
+import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
-import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.json.JsonMapper;
 
 class RequestAdmissionTest {
-  private static final String ITEM =
-      "{\"url\":\"/v1/chat/completions\",\"body\":{\"model\":\"%s\"}}\n";
+  private static final String ITEM = "{\"model\":\"%s\"}\n";
   private static final Requirement TINY = new Requirement("model", Comparison.EQUALS, "tiny");
   private static final Requirement NEAR = new Requirement("region", Comparison.EQUALS, "eu");
 
   private static final CoordinationConfig CONFIG = Settings.coordination();
 
-  private final RequestAdmission admission;
+  private final RequestAdmission admission =
+      new RequestAdmission(CONFIG, new HandlerCatalog(List.of(new ModelHandler())));
 
-  RequestAdmissionTest() throws NoSuchAlgorithmException {
-    BoundedHttpClient client =
-        new BoundedHttpClient(SSLContext.getDefault(), Duration.ofSeconds(1), 1);
-    admission =
-        new RequestAdmission(
-            CONFIG,
-            new HandlerCatalog(
-                List.of(
-                    new InferenceHandler(
-                        client,
-                        List.of(),
-                        null,
-                        1,
-                        Map.of(),
-                        new RecentModels(() -> 0),
-                        1,
-                        Runnable::run))));
+  /** Derives a requirement from its payload. */
+  private static final class ModelHandler implements WorkHandler {
+    static final WorkType TYPE = new WorkType("chat");
+
+    @Override
+    public WorkType type() {
+      return TYPE;
+    }
+
+    @Override
+    public String description() {
+      return "Needs the model that its payload names.";
+    }
+
+    @Override
+    public String payloadSchema() {
+      return "{}";
+    }
+
+    @Override
+    public String example() {
+      return "{}";
+    }
+
+    @Override
+    public Requirements requirements(Content payload) {
+      String model = JsonMapper.shared().readTree(payload.bytes().array()).path("model").asString();
+      return new Requirements(
+          List.of(new Requirement("model", Comparison.EQUALS, model)), List.of());
+    }
+
+    @Override
+    public WorkResult run(JobContext job) {
+      return new WorkResult(job.payload());
+    }
   }
 
   private Submission submit(String mediaType, String payload, Requirement... own) {
     return admit(
         new JobRequest(
-            InferenceHandler.TYPE,
+            ModelHandler.TYPE,
             Content.of(mediaType, payload.getBytes(UTF_8)),
             JobOptions.builder().requirements(new Requirements(List.of(own), List.of())).build(),
             "",
@@ -83,14 +100,6 @@ class RequestAdmissionTest {
     String item = ITEM.formatted("tiny");
     assertThat(hard(submit(Content.JSON, item))).containsExactly(TINY);
     assertThat(hard(submit(ShareFormat.ITEMS_MEDIA_TYPE, item + item))).containsExactly(TINY);
-  }
-
-  @Test
-  void payloadWithoutAModelRequiresNothing() {
-    for (String body : List.of("{}", "{\"model\":7}", "{\"x\":{\"model\":\"tiny\"}}")) {
-      String item = "{\"url\":\"/api/chat\",\"model\":\"tiny\",\"body\":%s}".formatted(body);
-      assertThat(hard(submit(Content.JSON, item))).isEmpty();
-    }
   }
 
   @Test

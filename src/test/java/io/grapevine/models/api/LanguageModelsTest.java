@@ -22,10 +22,10 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.WorkType;
+import io.grapevine.models.Model;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobStories;
-import io.grapevine.models.Model;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -41,9 +41,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.context.annotation.Import;
 import tools.jackson.databind.JsonNode;
 
 /** OpenAI's and Ollama's calls, at a peer that knows two machines with models. */
+@Import(ModelsSlice.class)
 class LanguageModelsTest extends RestTest {
   private static final String CHAT = "/v1/chat/completions";
   private static final String DIGEST = "0123456789abcdef".repeat(4);
@@ -403,7 +405,7 @@ class LanguageModelsTest extends RestTest {
     WorkTypeDescription type =
         new WorkTypeDescription(new WorkType("inference"), "", "true", example.formatted(model));
 
-    assertThat(models.suggestingModel(type).example()).isEqualTo(example.formatted(suggested));
+    assertThat(models.customize(type).example()).isEqualTo(example.formatted(suggested));
   }
 
   @Test

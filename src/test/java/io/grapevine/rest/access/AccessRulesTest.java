@@ -23,12 +23,6 @@ class AccessRulesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"/v1/chat/completions", "/api/show", "/api/pull", "/api/v1/jobs/live"})
-  void submittersUseLanguageModels(String path) {
-    assertThat(rules.neededFor("POST", path)).isEqualTo(Right.SUBMIT);
-  }
-
-  @ParameterizedTest
   @ValueSource(strings = {"GET", "HEAD", "OPTIONS"})
   void rulesOfFeaturesGiveTheGreatestRightForEveryWayToRead(String method) {
     AccessRule lenient = (_, _) -> Optional.of(Right.METRICS);

@@ -19,6 +19,7 @@ import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -107,7 +108,13 @@ class HostileRequesterTest extends RestTest {
     String path = "/api/v1/jobs/" + job + "/result";
     MockHttpServletRequest request = new MockHttpServletRequest("GET", path);
     request.setServletPath(path);
-    new RequesterForwarding(service, members, new Answering(headers, body), callers, properties())
+    new RequesterForwarding(
+            service,
+            members,
+            new Answering(headers, body),
+            callers,
+            new BatchKinds(List.of()),
+            properties())
         .forwardKnown(job, false, request, response);
   }
 

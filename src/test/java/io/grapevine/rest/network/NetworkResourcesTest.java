@@ -15,7 +15,6 @@ import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.models.Model;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobStories;
@@ -210,7 +209,8 @@ class NetworkResourcesTest extends RestTest {
             new Load(1, 0, 4, 0.5, 0.25),
             "1.0",
             List.of(
-                new Model("llama3:8b", 0, "", false).toVariant(),
+                new Variant(
+                    new WorkType("chat"), "llama3:8b", Attributes.of(Map.of("loaded", "false"))),
                 new Variant(new WorkType("print"), "no-model", Attributes.NONE))),
         JobStories.NOW,
         self);

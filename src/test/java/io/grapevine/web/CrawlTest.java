@@ -1,4 +1,4 @@
-package io.grapevine.network;
+package io.grapevine.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,6 +15,8 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.identity.KeyPair;
+import io.grapevine.network.Networks;
+import io.grapevine.network.TestPeer;
 import io.grapevine.storage.jobs.JournalConfig;
 import io.grapevine.storage.jobs.SqlJobJournal;
 import io.grapevine.storage.sql.Database;
@@ -26,8 +28,6 @@ import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
 import io.grapevine.work.runner.HandlerCatalog;
-import io.grapevine.web.CrawlPlan;
-import io.grapevine.web.Scope;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;

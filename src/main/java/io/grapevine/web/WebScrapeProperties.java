@@ -1,7 +1,6 @@
-package io.grapevine.config;
+package io.grapevine.web;
 
 import io.grapevine.work.http.AllowedTarget;
-import io.grapevine.web.ScrapeConfig;
 import jakarta.validation.constraints.Pattern;
 import java.time.Duration;
 import java.util.List;

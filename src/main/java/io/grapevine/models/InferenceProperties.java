@@ -1,5 +1,6 @@
-package io.grapevine.config;
+package io.grapevine.models;
 
+import io.grapevine.config.StartupException;
 import io.grapevine.job.Variant;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.http.HttpUrl;

@@ -1,4 +1,4 @@
-package io.grapevine.network;
+package io.grapevine.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,13 +14,10 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.SharedPace;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.fuzz.Records;
+import io.grapevine.network.Networks;
+import io.grapevine.network.TestPeer;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
-import io.grapevine.web.CrawlPlan;
-import io.grapevine.web.PageUrl;
-import io.grapevine.web.Scope;
-import io.grapevine.web.ScrapeConfig;
-import io.grapevine.web.WebScrapeHandler;
 import io.grapevine.work.http.AllowedTarget;
 import io.grapevine.work.http.NameResolver;
 import io.grapevine.work.http.RawServer;

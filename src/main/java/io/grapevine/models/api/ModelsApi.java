@@ -1,15 +1,25 @@
 package io.grapevine.models.api;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.rest.problem.Api;
-import io.grapevine.models.RecentModels;
+import io.grapevine.models.InferenceProperties;
+import io.grapevine.rest.Feature;
+import io.grapevine.rest.access.AccessRule;
+import io.grapevine.rest.access.Right;
+import io.grapevine.rest.jobs.Submissions;
+import io.grapevine.rest.problem.CompatibleApi;
+import io.grapevine.rest.problem.CompatibleApis;
+import io.micrometer.core.instrument.MeterRegistry;
 import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
 import org.springframework.http.MediaType;
 import org.springframework.web.servlet.function.RequestPredicates;
@@ -17,14 +27,50 @@ import org.springframework.web.servlet.function.RouterFunction;
 import org.springframework.web.servlet.function.RouterFunctions;
 import org.springframework.web.servlet.function.ServerResponse;
 
-/** By what others recognise this peer: workers that look for model servers, and clients. */
+/** What the feature adds to the HTTP API and to the page, if the application has them. */
 @Configuration(proxyBeanMethods = false)
-class InferenceConfiguration {
+@ConditionalOnBean(Submissions.class)
+@Import({
+  InferenceController.class,
+  ModelController.class,
+  ModelDirectory.class,
+  UsageController.class
+})
+public class ModelsApi {
   private static final String HEADER = "Grapevine-Peer";
 
   @Bean
-  RecentModels recentModels() {
-    return new RecentModels(System::nanoTime);
+  Feature modelsFeature() {
+    return new Feature("models", ModelsApi.class);
+  }
+
+  @Bean
+  CompatibleApi openAiApi() {
+    return Vendor.OPENAI;
+  }
+
+  @Bean
+  CompatibleApi anthropicApi() {
+    return Vendor.ANTHROPIC;
+  }
+
+  @Bean
+  CompatibleApi ollamaApi() {
+    return Vendor.OLLAMA;
+  }
+
+  /** Asking a model submits a job. Lists of models need only the usual right to read. */
+  @Bean
+  AccessRule modelAccess() {
+    return (method, path) ->
+        !method.equals("GET") && Stream.of(Vendor.values()).anyMatch(vendor -> vendor.owns(path))
+            ? Optional.of(Right.SUBMIT)
+            : Optional.empty();
+  }
+
+  @Bean
+  UsageMeters usageMeters(MeterRegistry registry, InferenceProperties properties) {
+    return new UsageMeters(registry, properties.metersByKey());
   }
 
   /**
@@ -38,7 +84,7 @@ class InferenceConfiguration {
     FilterRegistrationBean<Filter> registration =
         new FilterRegistrationBean<>(
             (request, response, chain) -> {
-              if (Api.of((HttpServletRequest) request) != Api.GRAPEVINE) {
+              if (CompatibleApis.of((HttpServletRequest) request).orElse(null) instanceof Vendor) {
                 ((HttpServletResponse) response)
                     .setHeader(HEADER, service.getObject().names().own());
               }

@@ -1,9 +1,10 @@
-package io.grapevine.rest.jobs;
+package io.grapevine.web.api;
 
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.Content;
 import io.grapevine.rest.Contract;
 import io.grapevine.rest.JsonBody;
+import io.grapevine.rest.jobs.ValidationErrors;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.web.CrawlPlan;
 import io.grapevine.web.PageUrl;
@@ -16,7 +17,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.springframework.http.MediaType;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -28,8 +28,6 @@ import tools.jackson.databind.node.ObjectNode;
  * and the query. The schema of the contract checks both.
  */
 final class CrawlReader {
-  static final String TYPE = "web-scrape";
-
   private static final int PAGES_DEFAULT = 10_000;
 
   /** Each page has the settings in its payload, in memory. */
@@ -94,12 +92,6 @@ final class CrawlReader {
         settings.length() > 2 ? settings.substring(1, settings.length() - 1) : "");
   }
 
-  /** The memory for the values of a body, besides their characters, in bytes. */
-  static long treeSize(byte[] body) {
-    return 100
-        * IntStream.range(0, body.length).filter(at -> "\r\n,[{".indexOf(body[at]) >= 0).count();
-  }
-
   private static ObjectNode lines(byte[] body) {
     ObjectNode crawl = JsonBody.VALUES.createObjectNode();
     ArrayNode urls = crawl.putArray("urls");
@@ -144,15 +136,5 @@ final class CrawlReader {
     }
     all.addAll(pages);
     return all;
-  }
-
-  /** The errors of the pages' payloads as errors of the crawl. */
-  static List<PayloadError> errors(List<PayloadError> ofItems) {
-    return ofItems.stream()
-        .map(
-            error ->
-                new PayloadError(error.pointer().replaceFirst("^/[0-9]+", "/page"), error.detail()))
-        .distinct()
-        .toList();
   }
 }

@@ -1,8 +1,10 @@
-package io.grapevine.config;
+package io.grapevine.models;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grapevine.config.SettingsCheckTest;
+import io.grapevine.config.StartupException;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.context.properties.bind.Binder;

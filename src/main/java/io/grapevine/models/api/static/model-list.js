@@ -1,13 +1,13 @@
 // The language models of each machine, its room for more, and the tokens that keys have used.
 
-import { call, get } from './api.js';
-import { h, render } from './dom.js';
-import { bytes, count, peerName } from './format.js';
-import { every } from './live.js';
-import { network } from './network.js';
-import { action, heading, problem } from './parts.js';
-import { link } from './router.js';
-import { table } from './table.js';
+import { call, get } from '../api.js';
+import { h, render } from '../dom.js';
+import { bytes, count, peerName } from '../format.js';
+import { every } from '../live.js';
+import { network } from '../network.js';
+import { action, heading, problem } from '../parts.js';
+import { link } from '../router.js';
+import { table } from '../table.js';
 
 const PULL = 'pull-model';
 const PERIODS = [['1', 'Today (UTC)'], ['7', '7 days'], ['30', '30 days']];

@@ -1,4 +1,4 @@
-package io.grapevine.rest.jobs;
+package io.grapevine.web.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -26,8 +26,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.context.annotation.Import;
 import tools.jackson.databind.JsonNode;
 
+@Import(CrawlsApi.class)
 class CrawlsTest extends RestTest {
   private static final JobId ID = JobSamples.job(7);
   private static final String PATH = "/api/v1/crawls";

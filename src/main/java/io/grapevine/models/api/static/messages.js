@@ -1,9 +1,7 @@
 // Requests and answers of language models, as OpenAI's and Ollama's APIs define them.
 
-import { exactly } from './format.js';
-import { network } from './network.js';
-
-export const INFERENCE = 'inference';
+import { exactly } from '../format.js';
+import { network } from '../network.js';
 
 /** The example of the work type with a model that a machine has. */
 export function withKnownModel(example) {

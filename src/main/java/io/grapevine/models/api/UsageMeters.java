@@ -1,14 +1,14 @@
-package io.grapevine.observability;
+package io.grapevine.models.api;
 
 import io.grapevine.coordination.UsageStore;
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.springframework.context.event.EventListener;
 
 /** Counts the tokens that clients use. Without {@code byKey}, the key is "all". */
-public final class UsageMeters {
+final class UsageMeters {
   /** Workers choose their names and those of their models, so further ones count as "other". */
   private static final int SERIES_MAX = 500;
 
@@ -16,19 +16,25 @@ public final class UsageMeters {
   private final MeterRegistry registry;
   private final boolean byKey;
 
-  public UsageMeters(MeterRegistry registry, boolean byKey) {
+  UsageMeters(MeterRegistry registry, boolean byKey) {
     this.registry = registry;
     this.byKey = byKey;
   }
 
-  @EventListener
   synchronized void used(UsageStore.Use use) {
     List<String> tags = List.of(use.variant(), use.machine(), byKey ? use.client() : "all");
     if (series.size() < SERIES_MAX) {
       series.add(tags);
     }
     List<String> by = series.contains(tags) ? tags : List.of("other", "other", "other");
-    GrapevineMeter.TOKENS.add(registry, use.input(), by.get(0), by.get(1), by.get(2), "in");
-    GrapevineMeter.TOKENS.add(registry, use.output(), by.get(0), by.get(1), by.get(2), "out");
+    counter(by, "in").increment((double) use.input());
+    counter(by, "out").increment((double) use.output());
+  }
+
+  private Counter counter(List<String> by, String direction) {
+    return Counter.builder("grapevine.tokens")
+        .description("Tokens that clients used")
+        .tags("model", by.get(0), "machine", by.get(1), "key", by.get(2), "direction", direction)
+        .register(registry);
   }
 }

@@ -1,0 +1,63 @@
+package io.grapevine.models;
+
+import io.grapevine.config.ConditionalOnFeature;
+import io.grapevine.config.PeerProperties;
+import io.grapevine.config.Role;
+import io.grapevine.coordination.Finding;
+import io.grapevine.doctor.EndpointCheck;
+import io.grapevine.models.api.ModelsApi;
+import io.grapevine.work.http.BoundedHttpClient;
+import io.grapevine.work.http.HttpUrl;
+import java.util.List;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
+
+/** The beans of the feature while it is on, and Apache HttpClient is on the class path. */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnFeature("models")
+@ConditionalOnClass(name = "org.apache.hc.client5.http.impl.classic.HttpClients")
+@Import(ModelsApi.class)
+class ModelsConfiguration {
+  /** An answer that is not streamed is parsed on the heap. */
+  private static final int ANSWER_SIZE_MAX = 8 << 20;
+
+  @Bean
+  RecentModels grapevineRecentModels() {
+    return new RecentModels(System::nanoTime);
+  }
+
+  @Bean
+  InferenceHandler grapevineInferenceHandler(
+      InferenceProperties properties,
+      BoundedHttpClient client,
+      RecentModels recent,
+      Environment environment) {
+    return new InferenceHandler(
+        client,
+        properties.urls(),
+        properties.keyForServers(),
+        properties.slotsOr(environment.getProperty("OLLAMA_NUM_PARALLEL", "")),
+        properties.modelsByAlias(),
+        recent,
+        ANSWER_SIZE_MAX,
+        look -> Thread.ofVirtual().name("grapevine-models").start(look));
+  }
+
+  @Bean
+  PullHandler grapevinePullHandler(InferenceHandler models, InferenceProperties properties) {
+    return new PullHandler(models, properties.allowPull(), new FreeMemory(models::hasServer));
+  }
+
+  /** The doctor reports a model server that hangs. One that is absent is no fault. */
+  @Bean
+  Finding.Check grapevineModelServerCheck(InferenceProperties properties, PeerProperties peer) {
+    List<HttpUrl> urls = peer.roles().contains(Role.WORKER) ? properties.urls() : List.of();
+    return new EndpointCheck(
+        urls.stream()
+            .map(url -> new EndpointCheck.Server("model server", url.uri(), false))
+            .toList());
+  }
+}

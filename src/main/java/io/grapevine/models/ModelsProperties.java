@@ -1,0 +1,13 @@
+package io.grapevine.models;
+
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * The switch of the feature for language models.
+ *
+ * @param enabled whether this peer offers the models of its machine, and has the APIs of OpenAI,
+ *     Anthropic and Ollama; in an application that embeds a peer, the default is false
+ */
+@ConfigurationProperties("grapevine.models")
+public record ModelsProperties(@DefaultValue("true") boolean enabled) {}

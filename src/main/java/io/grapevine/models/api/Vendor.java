@@ -1,0 +1,89 @@
+package io.grapevine.models.api;
+
+import io.grapevine.models.ModelCall;
+import io.grapevine.rest.problem.CompatibleApi;
+import io.grapevine.rest.problem.Problem;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The APIs for language models. Each has its paths, and errors in the form that its clients read.
+ */
+enum Vendor implements CompatibleApi {
+  /** Below {@code /v1}. */
+  OPENAI("/v1/(?!messages)"),
+  /** At {@code /v1/messages}. */
+  ANTHROPIC("/v1/messages"),
+  /** Below {@code /api}. Grapevine's own calls have a version there, such as {@code /api/v1}. */
+  OLLAMA("/api/(?!v[0-9])");
+
+  private static final Pattern MODELS =
+      Pattern.compile("/v1/models(/.*)?|/api/(tags|ps|version|pull|push|create|copy|delete)");
+
+  private final Pattern paths;
+
+  Vendor(String paths) {
+    this.paths = Pattern.compile(paths);
+  }
+
+  @Override
+  public boolean owns(String path) {
+    return paths.matcher(path).lookingAt();
+  }
+
+  /** A new call needs a key until it is listed here or in {@link ModelCall}. */
+  @Override
+  public boolean isDropInCall(String path) {
+    return ModelCall.at(path).isPresent() || MODELS.matcher(path).matches();
+  }
+
+  /** None of these APIs has the status 422. */
+  @Override
+  public int status(Problem problem) {
+    return problem.status() == 422 ? 400 : problem.status();
+  }
+
+  @Override
+  public boolean hasErrorLines() {
+    return this == OLLAMA;
+  }
+
+  @Override
+  public Object error(Problem problem) {
+    return switch (this) {
+      case OPENAI -> Map.of("error", OpenAiError.of(problem));
+      case ANTHROPIC -> Map.of("type", "error", "error", AnthropicError.of(problem));
+      case OLLAMA -> Map.of("error", problem.detail());
+    };
+  }
+
+  /** An error as Anthropic's clients expect it. */
+  record AnthropicError(String type, String message) {
+    static AnthropicError of(Problem problem) {
+      String type =
+          switch (problem.status()) {
+            case 401 -> "authentication_error";
+            case 403 -> "permission_error";
+            case 404 -> "not_found_error";
+            case 413 -> "request_too_large";
+            case 429 -> "rate_limit_error";
+            case 503 -> "overloaded_error";
+            default -> problem.status() >= 500 ? "api_error" : "invalid_request_error";
+          };
+      return new AnthropicError(type, problem.detail());
+    }
+  }
+
+  /** An error as OpenAI's clients expect it. */
+  record OpenAiError(String message, String type, @Nullable String param, String code) {
+    static OpenAiError of(Problem problem) {
+      String type =
+          problem.status() >= 500
+              ? "server_error"
+              : problem.status() == 429 ? "rate_limit_error" : "invalid_request_error";
+      String slug = problem.type().substring(problem.type().lastIndexOf('/') + 1);
+      return new OpenAiError(problem.detail(), type, null, slug.replace('-', '_'));
+    }
+  }
+}

@@ -1,0 +1,69 @@
+package io.grapevine.web.api;
+
+import io.grapevine.job.ShareFormat;
+import io.grapevine.rest.jobs.BatchController;
+import io.grapevine.rest.jobs.BatchResultsController;
+import io.grapevine.rest.model.BatchView;
+import io.grapevine.web.WebScrapeHandler;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.ResponseStatus;
+import org.springframework.web.bind.annotation.RestController;
+
+/** Crawls: submit, look up, cancel, read. Only their submission differs from that of a batch. */
+@RestController
+@RequestMapping(path = CrawlKind.PATH, produces = MediaType.APPLICATION_JSON_VALUE)
+final class CrawlController {
+  private final CrawlReader reader = new CrawlReader();
+  private final BatchController batches;
+  private final BatchResultsController results;
+
+  CrawlController(BatchController batches, BatchResultsController results) {
+    this.batches = batches;
+    this.results = results;
+  }
+
+  @PostMapping(consumes = {MediaType.APPLICATION_JSON_VALUE, MediaType.TEXT_PLAIN_VALUE})
+  ResponseEntity<BatchView> submit(
+      HttpServletRequest request, @RequestBody(required = false) byte @Nullable [] body) {
+    return batches.submit(
+        request,
+        body == null ? new byte[0] : body,
+        WebScrapeHandler.TYPE,
+        crawl -> reader.read(request, crawl));
+  }
+
+  @GetMapping("/{id}")
+  BatchView find(@PathVariable String id) {
+    return batches.find(id);
+  }
+
+  @PostMapping("/{id}/cancel")
+  @ResponseStatus(HttpStatus.ACCEPTED)
+  BatchView cancel(@PathVariable String id) {
+    return batches.cancel(id);
+  }
+
+  @GetMapping(path = "/{id}/results", produces = ShareFormat.ITEMS_MEDIA_TYPE)
+  void results(
+      @PathVariable String id,
+      @RequestParam(defaultValue = "false") boolean follow,
+      @RequestParam(defaultValue = "false") boolean failed,
+      @RequestParam @Nullable String after,
+      HttpServletRequest request,
+      HttpServletResponse response)
+      throws IOException, InterruptedException {
+    results.results(id, follow, failed, after, request, response);
+  }
+}

@@ -1,0 +1,26 @@
+package io.grapevine.models.api;
+
+import io.grapevine.coordination.UsageStore;
+import io.grapevine.models.InferenceProperties;
+import io.grapevine.models.RecentModels;
+import io.grapevine.storage.jobs.SqlUsageStore;
+import io.grapevine.storage.sql.Database;
+import io.grapevine.storage.sql.DatabaseConfig;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+
+/** Adds the calls of this feature to the HTTP API of a {@code RestTest}, which has no peer. */
+@Import({ModelsApi.class, ModelPolicies.class})
+@EnableConfigurationProperties(InferenceProperties.class)
+class ModelsSlice {
+  @Bean
+  UsageStore usageStore() {
+    return new SqlUsageStore(Database.open(DatabaseConfig.of(Database.MEMORY)));
+  }
+
+  @Bean
+  RecentModels recentModels() {
+    return new RecentModels(System::nanoTime);
+  }
+}

@@ -1,0 +1,8 @@
+package io.grapevine.web.api;
+
+import io.grapevine.rest.ContractAgreementTest;
+import org.springframework.context.annotation.Import;
+
+/** Holds the calls of this feature against the contract. */
+@Import(CrawlsApi.class)
+class CrawlsContractTest extends ContractAgreementTest {}
