@@ -286,7 +286,7 @@ final class IncomingAttempt {
   }
 
   void decline(DeclineReason reason, String detail) {
-    channel.send(new WorkChannel.Parcel(new WorkMessage.Decline(reason, detail), null, true));
+    channel.send(new WorkChannel.Outbound(new WorkMessage.Decline(reason, detail), null, true));
   }
 
   /** Messages that still wait show that the attempt is running, too. */
@@ -324,7 +324,7 @@ final class IncomingAttempt {
       slotFor = slot;
       failed = true;
       WorkMessage message = new WorkMessage.WorkFailure(failure, begun, slot);
-      channel.send(new WorkChannel.Parcel(message, null, slot.isZero()));
+      channel.send(new WorkChannel.Outbound(message, null, slot.isZero()));
     }
   }
 
@@ -392,12 +392,12 @@ final class IncomingAttempt {
     }
   }
 
-  private WorkChannel.Parcel withReceipt(
+  private WorkChannel.Outbound withReceipt(
       Content result, Usage usage, Duration slot, @Nullable Bytes index) {
     Receipt receipt =
         ReceiptCodec.seal(
             context.host().keyPair(), assignment.attempt(), requester, digest.finish(), usage);
-    return new WorkChannel.Parcel(
+    return new WorkChannel.Outbound(
         new WorkMessage.Result(
             result.mediaType(), result.size(), receipt.envelope(), slot, index != null),
         index == null ? result.bytes() : index,

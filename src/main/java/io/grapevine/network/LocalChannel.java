@@ -37,9 +37,9 @@ final class LocalChannel implements WorkChannel {
   /**
    * An entry of a queue.
    *
-   * @param parcel absent in the entry that ends a direction
+   * @param outbound absent in the entry that ends a direction
    */
-  private record Entry(@Nullable Supplier<Parcel> parcel) {}
+  private record Entry(@Nullable Supplier<Outbound> outbound) {}
 
   private LocalChannel(
       PeerId self,
@@ -72,21 +72,21 @@ final class LocalChannel implements WorkChannel {
   }
 
   @Override
-  public void send(Parcel parcel) {
-    sendLater(() -> parcel);
-    if (parcel.last()) {
+  public void send(Outbound outbound) {
+    sendLater(() -> outbound);
+    if (outbound.last()) {
       close();
     }
   }
 
   @Override
-  public void sendLater(Supplier<Parcel> parcel) {
-    put(new Entry(parcel));
+  public void sendLater(Supplier<Outbound> outbound) {
+    put(new Entry(outbound));
   }
 
   @Override
   public void sendOutput(WorkMessage.Output output) throws IOException, InterruptedException {
-    sendLater(gate.enter(new Parcel(output, null, false), () -> finishing || reset.get()));
+    sendLater(gate.enter(new Outbound(output, null, false), () -> finishing || reset.get()));
   }
 
   @Override
@@ -119,14 +119,14 @@ final class LocalChannel implements WorkChannel {
     if (next == null) {
       throw new SocketTimeoutException("no message within " + limit);
     }
-    Supplier<Parcel> sent = next.parcel();
+    Supplier<Outbound> sent = next.outbound();
     if (sent == null || finishing) {
       throw new EOFException("the channel has ended");
     }
-    Parcel parcel = sent.get();
-    content = parcel.content();
+    Outbound outbound = sent.get();
+    content = outbound.content();
     // Texts have the same limits as those of other peers.
-    return WorkCodec.decode(WorkCodec.encode(parcel.message()));
+    return WorkCodec.decode(WorkCodec.encode(outbound.message()));
   }
 
   @Override
@@ -149,7 +149,7 @@ final class LocalChannel implements WorkChannel {
     boolean _ = outgoing.offer(END);
   }
 
-  /** Parcels need not be written. */
+  /** Messages pass in memory, so none waits to be written. */
   @Override
   public void awaitEnd(Duration limit) {}
 }

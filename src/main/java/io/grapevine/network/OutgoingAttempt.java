@@ -70,7 +70,7 @@ final class OutgoingAttempt {
 
   // Guarded by this: one thread opens the channel while another may end the attempt.
   private @Nullable WorkChannel channel;
-  private WorkChannel.@Nullable Parcel payload;
+  private WorkChannel.@Nullable Outbound payload;
   private boolean delivered;
   private final CountDownLatch over = new CountDownLatch(1);
 
@@ -104,7 +104,7 @@ final class OutgoingAttempt {
       return false;
     }
     channel = open;
-    open.sendLater(() -> new WorkChannel.Parcel(signedAward(), null, false));
+    open.sendLater(() -> new WorkChannel.Outbound(signedAward(), null, false));
     send(payload);
     return true;
   }
@@ -136,7 +136,7 @@ final class OutgoingAttempt {
       Thread.ofVirtual().name("grapevine-payload").start(() -> share(content, trace));
     } else {
       var message = new WorkMessage.Payload(content.mediaType(), content.size(), trace, false);
-      payload = new WorkChannel.Parcel(message, content.bytes(), false);
+      payload = new WorkChannel.Outbound(message, content.bytes(), false);
       send(payload);
     }
   }
@@ -148,7 +148,7 @@ final class OutgoingAttempt {
           files.shareContent(
               this, content, award.worker(), until(this::isOver, this::sendHeartbeat));
       var message = new WorkMessage.Payload(content.mediaType(), content.size(), trace, true);
-      send(new WorkChannel.Parcel(message, index, false));
+      send(new WorkChannel.Outbound(message, index, false));
       over.await();
     } catch (IOException | InterruptedException failed) {
       fail(new IOException("the payload cannot be read: " + failed.getMessage(), failed));
@@ -160,13 +160,13 @@ final class OutgoingAttempt {
   /** One for each block is few enough, unless the worker does not read them. */
   private synchronized void sendHeartbeat() {
     if (channel != null && !channel.isBusy()) {
-      send(new WorkChannel.Parcel(new WorkMessage.Heartbeat(null), null, false));
+      send(new WorkChannel.Outbound(new WorkMessage.Heartbeat(null), null, false));
     }
   }
 
-  private synchronized void send(WorkChannel.@Nullable Parcel parcel) {
-    if (!isOver() && channel != null && parcel != null) {
-      channel.send(parcel);
+  private synchronized void send(WorkChannel.@Nullable Outbound outbound) {
+    if (!isOver() && channel != null && outbound != null) {
+      channel.send(outbound);
     }
   }
 
@@ -176,13 +176,13 @@ final class OutgoingAttempt {
    * @param isLast whether the stream ends
    */
   synchronized void acknowledge(boolean isLast) {
-    send(new WorkChannel.Parcel(new WorkMessage.Acknowledgement(), null, isLast));
+    send(new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, isLast));
     over.countDown();
   }
 
   /** Tells the worker to stop. The stream ends. */
   synchronized void abandon(AttemptEnd reason) {
-    send(new WorkChannel.Parcel(new WorkMessage.Cancel(reason.name()), null, true));
+    send(new WorkChannel.Outbound(new WorkMessage.Cancel(reason.name()), null, true));
     over.countDown();
   }
 

@@ -19,9 +19,9 @@ final class OutputGate {
    * Waits until the queue has room for another piece.
    *
    * @param isOver whether the channel has ended, so that nothing leaves the queue any more
-   * @return the parcel, which makes room again when it leaves the queue
+   * @return the message, which makes room again when it leaves the queue
    */
-  Supplier<WorkChannel.Parcel> enter(WorkChannel.Parcel parcel, BooleanSupplier isOver)
+  Supplier<WorkChannel.Outbound> enter(WorkChannel.Outbound outbound, BooleanSupplier isOver)
       throws IOException, InterruptedException {
     boolean entered = false;
     while (!entered) {
@@ -32,7 +32,7 @@ final class OutputGate {
     }
     return () -> {
       room.release();
-      return parcel;
+      return outbound;
     };
   }
 }

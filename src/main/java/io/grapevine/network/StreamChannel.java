@@ -33,7 +33,7 @@ final class StreamChannel implements WorkChannel {
   private static final Duration PAUSE_MAX = Duration.ofMinutes(10);
 
   private final Stream stream;
-  private final BlockingQueue<Supplier<Parcel>> queue = new ArrayBlockingQueue<>(QUEUE_MAX);
+  private final BlockingQueue<Supplier<Outbound>> queue = new ArrayBlockingQueue<>(QUEUE_MAX);
 
   /** Bytes that the stream still takes without a wait; guarded by this. */
   private int promptBytes;
@@ -58,20 +58,20 @@ final class StreamChannel implements WorkChannel {
   }
 
   @Override
-  public synchronized void send(Parcel parcel) {
-    if (parcel.last()) {
+  public synchronized void send(Outbound outbound) {
+    if (outbound.last()) {
       finishing = true;
     }
-    byte[] frame = LengthPrefixed.frame(WorkCodec.encode(parcel.message()));
-    Bytes content = parcel.content();
+    byte[] frame = LengthPrefixed.frame(WorkCodec.encode(outbound.message()));
+    Bytes content = outbound.content();
     long size = frame.length + (content == null ? 0L : content.size());
     if (writer != null || size > promptBytes || (content != null && content.source() != null)) {
-      sendLater(() -> parcel);
+      sendLater(() -> outbound);
       return;
     }
     promptBytes -= (int) size;
     try {
-      write(frame, parcel);
+      write(frame, outbound);
     } catch (IOException broken) {
       reset(broken);
     }
@@ -79,8 +79,8 @@ final class StreamChannel implements WorkChannel {
 
   /** A full queue means that the remote peer does not read, so the stream is reset. */
   @Override
-  public synchronized void sendLater(Supplier<Parcel> parcel) {
-    if (!queue.offer(parcel)) {
+  public synchronized void sendLater(Supplier<Outbound> outbound) {
+    if (!queue.offer(outbound)) {
       LOG.debug("{} does not read its work stream", stream.remotePeer());
       reset();
     } else if (writer == null) {
@@ -93,7 +93,8 @@ final class StreamChannel implements WorkChannel {
 
   @Override
   public void sendOutput(WorkMessage.Output output) throws IOException, InterruptedException {
-    Supplier<Parcel> next = gate.enter(new Parcel(output, null, false), () -> over || finishing);
+    Supplier<Outbound> next =
+        gate.enter(new Outbound(output, null, false), () -> over || finishing);
     sendLater(
         () -> {
           stream.writeTimeout(PAUSE_MAX);
@@ -120,9 +121,9 @@ final class StreamChannel implements WorkChannel {
   private void writeQueue() {
     stream.writeTimeout(WAIT_MAX);
     try {
-      for (Supplier<Parcel> next = next(); next != null; next = next()) {
-        Parcel parcel = next.get();
-        write(LengthPrefixed.frame(WorkCodec.encode(parcel.message())), parcel);
+      for (Supplier<Outbound> next = next(); next != null; next = next()) {
+        Outbound outbound = next.get();
+        write(LengthPrefixed.frame(WorkCodec.encode(outbound.message())), outbound);
         synchronized (this) {
           promptBytes = 0; // It is not known how much of this the remote peer has read.
         }
@@ -132,9 +133,9 @@ final class StreamChannel implements WorkChannel {
     }
   }
 
-  /** The next parcel; if there is none, the thread ends and callers write again. */
-  private synchronized @Nullable Supplier<Parcel> next() {
-    Supplier<Parcel> next = Thread.currentThread().isInterrupted() ? null : queue.poll();
+  /** The next message; if there is none, the thread ends and callers write again. */
+  private synchronized @Nullable Supplier<Outbound> next() {
+    Supplier<Outbound> next = Thread.currentThread().isInterrupted() ? null : queue.poll();
     if (next == null && !finishing && !over) {
       writer = null;
       stream.writeTimeout(Duration.ZERO);
@@ -142,14 +143,14 @@ final class StreamChannel implements WorkChannel {
     return next;
   }
 
-  private void write(byte[] frame, Parcel parcel) throws IOException {
+  private void write(byte[] frame, Outbound outbound) throws IOException {
     stream.output().write(frame);
-    Bytes content = parcel.content();
+    Bytes content = outbound.content();
     if (content != null) {
       content.stream().transferTo(stream.output());
     }
     stream.output().flush();
-    if (parcel.last()) {
+    if (outbound.last()) {
       stream.close();
     }
   }

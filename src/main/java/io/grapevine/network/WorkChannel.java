@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * #sendOutput}.
  */
 interface WorkChannel {
-  /** Parcels that may wait. An attempt has a handful, and heartbeats come seconds apart. */
+  /** Messages that may wait. An attempt has a handful, and heartbeats come seconds apart. */
   int QUEUE_MAX = 16;
 
   /** Longest wait for the last message to be written. */
@@ -26,18 +26,18 @@ interface WorkChannel {
    *
    * @param last whether this side sends no more
    */
-  record Parcel(WorkMessage message, @Nullable Bytes content, boolean last) {}
+  record Outbound(WorkMessage message, @Nullable Bytes content, boolean last) {}
 
   PeerId remotePeer();
 
-  void send(Parcel parcel);
+  void send(Outbound outbound);
 
   default void send(WorkMessage message) {
-    send(new Parcel(message, null, false));
+    send(new Outbound(message, null, false));
   }
 
-  /** Sends a parcel that another thread makes. */
-  void sendLater(Supplier<Parcel> parcel);
+  /** Sends an outbound message that another thread makes. */
+  void sendLater(Supplier<Outbound> outbound);
 
   /**
    * Sends output. The only method that waits for the other side to read.

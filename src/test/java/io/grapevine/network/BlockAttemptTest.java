@@ -106,7 +106,7 @@ class BlockAttemptTest extends NoFiles {
     var _ = serve(attempt);
 
     requester.send(new WorkMessage.Heartbeat(null));
-    requester.send(new WorkChannel.Parcel(IN_BLOCKS, INDEX, false));
+    requester.send(new WorkChannel.Outbound(IN_BLOCKS, INDEX, false));
     assertThat(events.nextOfWorker()).isEqualTo(new WorkerEvent.PayloadArriving(ASSIGNMENT));
     assertThat(events.nextOfWorker()).isEqualTo(new WorkerEvent.PayloadArriving(ASSIGNMENT));
 
@@ -132,7 +132,7 @@ class BlockAttemptTest extends NoFiles {
   void payloadOfALiveJobMustNotComeInBlocks() throws Exception {
     FutureTask<?> served = serve(incoming(true));
 
-    requester.send(new WorkChannel.Parcel(IN_BLOCKS, INDEX, false));
+    requester.send(new WorkChannel.Outbound(IN_BLOCKS, INDEX, false));
 
     assertThat(served)
         .failsWithin(LIMIT)
@@ -144,7 +144,7 @@ class BlockAttemptTest extends NoFiles {
   void digestOfAHugePayloadEndsWithItsAttempt() throws Exception {
     fetchesRepeatedBlocks();
     var _ = serve(incoming(false));
-    requester.send(new WorkChannel.Parcel(IN_BLOCKS, INDEX, false));
+    requester.send(new WorkChannel.Outbound(IN_BLOCKS, INDEX, false));
     Thread digesting = reader.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
 
     requester.send(new WorkMessage.Cancel(""));
@@ -157,7 +157,7 @@ class BlockAttemptTest extends NoFiles {
     OutgoingAttempt attempt = confirmedBy(new WorkMessage.Confirmation(false));
     fetchesRepeatedBlocks();
     var result = new WorkMessage.Result("text/plain", LARGE.size(), INDEX, Duration.ZERO, true);
-    worker.send(new WorkChannel.Parcel(result, INDEX, false));
+    worker.send(new WorkChannel.Outbound(result, INDEX, false));
     WorkMessage message = requester.read(LIMIT);
     FutureTask<?> received =
         new FutureTask<>(

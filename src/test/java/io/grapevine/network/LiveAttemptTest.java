@@ -97,7 +97,7 @@ class LiveAttemptTest {
             .envelope();
     worker.send(OUTPUT);
     worker.send(
-        new WorkChannel.Parcel(
+        new WorkChannel.Outbound(
             new WorkMessage.Result("text/plain", PIECE.size(), receipt, Duration.ZERO, false),
             PIECE,
             false));

@@ -26,9 +26,9 @@ class LocalChannelTest {
   void messagesArriveInOrderWithTheirContent() throws IOException {
     Bytes content = Bytes.wrap(new byte[1_000_000]);
     WorkMessage payload = new WorkMessage.Payload("text/plain", content.size(), null, false);
-    requester.send(new WorkChannel.Parcel(payload, content, false));
+    requester.send(new WorkChannel.Outbound(payload, content, false));
     requester.sendLater(
-        () -> new WorkChannel.Parcel(new WorkMessage.Acknowledgement(), null, false));
+        () -> new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, false));
     assertThat(worker.read(LIMIT)).isEqualTo(payload);
     assertThat(worker.readContent(content.size(), Settings.spool(), () -> {})).isSameAs(content);
     assertThat(worker.read(LIMIT)).isEqualTo(new WorkMessage.Acknowledgement());
@@ -43,7 +43,7 @@ class LocalChannelTest {
   @Test
   void lastMessageArrivesAndEndsBothDirections() throws IOException {
     requester.send(new WorkMessage.Heartbeat(null));
-    worker.send(new WorkChannel.Parcel(new WorkMessage.Confirmation(false), null, true));
+    worker.send(new WorkChannel.Outbound(new WorkMessage.Confirmation(false), null, true));
     assertThat(worker.isFinishing()).isTrue();
     assertThat(requester.read(LIMIT)).isEqualTo(new WorkMessage.Confirmation(false));
     assertThatThrownBy(() -> requester.read(LIMIT)).isInstanceOf(EOFException.class);

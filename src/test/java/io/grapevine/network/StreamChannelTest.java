@@ -33,7 +33,7 @@ class StreamChannelTest {
   @Test
   void smallMessagesAreWrittenOnTheThreadOfTheSender() throws Exception {
     channel.send(payload(400));
-    channel.send(new WorkChannel.Parcel(new WorkMessage.Acknowledgement(), null, true));
+    channel.send(new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, true));
 
     assertThat(stream.written.get()).isGreaterThan(400);
     assertThat(stream.threads).containsExactly(Thread.currentThread().threadId());
@@ -46,7 +46,7 @@ class StreamChannelTest {
     assertThat(stream.waits).containsExactly(Duration.ZERO);
 
     channel.send(payload(ROOM));
-    channel.send(new WorkChannel.Parcel(new WorkMessage.Acknowledgement(), null, true));
+    channel.send(new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, true));
     assertThat(stream.closed.await(10, TimeUnit.SECONDS)).isTrue();
     assertThat(stream.waits).containsExactlyInAnyOrder(Duration.ZERO, Duration.ofSeconds(30));
   }
@@ -55,7 +55,7 @@ class StreamChannelTest {
   void largeMessagesAreWrittenOnAnotherThread() throws Exception {
     channel.send(payload(600));
     channel.send(payload(600));
-    channel.send(new WorkChannel.Parcel(new WorkMessage.Acknowledgement(), null, true));
+    channel.send(new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, true));
 
     assertThat(stream.closed.await(10, TimeUnit.SECONDS)).isTrue();
     assertThat(stream.written.get()).isGreaterThan(1_200);
@@ -65,8 +65,8 @@ class StreamChannelTest {
   @Test
   void delayedMessagesAreCreatedOnAnotherThread() throws Exception {
     channel.sendLater(
-        () -> new WorkChannel.Parcel(new WorkMessage.Confirmation(false), null, false));
-    channel.send(new WorkChannel.Parcel(new WorkMessage.Acknowledgement(), null, true));
+        () -> new WorkChannel.Outbound(new WorkMessage.Confirmation(false), null, false));
+    channel.send(new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, true));
 
     assertThat(stream.closed.await(10, TimeUnit.SECONDS)).isTrue();
     assertThat(stream.writtenBy(Thread.currentThread())).isZero();
@@ -75,7 +75,7 @@ class StreamChannelTest {
   @Test
   void outputWaitsForAClientThatPauses() throws Exception {
     channel.sendOutput(new WorkMessage.Output("text/plain", Bytes.wrap(new byte[1])));
-    channel.send(new WorkChannel.Parcel(new WorkMessage.Acknowledgement(), null, true));
+    channel.send(new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, true));
     assertThat(stream.closed.await(10, TimeUnit.SECONDS)).isTrue();
     assertThat(stream.waits).contains(Duration.ofMinutes(10));
   }
@@ -87,8 +87,8 @@ class StreamChannelTest {
         .hasMessageContaining("10 of");
   }
 
-  private static WorkChannel.Parcel payload(int size) {
-    return new WorkChannel.Parcel(
+  private static WorkChannel.Outbound payload(int size) {
+    return new WorkChannel.Outbound(
         new WorkMessage.Payload("application/json", size, null, false),
         Bytes.wrap(new byte[size]),
         false);

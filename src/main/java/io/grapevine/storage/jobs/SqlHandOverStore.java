@@ -101,7 +101,7 @@ final class SqlHandOverStore implements HandOverStore {
   @Override
   public List<KeyClaim> claims(Transfer transfer) {
     return claimsWhere(
-        "tag IS NOT NULL AND job IN (SELECT job FROM outgoing_jobs WHERE parcel = ?)",
+        "tag IS NOT NULL AND job IN (SELECT job FROM outgoing_jobs WHERE transfer = ?)",
         transfer.id().toString());
   }
 
@@ -275,8 +275,8 @@ final class SqlHandOverStore implements HandOverStore {
         batch -> {
           for (JobId job : transfer.jobs()) {
             batch.add(
-                "INSERT INTO outgoing_jobs (job, sender, heir, parcel) VALUES (?, ?, ?, ?) ON"
-                    + " CONFLICT DO NOTHING",
+                "INSERT INTO outgoing_jobs (job, sender, successor, transfer) VALUES (?, ?, ?, ?)"
+                    + " ON CONFLICT DO NOTHING",
                 Columns.id(job),
                 self.toString(),
                 transfer.successor().toString(),
@@ -297,7 +297,7 @@ final class SqlHandOverStore implements HandOverStore {
   }
 
   private List<SizedJob> withShares(Transfer transfer) {
-    String ofTransfer = " IN (SELECT job FROM outgoing_jobs WHERE parcel = ?) ORDER BY id";
+    String ofTransfer = " IN (SELECT job FROM outgoing_jobs WHERE transfer = ?) ORDER BY id";
     List<SizedJob> jobs = new ArrayList<>(sized("id" + ofTransfer, transfer.id().toString()));
     jobs.addAll(
         sized(
@@ -310,7 +310,7 @@ final class SqlHandOverStore implements HandOverStore {
     Map<String, Transfer> transfers = new LinkedHashMap<>();
     for (Transfer one :
         query(
-            "SELECT parcel, heir, job FROM outgoing_jobs WHERE sender = ? ORDER BY job",
+            "SELECT transfer, successor, job FROM outgoing_jobs WHERE sender = ? ORDER BY job",
             (row, _) ->
                 new Transfer(
                     UUID.fromString(row.getString(1)),
@@ -356,7 +356,7 @@ final class SqlHandOverStore implements HandOverStore {
   }
 
   private static void settled(WriteBatch batch, Transfer transfer) throws SQLException {
-    batch.add("DELETE FROM outgoing_jobs WHERE parcel = ?", transfer.id().toString());
+    batch.add("DELETE FROM outgoing_jobs WHERE transfer = ?", transfer.id().toString());
   }
 
   private List<List<JobEvent>> load(List<JobId> jobs) {
@@ -375,8 +375,8 @@ final class SqlHandOverStore implements HandOverStore {
     write(
         batch -> {
           batch.addRequired(
-              "INSERT INTO parcels (id, accepted, decided_at) VALUES (?, 1, ?)"
-                  + " ON CONFLICT (id) DO UPDATE SET accepted = 1 WHERE parcels.accepted = 1",
+              "INSERT INTO transfers (id, accepted, decided_at) VALUES (?, 1, ?)"
+                  + " ON CONFLICT (id) DO UPDATE SET accepted = 1 WHERE transfers.accepted = 1",
               () -> new JournalException("the transfer was refused before"),
               id,
               now);
@@ -430,12 +430,12 @@ final class SqlHandOverStore implements HandOverStore {
       write(
           batch -> {
             batch.add(
-                "INSERT INTO parcels (id, accepted, decided_at) VALUES (?, 0, ?) ON CONFLICT DO"
+                "INSERT INTO transfers (id, accepted, decided_at) VALUES (?, 0, ?) ON CONFLICT DO"
                     + " NOTHING",
                 id,
                 Columns.nanos(now));
             batch.add(
-                "DELETE FROM parcels WHERE decided_at < ?",
+                "DELETE FROM transfers WHERE decided_at < ?",
                 Columns.nanos(now.minus(VERDICTS_KEPT)));
           });
     }
@@ -443,14 +443,15 @@ final class SqlHandOverStore implements HandOverStore {
   }
 
   private Optional<Boolean> verdict(String id) {
-    return query("SELECT accepted FROM parcels WHERE id = ?", (row, _) -> row.getInt(1) == 1, id)
+    return query("SELECT accepted FROM transfers WHERE id = ?", (row, _) -> row.getInt(1) == 1, id)
         .stream()
         .findFirst();
   }
 
   @Override
   public List<Bytes> successors() {
-    return query("SELECT statement FROM heirs", (row, _) -> Bytes.wrap(row.getBytes(1)));
+    return query(
+        "SELECT statement FROM hand_over_statements", (row, _) -> Bytes.wrap(row.getBytes(1)));
   }
 
   @Override
@@ -459,11 +460,12 @@ final class SqlHandOverStore implements HandOverStore {
         batch -> {
           for (Bytes statement : added) {
             batch.add(
-                "INSERT INTO heirs (statement) VALUES (?) ON CONFLICT DO NOTHING",
+                "INSERT INTO hand_over_statements (statement) VALUES (?) ON CONFLICT DO NOTHING",
                 (Object) statement.array());
           }
           for (Bytes statement : removed) {
-            batch.add("DELETE FROM heirs WHERE statement = ?", (Object) statement.array());
+            batch.add(
+                "DELETE FROM hand_over_statements WHERE statement = ?", (Object) statement.array());
           }
         });
   }

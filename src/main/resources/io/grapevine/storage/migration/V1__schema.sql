@@ -111,23 +111,23 @@ CREATE TABLE content_parts (
 
 -- Hand-overs ---------------------------------------------------------------------------------------------------------
 
--- Jobs and batches that were sent to an heir whose verdict is not known yet. Their owner is the heir.
+-- Jobs and batches that were sent to a successor whose verdict is not known yet. Their owner is the successor.
 CREATE TABLE outgoing_jobs (
-  job    ${bytes} NOT NULL PRIMARY KEY,
-  sender TEXT     NOT NULL,
-  heir   TEXT     NOT NULL,
-  parcel TEXT     NOT NULL
+  job       ${bytes} NOT NULL PRIMARY KEY,
+  sender    TEXT     NOT NULL,
+  successor TEXT     NOT NULL,
+  transfer  TEXT     NOT NULL
 ) ${clustered};
 
--- The heir's verdict on each parcel of jobs. It never changes, so a sender can ask again after a crash.
-CREATE TABLE parcels (
+-- The successor's verdict on each transfer of jobs. It never changes, so a sender can ask again after a crash.
+CREATE TABLE transfers (
   id         TEXT    NOT NULL PRIMARY KEY, -- begins with the sender
   accepted   INTEGER NOT NULL,
   decided_at BIGINT  NOT NULL
 ) ${clustered};
 
--- The signed statements in which peers name their heirs.
-CREATE TABLE heirs (
+-- The signed statements in which peers name their successors.
+CREATE TABLE hand_over_statements (
   statement ${bytes} NOT NULL PRIMARY KEY
 );
 
