@@ -34,29 +34,50 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The worker's end of one attempt. {@link #serve} runs on the stream's own thread; the other
- * methods come from the loop thread and never block. Messages that the worker sends before it has
- * answered the award on this channel were meant for an earlier one, and are dropped: the worker
- * repeats them after its answer. Another attempt may follow on the same channel.
+ * The worker's end of one attempt on one channel: it turns the requester's messages into events for
+ * the worker core, and sends the core's answers back. {@link OutgoingAttempt} is the other end, and
+ * shows the order of the messages.
+ *
+ * <p>An attempt can outlive its channel, because the handler keeps running when a connection
+ * breaks. Suppose that the requester restarts while a job runs here. The channel breaks, and this
+ * object reports that the requester is lost. The restarted requester presents the same award on a
+ * new channel, for which there is a new {@code IncomingAttempt}. The core recognises the attempt,
+ * confirms it, and sends the result that it has kept, so the job does not run twice. Until that
+ * confirmation, heartbeats and results from the core were meant for the old channel, and are
+ * dropped; the core repeats the result afterwards.
+ *
+ * <p>A channel can also outlive its attempt. If the worker holds the slot for the same requester,
+ * the next award comes on the same channel, and {@link #serve} returns it.
+ *
+ * <p>{@link #serve} runs on the thread that reads the channel, and {@link #sendOutput} on that of
+ * the handler; both may block. The core's answers come from the event loop and never block, so
+ * hashing and signing a result, and moving large contents, happen on other threads. These renew the
+ * lease while they work.
  */
 final class IncomingAttempt {
   /** Time after the end of the job in which the requester may still acknowledge the result. */
   private static final Duration GRACE = Duration.ofSeconds(30);
 
-  /** An award that comes so late is declined by the worker, not by a closed channel. */
+  /**
+   * The channel stays open this much longer than the slot is held, so that a late award gets an
+   * answer and not a broken stream.
+   */
   private static final Duration SLOT_GRACE = Duration.ofSeconds(2);
 
-  /** A payload renews the lease after this part of it, while it arrives. */
+  /**
+   * While a large payload or result moves, the lease is renewed this many times per lease period.
+   */
   private static final int LEASE_PARTS = 4;
 
   /**
-   * Large results that go to one requester at once, by its hash. A hundred would fill the buffers
-   * of the connection, which then resets streams and holds up confirmations.
+   * Limits the large results that are sent to one requester at once to 16. The semaphores are
+   * striped by the requester's id. A hundred results at once would fill the buffers of the
+   * connection, which then resets streams and holds up confirmations.
    */
   private static final List<Semaphore> TRANSFERS =
       Stream.generate(() -> new Semaphore(16, true)).limit(64).toList();
 
-  /** After this time a transfer lets the next one begin. */
+  /** A result that is not acknowledged in this time gives up its permit, so that others can go. */
   private static final Duration TURN_MAX = Duration.ofSeconds(30);
 
   private final CountDownLatch ended = new CountDownLatch(1);
@@ -109,7 +130,8 @@ final class IncomingAttempt {
     } finally {
       ended.countDown();
       if (fetcher != null) {
-        // One repeated block makes a payload whose digest takes minutes.
+        // By repeating one block, a requester can cheaply send a payload that takes minutes to
+        // hash.
         fetcher.interrupt();
       }
     }
@@ -158,7 +180,10 @@ final class IncomingAttempt {
     return null;
   }
 
-  /** A requester without another job lets the slot go, which is no fault. */
+  /**
+   * Waits for the next award. A requester without another job closes the channel, which is no
+   * error.
+   */
   private WorkMessage.@Nullable Award awaitAward() throws IOException {
 
     try {
@@ -255,7 +280,7 @@ final class IncomingAttempt {
     }
   }
 
-  /** A small payload may come before the award is answered. */
+  /** Whether a payload is in turn. Only a small one may come before the award is confirmed. */
   private boolean mayCome(WorkMessage.Payload payload) {
     return !payloadReceived
         && (confirmed || payload.size() <= SchedulerEffect.SendPayload.EARLY_SIZE_MAX);
@@ -267,7 +292,10 @@ final class IncomingAttempt {
     }
   }
 
-  /** Before the award comes on another channel, or not at all; that of a live job never does. */
+  /**
+   * Tells the core that the channel broke, unless another one has replaced it. The requester may
+   * present the award again, but never that of a live job, so a live job is cancelled.
+   */
   private synchronized void reportRequesterLost() {
     if (!replaced && !failed) {
       context
@@ -289,7 +317,7 @@ final class IncomingAttempt {
     channel.send(new WorkChannel.Outbound(new WorkMessage.Decline(reason, detail), null, true));
   }
 
-  /** Messages that still wait show that the attempt is running, too. */
+  /** Skips the heartbeat if other messages wait to be sent, since these are signs of life, too. */
   void sendHeartbeat(@Nullable Progress progress) {
     if (confirmed && !channel.isBusy()) {
       channel.send(new WorkMessage.Heartbeat(progress));

@@ -36,17 +36,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The requester's end of one attempt. {@link #receive} reports the worker's messages to the
- * scheduler, on the thread of the stream. The other methods come from the loop thread and never
- * block.
+ * The requester's end of one attempt: it sends the award and the payload to a worker, and turns the
+ * worker's messages into events for the scheduler. {@link IncomingAttempt} is the other end. A
+ * successful attempt looks like this:
+ *
+ * <pre>
+ * requester                        worker
+ *   Award, with a lease     --&gt;
+ *                           &lt;--    Confirmation
+ *   Payload                 --&gt;
+ *                           &lt;--    Heartbeat, Output, ...
+ *                           &lt;--    Result, with a signed receipt
+ *   Acknowledgement         --&gt;    (once the result is durable)
+ * </pre>
+ *
+ * A small payload may follow the award at once, which saves a round trip. Instead of confirming,
+ * the worker may send a {@code Decline}, and instead of a result a {@code WorkFailure}. The
+ * requester may send a {@code Cancel} at any time.
+ *
+ * <p>This class decides nothing about retries or timeouts; the scheduler does. Its task is to
+ * distrust the worker. A message out of turn breaks the stream, and a result counts only if the
+ * worker's receipt names this attempt and has the digest of the bytes that really came. It also
+ * keeps the lease alive: a worker sends no heartbeats behind its result, so while a large result
+ * arrives, is hashed or has its files fetched, the progress is reported as heartbeats. Otherwise a
+ * result that takes a minute would expire a lease of five seconds.
+ *
+ * <p>{@link #receive} runs on the thread that reads the stream, and may block. The scheduler's
+ * commands come from the event loop, and never block. Either side can end the attempt, and from
+ * then on nothing more is sent or reported.
  */
 final class OutgoingAttempt {
   private static final Logger LOG = LoggerFactory.getLogger(OutgoingAttempt.class);
 
-  /** Heartbeats that follow faster are dropped. */
+  /** A heartbeat that follows the last one sooner is dropped, so a worker cannot flood the loop. */
   private static final Duration HEARTBEAT_INTERVAL_MIN = Duration.ofMillis(20);
 
-  /** Output and results renew the lease after this part of it, while they arrive. */
+  /** While output or a result arrives, the lease is renewed this many times per lease period. */
   private static final int LEASE_PARTS = 4;
 
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -58,7 +83,10 @@ final class OutgoingAttempt {
   private final boolean takesBlocks;
   private volatile boolean workerTakesBlocks;
 
-  /** Key of the digest in the receipt, which is gossiped. Each award has its own; never stored. */
+  /**
+   * The HMAC key for the digest in the receipt. Receipts are gossiped, and a plain hash would let
+   * others guess a short result. Each award has its own key, which is never stored.
+   */
   private final Bytes digestKey = randomKey();
 
   // Only for the thread of the stream.
@@ -95,7 +123,7 @@ final class OutgoingAttempt {
   // From the loop thread
 
   /**
-   * Sends the award on an open channel. Another thread signs it.
+   * Sends the award on an open channel. The channel's writer thread signs it, not the event loop.
    *
    * @return false if the attempt has ended meanwhile
    */
@@ -141,7 +169,10 @@ final class OutgoingAttempt {
     }
   }
 
-  /** Serves the blocks until the attempt is over. The index may take longer than a lease. */
+  /**
+   * Offers a large payload as blocks until the attempt is over. Hashing it for the index may take
+   * longer than a lease, so the worker gets heartbeats meanwhile.
+   */
   private void share(Content content, @Nullable TraceParent trace) {
     try {
       Bytes index =
@@ -157,7 +188,10 @@ final class OutgoingAttempt {
     }
   }
 
-  /** One for each block is few enough, unless the worker does not read them. */
+  /**
+   * Sends a heartbeat while the payload is hashed. It is skipped if earlier messages still wait, so
+   * a worker that does not read cannot overflow the queue of the channel.
+   */
   private synchronized void sendHeartbeat() {
     if (channel != null && !channel.isBusy()) {
       send(new WorkChannel.Outbound(new WorkMessage.Heartbeat(null), null, false));
@@ -186,7 +220,7 @@ final class OutgoingAttempt {
     over.countDown();
   }
 
-  /** Ends the attempt without a report. */
+  /** Ends the attempt without telling the worker or the scheduler. */
   synchronized void end() {
     over.countDown();
   }
@@ -297,7 +331,7 @@ final class OutgoingAttempt {
       require(
           !job.isLive() || digest.size() == 0 || result.size() == 0,
           "the output is followed by more bytes");
-      // The worker sends no heartbeats any more.
+      // The worker sends no heartbeats behind its result, so progress here renews the lease.
       Runnable onProgress = () -> renewLease(leasePart(), null);
       Bytes bytes = read(open, result, onProgress);
       Bytes whole = lines == null ? bytes : lines.finish().followedBy(bytes);
@@ -333,7 +367,10 @@ final class OutgoingAttempt {
     }
   }
 
-  /** One repeated block makes a result whose digest takes minutes, so it ends with the attempt. */
+  /**
+   * Is called while a result is hashed. By repeating one block, a worker can cheaply send a result
+   * that takes minutes to hash, so the hashing stops when the attempt is over.
+   */
   private void digesting() {
     if (isOver()) {
       throw new UncheckedIOException(new IOException("the attempt is over"));

@@ -35,9 +35,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One fetch of a tree. It has a link with a thread to each source and partner. A link claims
- * missing blocks, so that the others ask for different ones. The calling thread reads the manifest
- * level by level, and waits for the blocks of each.
+ * Fetches the blocks of one tree of files, from several peers at once, much as BitTorrent does.
+ *
+ * <p>A <em>source</em> is a peer that has the whole tree, usually the requester of a job. A
+ * <em>partner</em> is another peer that is fetching the same tree, and has only some of its blocks;
+ * sources name partners in their answers. Suppose that a laptop sends a data set to three workers.
+ * Without partners it would upload the data three times. With them, each worker gets different
+ * blocks from the laptop, and the workers trade the rest among themselves. Blocks are named by
+ * their SHA-256, so a partner needs no trust: a wrong block is not stored, and the partner is
+ * dropped.
+ *
+ * <p>The blocks have numbers, given by the tree's {@link Manifest}. That is itself read from
+ * blocks: an index names the blocks of the tree, and the tree names those of its files. So the
+ * calling thread works level by level. It marks the blocks of a level as {@code missing}, waits
+ * until they have come, and reads the next level from them.
+ *
+ * <p>Each peer has a {@link Link} with a thread of its own, which repeats a round of one request
+ * and its answer. A link marks the blocks that it is receiving as {@code claimed}, so that the
+ * other links ask for different ones. An answer is sized to take about a second. If a slow partner
+ * holds the last claims, an idle source sends these blocks again, which BitTorrent calls the
+ * endgame.
+ *
+ * <p>A source whose stream breaks is dialled again, until no block has come for the time of {@code
+ * patience}. The download fails when the last source has failed, or when the disk is full.
  */
 final class Download {
   private static final Logger LOG = LoggerFactory.getLogger(Download.class);
@@ -53,7 +73,10 @@ final class Download {
   /** A partner that has had no missing block for so long makes room for another one. */
   private static final Duration IDLE_MAX = Duration.ofSeconds(10);
 
-  /** A source that has had nothing to send for so long sends what slow partners still owe. */
+  /**
+   * A source that has been idle for this time is also asked for blocks that other links have
+   * claimed.
+   */
   private static final Duration OVERTAKE_AFTER = Duration.ofSeconds(2);
 
   /** An answer has the bytes of about a second, within these bounds. Each costs a round trip. */
@@ -61,7 +84,7 @@ final class Download {
 
   private static final int ANSWER_BYTES_MAX = 64 << 20;
 
-  /** Fewer missing bytes are not worth a dial. */
+  /** If fewer bytes are missing, dialling a partner takes longer than it saves. */
   private static final long TRADE_BYTES_MIN = 2L * BlobId.BLOCK_SIZE;
 
   private static final int FAILED_PARTNERS_MAX = 64;
@@ -87,8 +110,10 @@ final class Download {
   private boolean isOver;
 
   /**
-   * @param doubted a block in the store counts only if it has come from each of these
-   * @param rounds gives the permits to wait for an answer of a peer
+   * @param doubted peers that must show that they have the blocks. A block in the store counts only
+   *     if it has come from each of them, so that they cannot get a block by guessing its id
+   * @param rounds gives the semaphore that limits the requests in flight to a peer, over all
+   *     downloads
    * @param patience time without a block after which a failure of a source is final
    */
   Download(

@@ -39,16 +39,33 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The membership of this process in a private network: its key, the list of members, invitations. A
- * change of the list is stored, and sent to all connected members at once and to others when they
- * connect. Safe for use by many threads.
+ * Decides which peers belong to the private network of this process, and keeps that knowledge on
+ * disk and in step with the other members. A network is of one of two kinds. With a key from a file
+ * ({@code swarm.key}), every peer that has the key is a member. Otherwise the key only keeps
+ * strangers from the handshake, and a {@link MemberList} says who is a member.
+ *
+ * <p>That list is a grow-only set of statements that administrators have signed, such as "admit
+ * Bert" or "remove Carl". Two lists merge by union, as in a CRDT, so changes need no quorum and no
+ * machine has to be online. {@link MemberList} has the rules; this class adds the file, the clock
+ * for invitations, and the network.
+ *
+ * <p>Suppose that Anna invites Bert while Dora is off. Bert dials Anna and shows the secret of his
+ * invitation. Anna signs his admission ({@link #redeem}), writes her file, and sends the list to
+ * all connected members ({@link ListExchange}). Later Anna is off and Dora is back. Bert dials
+ * Dora, who has never heard of him, and shows Anna's statement in the {@link MemberGreeting}. Dora
+ * merges it ({@link #learn}) and admits him. A removal spreads in the same way, and each host then
+ * closes its connections to the removed peer.
+ *
+ * <p>A change that this peer makes takes effect only once it is on disk. A change that it learns
+ * takes effect even if the disk is full, so that a removal cannot fail for lack of space. Safe for
+ * use by many threads: readers see an immutable {@link NetworkState}, and writers hold the lock.
  */
 public final class Membership implements PrivateNetwork, NetworkMembers {
   private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
   private static final SecureRandom RANDOM = new SecureRandom();
   private static final Duration INVITATION_LIFE = Duration.ofDays(1);
 
-  /** A further invitation ends the oldest one. */
+  /** Most open invitations. A further one invalidates the oldest. */
   static final int INVITATIONS_MAX = 100;
 
   private final KeyPair identity;
@@ -360,7 +377,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     }
   }
 
-  /** What the others know holds here, too, even if the disk is full. */
+  /** Applies a change even if it cannot be written, since the other members act on it already. */
   private void keep(NetworkState next) {
     try {
       commit(next);

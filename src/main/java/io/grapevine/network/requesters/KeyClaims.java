@@ -40,10 +40,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps idempotency keys unique among the requesters. Before a peer accepts a key, it notes its
- * claim and then shows it to all others that are on. So of two peers with the same key, at least
- * one sees the claim of the other. The others remember the claim for the time when this peer is
- * off. No peer is in charge of a key, so peers can come and go.
+ * Keeps idempotency keys unique among the requesters, without a leader or a shared database. A
+ * client whose {@code POST} timed out repeats it with the same {@code Idempotency-Key}, and a load
+ * balancer may send the repetition to another peer. Both requests must lead to one job.
+ *
+ * <p>A peer first notes its claim as {@code pending}, and only then asks all other requesters what
+ * they have for this key. As with the flags of Dekker's algorithm, this order ensures that of two
+ * peers that race, at least one sees the claim of the other. The lower job id wins. Suppose that A
+ * and B get the same request at once, and draw the ids 5 and 7. B sees A's claim, withdraws its
+ * own, and starts again after a pause. A asks until B's claim is gone, and stores job 5. B's next
+ * round finds that stored job, and B answers its client with it.
+ *
+ * <p>A peer that is off cannot be asked. So every peer remembers the claims that it was shown, and
+ * these count in place of the absent peer's answer. That is not certain, since a peer may have
+ * accepted the key while the two were apart. By default availability wins: the job is accepted,
+ * with a warning that names the peers that were not asked. A strict request is refused instead.
+ *
+ * <p>Claims are HMACs under the client's own key ({@link KeySecret}), so other members learn
+ * nothing from them and cannot forge them. Safe for use by many threads; {@link #submit} blocks.
  */
 final class KeyClaims {
   private static final Logger LOG = LoggerFactory.getLogger(KeyClaims.class);
@@ -56,7 +70,9 @@ final class KeyClaims {
   private static final int ANSWER_BYTES_MAX = 2_048;
   private static final int STREAMS_PER_PEER = 256;
 
-  /** Time after the start in which a peer finds the others. */
+  /**
+   * Requests with a key wait until this time after the start, so that the peer can find the others.
+   */
   private static final Duration START_UP = Duration.ofSeconds(5);
 
   /** After this time, a peer that has never met another one is taken to be alone. */
@@ -70,7 +86,7 @@ final class KeyClaims {
   private final RequestersContext context;
   private final Instant start;
 
-  /** Stays well below the streams that another peer accepts. */
+  /** Limits the claims in flight to well below the number of streams that another peer accepts. */
   private final Semaphore permits = new Semaphore(STREAMS_PER_PEER / 4, true);
 
   /** The claims of this peer that are not in the journal yet, by their tags. */
@@ -110,7 +126,7 @@ final class KeyClaims {
       remembered.remove(new Claimed(stream.remotePeer(), claim.tag()), claim);
     } else {
       remember(stream.remotePeer(), claim);
-      // In the order in which a claim moves, so that it cannot slip through.
+      // A claim moves from pending to stored. Reading in that order cannot miss one that moves now.
       Optional.ofNullable(pending.get(claim.tag()))
           .map(RequesterCodec::encode)
           .ifPresent(message::setPending);
@@ -177,7 +193,10 @@ final class KeyClaims {
     }
   }
 
-  /** Empty if the claim gave way to a rival. The lowest job id waits for the others to do so. */
+  /**
+   * Runs one claim, and returns empty if it has yielded to a rival. The claim with the lowest job
+   * id does not yield, but asks again until its rivals have.
+   */
   private Optional<Submission> claim(
       KeyClaim own,
       KeySecret secret,
@@ -229,7 +248,8 @@ final class KeyClaims {
     List<JobId> rivals = new ArrayList<>();
     List<String> unchecked = new ArrayList<>();
     for (Contact other : requesters) {
-      // A member that has seen a claim can repeat it, but cannot have its job.
+      // Any member can replay a claim that it has seen, so a claim counts only from a peer that may
+      // have its job.
       Predicate<KeyClaim> isValid =
           claim ->
               secret.hasMade(claim)
@@ -280,7 +300,9 @@ final class KeyClaims {
         .collect(Collectors.toSet());
   }
 
-  /** Calls the peers that are on. A peer that is off or silent costs no time. */
+  /**
+   * Calls the peers that are online. It does not wait for one that left its last call unanswered.
+   */
   private Map<PeerId, Answer> callAll(List<Contact> peers, KeyCall call) {
     Set<PeerId> announced = announced();
     Map<PeerId, Answer> answers = new ConcurrentHashMap<>();

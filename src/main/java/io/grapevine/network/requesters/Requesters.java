@@ -53,7 +53,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The other requesters over libp2p: greets them, and decides which one gets the jobs of this peer.
+ * What this peer does together with the other requesters of its private network. This class keeps
+ * in touch with them, and decides where the jobs of this peer go when it stops or leaves. The parts
+ * do the rest: {@link KeyClaims} keeps idempotency keys unique, {@link ReplicaDirectory} knows
+ * whose jobs belong in a list, {@link HandOverSender} and {@link HandOverReceiver} move jobs, and
+ * {@link HandOverChains} finds them afterwards.
+ *
+ * <p>Requesters greet each other on every new connection. A hello says whether its sender accepts
+ * jobs, and proves which HTTP keys it has. It also has what the receiver may have missed while the
+ * two were apart: idempotency keys, and statements about hand-overs. A background thread repeats
+ * greetings that failed, once a second.
+ *
+ * <p>Suppose that Kubernetes scales three pods with SQLite down to two. The third pod drains, and
+ * picks the first as its successor. It signs a statement that says so and sends it to all peers
+ * <em>before</em> any job moves, so that they can find each job at every moment. It then transfers
+ * its unfinished jobs, copies those that finished in the last hour, and says in a last hello that
+ * it has handed over. If it crashes in between, it does not know whether a transfer has arrived. It
+ * leaves those jobs alone until it is back and has asked the successor for its verdict, so no job
+ * gets two requesters.
+ *
+ * <p>Peers that share a database hand nothing over. They take over each other's jobs when a lease
+ * ends.
  */
 public final class Requesters implements OtherRequesters, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Requesters.class);
@@ -186,7 +206,10 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
       other.lastConnected = context.clock().instant();
       Set<String> protocols = host.peerStore().protocols(other.peer);
       if (!protocols.contains(Topics.REQUESTERS_PROTOCOL)) {
-        // A worker in another language, for example. A known requester may just be starting.
+        // A peer without the protocol is no requester, such as a worker in another language. But
+        // one
+        // that has greeted before may be restarting, and an empty set means that Identify is not
+        // done.
         other.isRequester &= other.isKnown || protocols.isEmpty();
       } else if (again || !other.isGreeted) {
         other.isGreeted = true;
@@ -398,12 +421,16 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
         Calls.LIMIT);
   }
 
-  /** Then the others take the jobs over when this peer has ended its lease. */
+  /**
+   * Whether other peers use this database. They take its jobs over when this peer ends its lease.
+   */
   private boolean isStoreShared() {
     return context.contacts().all().stream().anyMatch(other -> other.sharesStore);
   }
 
-  /** By their names, since the first pods of a StatefulSet are the last that are scaled away. */
+  /**
+   * The possible successors, sorted by name: the first pods of a StatefulSet are scaled away last.
+   */
   private List<PeerId> candidates(Predicate<Contact> wanted) {
     return context.contacts().all().stream()
         .filter(other -> other.isKnown && other.isRequester && wanted.test(other))
