@@ -18,13 +18,39 @@ import java.util.random.RandomGenerator;
 /**
  * GossipSub 1.0 to 1.2 for one peer (libp2p specs, "pubsub/gossipsub"), as a state machine.
  *
+ * <p>A message has to reach every subscriber of its topic. Flooding would do that, but each peer
+ * would get a copy from each of its neighbours. GossipSub sends whole messages only along a sparse
+ * <em>mesh</em>: for each topic a peer picks about six neighbours, adds them with GRAFT and removes
+ * them with PRUNE ({@link MeshMaintenance}). Some of the other neighbours only hear the ids of
+ * recent messages (IHAVE), and ask for those that they have missed (IWANT, both in {@link
+ * LazyGossip}). So the mesh makes delivery fast, and the gossip about ids repairs what the mesh
+ * loses.
+ *
+ * <p>For example, A publishes a message, and this peer has B, C and D in its mesh:
+ *
+ * <ol>
+ *   <li>The message arrives from B, as {@link Event.RpcReceived}. Its id is new, so {@link
+ *       MessageRelay} remembers it and returns {@link Effect.Validate}. Nothing is forwarded yet.
+ *   <li>While the driver checks the signature, a copy arrives from C. The router only notes that C
+ *       has the message.
+ *   <li>The driver answers with {@link Event.MessageValidated}. The router raises the score of B,
+ *       which was first, and returns {@link Effect.SendMessage} for D alone. Had the message been
+ *       invalid, the scores of both B and C would have fallen.
+ *   <li>At the next heartbeat the router may send the id to E, a subscriber outside the mesh. If E
+ *       asks for the message, it comes from the {@link MessageCache}.
+ * </ol>
+ *
+ * <p>The heartbeat, once a second by default, also refills or trims each mesh and decays the scores
+ * ({@link PeerScores}). A peer whose score falls below the graylist threshold is ignored, except
+ * for its subscriptions. Our own messages skip the mesh and go to every subscriber with a
+ * sufficient score (flood publishing), so the specification's fan-out is not needed. They are not
+ * delivered to this peer.
+ *
  * <p>{@link #handle} takes an event and returns effects, which the driver carries out in order. It
  * never throws for anything that a remote peer can cause. The driver sends {@link
- * Event.DeadlineReached} at {@link #nextDeadline}; an extra one is harmless, a late one delays the
- * heartbeat. Not thread-safe. Equal events, times and random numbers give equal effects.
- *
- * <p>Own messages go to every subscriber with a sufficient score (flood publishing), so there is no
- * fan-out. They are not delivered to this peer.
+ * Event.DeadlineReached} at {@link #nextDeadline}; an extra one is harmless, and a late one delays
+ * the heartbeat. The class is not thread-safe. It is deterministic: equal events, times and random
+ * numbers give equal effects, so a simulation can replay a whole network from a seed.
  */
 public final class GossipRouter {
 

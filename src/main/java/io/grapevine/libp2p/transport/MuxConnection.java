@@ -26,12 +26,32 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An upgraded connection: the driver of one {@link YamuxSession}.
+ * An authenticated, encrypted and multiplexed connection to one peer. It drives a {@link
+ * YamuxSession}, which knows no thread or socket, so that applications get blocking streams.
  *
- * <p>One lock guards the session. It is held for changes of state only, never during input or
- * output. The reading thread decrypts and feeds the session, and never writes. The writing thread
- * drains the session, everything that is queued at that moment into as few encrypted messages as
- * possible. Other threads change the session through {@link MuxStream} and wake the writer.
+ * <p>Three kinds of thread meet here, and one lock guards the session between them. The connection
+ * has a virtual thread that reads the socket and one that writes to it. Application threads use
+ * {@link MuxStream} and never touch the socket. For example, when a handler writes a bid and then
+ * waits for the answer:
+ *
+ * <ol>
+ *   <li>The handler's thread takes the lock, appends the bytes to the queue of its stream, signals
+ *       the writer, and then waits on a condition of that stream.
+ *   <li>The writer takes the lock and drains the frames of all streams into one buffer. It releases
+ *       the lock before it encrypts and sends them. What is queued meanwhile leaves with the next
+ *       buffer, so batches grow with the load, and no timer delays a lone message.
+ *   <li>The reader receives and decrypts the answer, takes the lock, feeds the bytes to the
+ *       session, and signals the condition on which the handler waits.
+ * </ol>
+ *
+ * <p>Two rules prevent deadlock. The lock is never held during I/O, nor while a {@link
+ * ConnectionListener} is called. And the reader never writes: it only queues the answer to a ping
+ * or a reset for the writer. Otherwise two peers whose TCP send buffers are both full would each
+ * wait for the other to read.
+ *
+ * <p>Reads and writes on the socket do not time out by themselves. The host calls {@link #tick}
+ * several times a second, which pings a silent remote, and closes the connection if the remote
+ * stays silent or a write stays blocked for {@link ConnectionTimes#unresponsive}.
  */
 public final class MuxConnection {
   private static final int EXPECTED_CONTROL_BYTES = 512;

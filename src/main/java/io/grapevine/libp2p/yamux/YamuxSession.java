@@ -7,13 +7,34 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One side of a Yamux connection. {@link #receive} turns bytes from the remote into events; {@link
- * #drain} turns what streams and session have to send into bytes. Between the two everything is a
- * change of state, so the caller decides when to send, and many small writes become one buffer.
+ * One side of a Yamux connection, which multiplexes many streams over one byte stream.
  *
- * <p>Memory is bounded by {@link YamuxConfig}: per stream one receive window and the pending limit,
- * per session the limits of unread and pending bytes. Credit is given back for consumed bytes only;
- * beyond that only a {@link ReceiveWindow} that is too small for its stream grows.
+ * <p>The hard part of multiplexing is head-of-line blocking: a stream whose reader is slow must not
+ * stop the others. So the session always takes what arrives and buffers it for its stream, and
+ * credit-based flow control keeps these buffers small. A sender may have only one receive window of
+ * bytes outstanding, and gets new credit only when the application at the other end has read them.
+ *
+ * <p>For example, the remote sends a result of 1 MiB on stream 1, and a bid on stream 3:
+ *
+ * <ol>
+ *   <li>Stream 1 begins with 256 KiB of credit. The remote sends that much, and then has to wait.
+ *   <li>Nobody reads stream 1 yet, so its bytes stay in its buffer. The bid is delivered anyway.
+ *   <li>When the application has read half of the window, 128 KiB, the session queues a window
+ *       update for these bytes, and the remote continues.
+ *   <li>If the reader keeps up, the {@link ReceiveWindow} doubles, by default up to 4 MiB, since a
+ *       long and fast path needs a window as large as its bandwidth-delay product.
+ * </ol>
+ *
+ * <p>Credit alone does not bound memory, because the remote may open a thousand streams. So {@link
+ * YamuxConfig} also limits the bytes of a session, and a {@link BufferBudget} those of all sessions
+ * together. While that budget is under pressure, the session refuses new streams and withholds
+ * credit. A stream whose bytes would exceed a limit is reset, and the others go on. A remote that
+ * sends beyond its credit violates the protocol, which ends the whole session.
+ *
+ * <p>The session does no I/O. {@link #receive} turns bytes from the remote into events, and {@link
+ * #drain} turns what is queued into bytes: control frames first, then data from the streams in
+ * round-robin order. All other methods only change state. So the caller decides when to send, and
+ * many small writes leave in one buffer. The class is not thread-safe.
  */
 public final class YamuxSession {
   /** Bytes that stay readable after the remote has closed the connection. No budget counts them. */
