@@ -23,8 +23,8 @@
     <project.build.outputTimestamp>2026-11-23T00:00:00Z</project.build.outputTimestamp>
     <!-- Spring Boot manages 11.0.27, which has known vulnerabilities such as CVE-2026-117517. -->
     <tomcat.version>11.0.29</tomcat.version>
-    <!-- Test classes that run at once, each in its own JVM. Many of them mostly wait for sockets. -->
-    <forkCount>4</forkCount>
+    <!-- Test classes that run at once, each in its own JVM. -->
+    <forkCount>2</forkCount>
     <!-- These halve the processor time of a JVM that lives for minutes at most. Only Linux knows the large pages. -->
     <quickJvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</quickJvm>
     <!-- Older versions load the tests in Maven's own JVM to share them out, which fails if that Java is older than 25. -->
@@ -33,6 +33,15 @@
     <service.settings>application*.yaml,META-INF/spring.factories,META-INF/spring/*ManagementContext*</service.settings>
     <service.content>static/**,python/**,META-INF/build-info.properties,META-INF/sbom/**</service.content>
     <service.beans>org/**,**/*__*.class,**/*SpringCGLIB*.class</service.beans>
+    <maven-failsafe-plugin.version>${maven-surefire-plugin.version}</maven-failsafe-plugin.version>
+    <!-- Tests measure the live heap, so a full collection must leave no garbage. -->
+    <testJvm>${quickJvm} -XX:ReservedCodeCacheSize=200m -XX:SweeperThreshold=100 -XX:MarkSweepDeadRatio=0 -XX:MetaspaceSize=256m --enable-native-access=ALL-UNNAMED</testJvm>
+    <!-- The quick set, as expressions of JUnit tags: docs/develop/tests.md. The profiles full and rest choose other sets. -->
+    <unitTests>quick | !slow</unitTests>
+    <integrationTests>quick</integrationTests>
+    <testReports>${project.build.directory}</testReports>
+    <spotlessPhase>none</spotlessPhase>
+    <spotlessGoal>check</spotlessGoal>
   </properties>
 
   <!--
@@ -102,7 +111,7 @@
       <exclusions><exclusion><groupId>commons-io</groupId><artifactId>commons-io</artifactId></exclusion></exclusions>
     </dependency>
 
-    <!-- Tests. None uses Mockito, whose agent slows each JVM. The last three review the sources: see SourceReviewTest. -->
+    <!-- Tests. None uses Mockito, whose agent slows each JVM. The last two review the sources: see SourceReviewTest. -->
     <dependency>
       <groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-test</artifactId><scope>test</scope>
       <exclusions><exclusion><groupId>org.mockito</groupId><artifactId>*</artifactId></exclusion></exclusions>
@@ -110,7 +119,6 @@
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><version>1.5.0</version><scope>test</scope></dependency>
-    <dependency><groupId>com.google.googlejavaformat</groupId><artifactId>google-java-format</artifactId><version>1.37.0</version><scope>test</scope></dependency>
     <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>2.52.0</version><scope>test</scope></dependency>
     <dependency><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>0.14.3</version><scope>test</scope></dependency>
   </dependencies>
@@ -171,12 +179,34 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <includes><include>**/*Test.java</include><include>**/*IT.java</include></includes>
+          <groups>${unitTests}</groups><argLine>${testJvm}</argLine>
+          <reportsDirectory>${testReports}/surefire-reports</reportsDirectory><redirectTestOutputToFile>true</redirectTestOutputToFile>
+          <includes><include>**/*Test.java</include></includes>
           <!-- The longest classes are in the first packages. -->
           <runOrder>alphabetical</runOrder>
-          <redirectTestOutputToFile>true</redirectTestOutputToFile>
-          <!-- Tests measure the live heap, so a full collection must leave no garbage. -->
-          <argLine>${quickJvm} -XX:ReservedCodeCacheSize=200m -XX:SweeperThreshold=100 -XX:MarkSweepDeadRatio=0 -XX:MetaspaceSize=256m --enable-native-access=ALL-UNNAMED</argLine>
+        </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <groups>${integrationTests}</groups><argLine>${testJvm}</argLine>
+          <reportsDirectory>${testReports}/failsafe-reports</reportsDirectory><redirectTestOutputToFile>true</redirectTestOutputToFile>
+          <summaryFile>${testReports}/failsafe-reports/failsafe-summary.xml</summaryFile>
+          <includes><include>**/*IT.java</include></includes>
+          <runOrder>alphabetical</runOrder>
+          <skipTests>${skipTests}</skipTests>
+          <systemPropertyVariables><grapevine.test.jar>${project.build.directory}/grapevine.jar</grapevine.test.jar></systemPropertyVariables>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.12.0</version>
+        <configuration>
+          <java>
+            <includes><include>src/**/*.java</include></includes>
+            <excludes><exclude>**/node_modules/**</exclude></excludes>
+            <!-- This release of Spotless fails with 1.37.0. -->
+            <googleJavaFormat><version>1.36.1</version><reflowLongStrings>true</reflowLongStrings><reorderImports>true</reorderImports></googleJavaFormat>
+          </java>
         </configuration>
       </plugin>
       <plugin>
@@ -201,6 +231,15 @@
             <configuration>
               <commandlineArgs>${quickJvm} -classpath %classpath src/build/java/GenerateBeans.java
                 "${project.build.outputDirectory}" "${project.build.directory}/bean-definitions"</commandlineArgs>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- Spotless knows no toolchains, and an older JDK cannot parse our sources. So a second Maven runs it on the JDK that compiles them. -->
+            <id>spotless</id><phase>${spotlessPhase}</phase><goals><goal>exec</goal></goals>
+            <configuration>
+              <commandlineArgs>${quickJvm} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -classpath "${maven.home}/boot/*"
+                "-Dmaven.home=${maven.home}" "-Dclassworlds.conf=${maven.home}/bin/m2.conf" "-Dmaven.multiModuleProjectDirectory=${project.basedir}"
+                org.codehaus.plexus.classworlds.launcher.Launcher -B -ntp "-Dmaven.repo.local=${settings.localRepository}" spotless:${spotlessGoal}</commandlineArgs>
             </configuration>
           </execution>
         </executions>
@@ -262,6 +301,37 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- ./mvnw verify -Pfull: all tests, Error Prone and the check of the format. Many slow tests mostly wait, so more run at once. -->
+      <id>full</id>
+      <properties><unitTests/><integrationTests/><forkCount>4</forkCount><spotlessPhase>validate</spotlessPhase></properties>
+    </profile>
+    <profile>
+      <!-- What full has beyond the quick set. .ci/run calls the goals directly, after ./mvnw verify has built everything. -->
+      <id>rest</id>
+      <properties>
+        <unitTests>slow &amp; !quick</unitTests><integrationTests>!quick</integrationTests><forkCount>4</forkCount>
+        <testReports>${project.build.directory}/rest</testReports>
+      </properties>
+    </profile>
+    <profile>
+      <!-- A test that is named runs whatever its set, and no other test runs. -->
+      <id>named-test</id>
+      <activation><property><name>test</name></property></activation>
+      <properties><unitTests/><skipITs>true</skipITs></properties>
+    </profile>
+    <profile>
+      <id>named-integration-test</id>
+      <activation><property><name>it.test</name></property></activation>
+      <properties><integrationTests/></properties>
+      <build><plugins><plugin><artifactId>maven-surefire-plugin</artifactId><configuration><skipTests>true</skipTests></configuration></plugin></plugins></build>
+    </profile>
+    <profile>
+      <!-- ./mvnw -Pformat formats the sources. It is spotless:apply, also where Maven itself runs on an older Java. -->
+      <id>format</id>
+      <properties><spotlessPhase>validate</spotlessPhase><spotlessGoal>apply</spotlessGoal></properties>
+      <build><defaultGoal>validate</defaultGoal></build>
+    </profile>
     <profile>
       <!-- Runs a main class of the tests: docs/develop/benchmarks.md, docs/develop/fuzzing.md -->
       <id>benchmark</id>

@@ -29,4 +29,6 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: test-reports
-          path: target/*-reports
+          path: |
+            target/*-reports
+            target/rest/*-reports

@@ -9,8 +9,8 @@ import org.w3c.dom.NodeList;
 
 /**
  * Prints what the reports of a test run say: totals for each folder, each failure, and each skipped
- * test with its reason. Ends with 1 if something failed, or if one of the classes named behind
- * {@code --must-run} did not run.
+ * test with its reason. The last line is "N passed, N failed, N skipped". A class that is named
+ * behind {@code --must-run} and did not run counts as a failure. Ends with 1 if something failed.
  */
 final class TestSummary {
   private final DocumentBuilder parser;
@@ -53,11 +53,7 @@ final class TestSummary {
     }
     System.out.printf(
         "%s: %d tests, %d failed, %d skipped, %.0f s%n",
-        folder.getName(),
-        tests,
-        failures.size() - failuresBefore,
-        skips.size() - skipsBefore,
-        seconds);
+        folder, tests, failures.size() - failuresBefore, skips.size() - skipsBefore, seconds);
   }
 
   private void count(Element test) {
@@ -74,16 +70,14 @@ final class TestSummary {
   }
 
   private boolean report(List<String> mustRun) {
-    failures.forEach(line -> System.out.println("  failed: " + line));
+    mustRun.stream()
+        .filter(name -> !ran.contains(name))
+        .forEach(name -> failures.add(name + ": did not run, but has to"));
     skips.forEach(line -> System.out.println("  skipped: " + line));
-    boolean good = failures.isEmpty();
-    for (String name : mustRun) {
-      if (!ran.contains(name)) {
-        System.out.println("  did not run, but has to: " + name);
-        good = false;
-      }
-    }
-    return good && !ran.isEmpty();
+    failures.forEach(line -> System.out.println("  failed: " + line));
+    System.out.printf(
+        "%d passed, %d failed, %d skipped%n", ran.size(), failures.size(), skips.size());
+    return failures.isEmpty() && !ran.isEmpty();
   }
 
   private static Element first(Element test, String... tags) {

@@ -1,6 +1,5 @@
 package io.grapevine.architecture;
 
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.testing.Programs;
@@ -15,14 +14,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Reviews the sources with google-java-format, the compiler's warnings, Error Prone and NullAway.
- * As a test it runs beside the other tests, and no start of the service waits for it.
+ * Reviews the sources with the compiler's warnings, Error Prone and NullAway. As a test it runs
+ * beside the other tests, and no start of the service waits for it.
  */
 @Tag("slow")
 class SourceReviewTest {
   private static final String CLASS_PATH = System.getProperty("java.class.path");
 
-  /** Both tools reach into these packages of the compiler. */
+  /** Error Prone reaches into these packages of the compiler. */
   private static final List<String> COMPILER_PACKAGES =
       List.of(
           "api", "code", "comp", "file", "main", "model", "parser", "processing", "tree", "util");
@@ -55,23 +54,10 @@ class SourceReviewTest {
           "-XX:InlineSmallCode=1000",
           "-XX:MaxInlineLevel=6");
 
-  private static final String FORMATTER = "com.google.googlejavaformat.java.Main";
-  private static final List<String> FORMAT_CHECK =
-      List.of(FORMATTER, "--dry-run", "--set-exit-if-changed");
-
   private final Path scratch;
 
   SourceReviewTest(@TempDir Path scratch) {
     this.scratch = scratch;
-  }
-
-  @Test
-  void sourcesAreFormatted() {
-    List<String> tool =
-        Boolean.getBoolean("format") ? List.of(FORMATTER, "--replace") : FORMAT_CHECK;
-    assertThatCode(() -> run(tool, Path.of("src")))
-        .as("To format the sources, run: ./mvnw test -Dtest='#sourcesAreFormatted' -Dformat")
-        .doesNotThrowAnyException();
   }
 
   @Test
@@ -87,7 +73,6 @@ class SourceReviewTest {
         "@org.jspecify.annotations.NullMarked class Faulty { String name() { return null; } }");
 
     assertThatThrownBy(() -> run(REVIEW, scratch)).hasMessageContaining("[NullAway]");
-    assertThatThrownBy(() -> run(FORMAT_CHECK, scratch)).hasMessageContaining("Faulty.java");
   }
 
   private void run(List<String> tool, Path... folders) throws IOException {

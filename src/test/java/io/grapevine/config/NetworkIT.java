@@ -34,6 +34,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -77,6 +78,7 @@ class NetworkIT {
   }
 
   @Test
+  @Tag("quick")
   void echoComesBackUnchanged() {
     JsonNode job =
         submit("{\"type\":\"echo\",\"payload\":{\"pi\":3.14159265358979323846,\"z\":1,\"a\":2}}");
@@ -133,6 +135,7 @@ class NetworkIT {
   }
 
   @Test
+  @Tag("quick")
   void anotherWorkerTakesOverWhenTheAwardedOneDies() {
     List<Peer> mortals = new ArrayList<>();
     String location =

@@ -20,6 +20,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -52,6 +53,7 @@ class ManyStreamsTest {
   }
 
   @Test
+  @Tag("slow")
   void tenThousandStreamsInARowLeaveNothingBehindAndNoNoiseInTheLog() throws IOException {
     byte[] request = "request".getBytes(UTF_8);
     for (int i = 0; i < 10_000; i++) {

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -84,6 +85,7 @@ class RunCommandIT {
 
   @Test
   @Order(1)
+  @Tag("quick") // It lends the box, which the other tests need.
   void runFailsWithTheRemedyUntilTheMachineIsLent() throws Exception {
     Ended refused = run("run", "true");
     assertThat(refused.exitCode()).isEqualTo(125);
@@ -127,6 +129,7 @@ class RunCommandIT {
   }
 
   @Test
+  @Tag("quick")
   void commandRunsAsIfItRanHere() throws Exception {
     Files.writeString(folder.resolve("data.txt"), "file ");
     Files.createDirectory(folder.resolve(".git"));

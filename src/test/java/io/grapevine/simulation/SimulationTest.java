@@ -28,6 +28,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("quick")
   void awardsThatAreAnsweredLateDelayJobsAndFailNone() {
     Set<AttemptEnd> ends = EnumSet.noneOf(AttemptEnd.class);
     Randomised.runs(WORLDS / 10)
@@ -80,6 +81,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("quick")
   void sameSeedGivesTheSameWorld() {
     for (long seed = 0; seed < 10; seed++) {
       Transcript first = Simulation.replay(seed);

@@ -29,6 +29,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -289,6 +290,7 @@ class CrawlPlanTest {
   }
 
   @Test
+  @Tag("slow")
   void lengthOfAllLinksIsLimited() {
     Crawl crawl = new Crawl(9, CrawlPlan.PAGES_MAX, Scope.HOST, SITE);
     String path = "a".repeat(2_000);

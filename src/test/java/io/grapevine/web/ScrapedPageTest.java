@@ -7,14 +7,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Bytes;
-import io.grapevine.work.WorkException;
-import io.grapevine.work.WorkResult;
-import io.grapevine.work.http.HttpUrl;
 import io.grapevine.web.page.DocumentKind;
 import io.grapevine.web.page.DocumentReader;
 import io.grapevine.web.page.HtmlContent;
 import io.grapevine.web.page.HtmlContent.Heading;
 import io.grapevine.web.page.Relation;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkResult;
+import io.grapevine.work.http.HttpUrl;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.Charset;
 import java.util.HashMap;
@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -252,6 +253,7 @@ class ScrapedPageTest {
         "<meta content=x name=y>"
       })
   @Timeout(60)
+  @Tag("slow")
   void deeplyNestedPageIsRead(String unit) throws Exception {
     int tags = (int) unit.chars().filter(character -> character == '<').count();
     Result page = html(unit.repeat(DocumentReader.TAGS_MAX / tags) + "end");

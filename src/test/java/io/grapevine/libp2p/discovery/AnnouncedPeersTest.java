@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class AnnouncedPeersTest {
@@ -190,6 +191,7 @@ class AnnouncedPeersTest {
   }
 
   @Test
+  @Tag("slow")
   void dialsToThousandsOfInventedPeersAreLimited() {
     int dials = 0;
     for (int second = 0; second < 600; second++) {

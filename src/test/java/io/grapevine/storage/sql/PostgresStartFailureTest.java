@@ -2,9 +2,11 @@ package io.grapevine.storage.sql;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What an operator reads when the database in the settings is not to be had. */
+@Tag("slow")
 class PostgresStartFailureTest {
   private static final String ADVICE =
       " Check that the server runs, and check grapevine.storage.url, grapevine.storage.user and"

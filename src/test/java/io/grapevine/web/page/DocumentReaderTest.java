@@ -7,6 +7,7 @@ import io.grapevine.testing.Randomised;
 import java.nio.charset.Charset;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -286,6 +287,7 @@ class DocumentReaderTest {
         "application/json||["
       })
   @Timeout(60)
+  @Tag("slow")
   void costlyBodyIsRead(String type, String start, String unit) throws Exception {
     String body = (start == null ? "" : start) + unit.repeat((5 << 20) / unit.length());
     assertThat(read(type, body)).isNotNull();
@@ -304,12 +306,14 @@ class DocumentReaderTest {
         "<picture><source srcset='%s'>|<img>"
       })
   @Timeout(60)
+  @Tag("slow")
   void longValueCountsOnce(String start, String unit) throws Exception {
     String page = start.formatted("x/".repeat(3 << 19)) + unit.repeat(60_000);
     assertThat(read("text/html", page)).isNotNull();
   }
 
   @Test
+  @Tag("slow")
   void arbitraryBodyIsRead() {
     String[] types = {"", "text/html", "text/xml", "application/json", "text/markdown", "x/y"};
     String[] parts = {

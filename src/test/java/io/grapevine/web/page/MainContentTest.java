@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -151,6 +152,7 @@ class MainContentTest {
         "<div itemscope itemprop=a>x"
       })
   @Timeout(60)
+  @Tag("slow")
   void hostilePageTakesLinearTime(String unit) {
     int tags = (int) unit.chars().filter(character -> character == '<').count();
     HtmlContent content = read(unit.repeat(250_000 / tags));
