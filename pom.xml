@@ -282,6 +282,20 @@
                   <artifact>*:*</artifact>
                   <excludes>**/module-info.class,**/OSGI-INF/**,%regex[META-INF/(.*[.](SF|DSA|RSA)|DEPENDENCIES|INDEX.LIST|spring.tooling|spring-devtools.properties|web-fragment.xml)]</excludes>
                 </filter>
+                <!-- PackagedJarIT checks that these two filters keep all that is used. -->
+                <filter>
+                  <artifact>org.xerial:sqlite-jdbc</artifact>
+                  <excludes>%regex[org/sqlite/native/(FreeBSD|Windows/armv7|[^/]+/(x86|arm|armv6|ppc64|riscv64))/.*]</excludes>
+                </filter>
+                <filter>
+                  <!-- What Ed25519, X25519 and XSalsa20 refer to. The JDK has no XSalsa20, and its Ed25519 is several times slower. -->
+                  <artifact>org.bouncycastle:bcprov-jdk18on</artifact>
+                  <includes>
+                    <include>META-INF/LICENSE.md</include>
+                    <include>%regex[(META-INF/versions/[0-9]+/)?org/bouncycastle/(asn1|asn1/x9|crypto|crypto/(constraints|params)|math|math/(ec|ec/(endo|rfc.*)|field|raw)|util|util/(encoders|io))/[^/]+]</include>
+                    <include>%regex[org/bouncycastle/crypto/(digests|engines)/((Encodable|Keccak|Long|SHA512|SHAKE)Digest|X?Salsa20Engine|Utils).*]</include>
+                  </includes>
+                </filter>
               </filters>
               <transformers combine.children="append">
                 <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer"><resource>META-INF/spring-autoconfigure-metadata.properties</resource></transformer>

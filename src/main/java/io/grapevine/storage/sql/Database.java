@@ -95,6 +95,7 @@ public final class Database implements AutoCloseable {
       return new Database(
           Dialect.SQLITE, "in memory", source::getConnection, source, config, first);
     } catch (IOException | SQLException failed) {
+      SqliteFile.requireSupportedPlatform();
       throw new StoreException(
           ("The store in memory cannot be opened: %s Check that programs may run from the directory"
                   + " for temporary files, or set grapevine.storage.url to a file.")

@@ -17,6 +17,8 @@ import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteDataSource;
 import org.sqlite.SQLiteJDBCLoader;
+import org.sqlite.util.LibraryLoaderUtil;
+import org.sqlite.util.OSInfo;
 
 /** Connections to an SQLite file. Committed data survives a power cut. */
 final class SqliteFile {
@@ -112,6 +114,7 @@ final class SqliteFile {
     try {
       SQLiteJDBCLoader.initialize();
     } catch (Exception refused) {
+      requireSupportedPlatform();
       Path beside = file.getParent();
       if (beside == null || System.getProperty(LIBRARY_DIRECTORY) != null) {
         throw new SQLException("the native library of SQLite cannot be loaded", refused);
@@ -120,6 +123,28 @@ final class SqliteFile {
           "The directory for temporary files forbids execution; SQLite is unpacked into {}",
           beside);
       System.setProperty(LIBRARY_DIRECTORY, beside.toString());
+    }
+  }
+
+  /**
+   * Explains a native library that failed to load. The executable jar has the libraries for common
+   * platforms only.
+   *
+   * @throws StoreException if there is none for this platform
+   */
+  static void requireSupportedPlatform() {
+    String folder = LibraryLoaderUtil.getNativeLibResourcePath();
+    String name = LibraryLoaderUtil.getNativeLibName();
+    if (!LibraryLoaderUtil.hasNativeLib(folder, name)) {
+      throw new StoreException(
+          ("This jar has no SQLite library for %s. Take %s/%s from the jar of"
+                  + " org.xerial:sqlite-jdbc:%s, and give Java its folder with"
+                  + " -Dorg.sqlite.lib.path=FOLDER. Or set grapevine.storage.url to PostgreSQL.")
+              .formatted(
+                  OSInfo.getNativeLibFolderPathForCurrentOS(),
+                  folder.substring(1),
+                  name,
+                  SQLiteJDBCLoader.getVersion()));
     }
   }
 

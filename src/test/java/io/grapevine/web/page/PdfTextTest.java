@@ -52,7 +52,7 @@ class PdfTextTest {
     return pdf("/Filter /FlateDecode", content.toByteArray());
   }
 
-  private static byte[] page(String text) {
+  static byte[] page(String text) {
     return pdf("", "BT /F 12 Tf 50 700 Td (%s) Tj ET".formatted(text).getBytes(ISO_8859_1));
   }
 
