@@ -5,17 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import io.grapevine.coordination.UsageStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
-import io.grapevine.models.Model;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -29,19 +25,11 @@ import org.junit.jupiter.api.Test;
 class JobPageIT extends PageFixture {
   private static HttpServer server;
 
-  /** The gpu-box has a model, an endpoint that streams, and one that fails. */
+  /** The gpu-box has an endpoint that streams, and one that fails. */
   @BeforeAll
   static void startGpuBox() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
-    String token = "data: {\"choices\":[{\"delta\":{\"content\":\"%s\"}}]}\n\n";
-    serve("/v1/models", 200, Content.JSON, "{\"data\":[{\"id\":\"tiny\"}]}", "");
-    serve(
-        "/v1/chat/completions",
-        200,
-        "text/event-stream",
-        token.formatted("Prune **in") + token.formatted(" winter**"),
-        token.formatted(", not in May.") + "data: [DONE]\n\n");
     serve("/count", 200, "application/x-ndjson", "{\"step\":\"one\"}\n", "{\"step\":\"two\"}\n");
     serve("/train", 400, "text/plain", "Traceback:\n  File train.py\nCUDA out of memory", "");
     server.start();
@@ -50,15 +38,9 @@ class JobPageIT extends PageFixture {
         "gpu-box",
         0,
         "requester,worker",
-        "--grapevine.inference.servers=" + url,
         "--grapevine.http.endpoints.count=" + url + "/count",
         "--grapevine.http.endpoints.train=" + url + "/train");
-    await()
-        .atMost(PATIENCE)
-        .until(
-            () ->
-                laptop().coordination().workers().stream()
-                    .anyMatch(known -> !Model.allOf(known.announcement()).isEmpty()));
+    awaitMachines();
   }
 
   @AfterAll
@@ -77,7 +59,7 @@ class JobPageIT extends PageFixture {
     // A command has a form of its own.
     List<String> types =
         Stream.of(names.split(",", -1)).filter(type -> !type.equals("run")).toList();
-    assertThat(types).contains("echo", "web-scrape", "inference", "transcribe");
+    assertThat(types).contains("echo", "transcribe");
 
     for (String type : types) {
       openForm(type);
@@ -91,20 +73,6 @@ class JobPageIT extends PageFixture {
       browser.click("Cancel");
       browser.see("Cancelled after");
     }
-  }
-
-  @Test
-  void modelsPageShowsMemoryAndTokens() {
-    UsageStore.Use use = new UsageStore.Use("ci", "tiny", "gpu-box", 1, 987, 654);
-    peer("laptop").getBean(UsageStore.class).add(LocalDate.now(ZoneOffset.UTC), use);
-
-    browser.open(page("laptop") + "#/models?days=7");
-
-    browser.see("987");
-    await()
-        .atMost(PATIENCE)
-        .until(() -> browser.textOf("table").matches("(?s).*tiny\\s+[0-9.]+\\s[MG]B.*"));
-    browser.see("allow-pull");
   }
 
   @Test
@@ -256,23 +224,6 @@ class JobPageIT extends PageFixture {
     browser.open(page("studio") + "#/jobs/" + job);
 
     browser.see("\"file\": \"episode-12.mp3\"");
-  }
-
-  @Test
-  void modelAnswerIsShownAsItIsWritten() {
-    gate = new CountDownLatch(1);
-    openForm("inference");
-
-    browser.click("Run live");
-
-    browser.see("Prune in winter");
-    browser.see("gpu-box is writing");
-    gate.countDown();
-    browser.see("gpu-box wrote");
-    browser.see("Prune in winter, not in May.");
-    openLiveJob();
-    browser.see("Hello!");
-    assertThat(shownJob().payload().bytes().array()).asString(UTF_8).contains("\"stream\":true");
   }
 
   @Test

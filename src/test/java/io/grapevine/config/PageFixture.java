@@ -74,7 +74,7 @@ public abstract class PageFixture {
   private static final PreSharedKey NETWORK_KEY = PreSharedKey.generate(new SecureRandom());
   static final Map<String, ConfigurableApplicationContext> PEERS = new LinkedHashMap<>();
   @TempDir private static Path data;
-  static HttpServer work;
+  protected static HttpServer work;
   protected static Browser browser;
 
   /** Work ends when this is open. */

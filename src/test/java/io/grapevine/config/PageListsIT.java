@@ -1,6 +1,5 @@
 package io.grapevine.config;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -19,7 +18,6 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.openqa.selenium.Keys;
 import tools.jackson.databind.json.JsonMapper;
@@ -116,59 +114,6 @@ class PageListsIT extends PageFixture {
 
     browser.see("Cancelled after");
     browser.see("2 × cancelled by the client");
-  }
-
-  @Test
-  void crawlGroupsItsFailedPagesAndFetchesThemAgain() throws Exception {
-    AtomicBoolean isMended = new AtomicBoolean();
-    work.createContext(
-        "/site/",
-        exchange -> {
-          try (exchange) {
-            boolean works = isMended.get() || exchange.getRequestURI().getPath().endsWith("/");
-            exchange.getResponseHeaders().set("Content-Type", "text/html");
-            exchange.sendResponseHeaders(works ? 200 : 403, 0);
-            exchange
-                .getResponseBody()
-                .write(
-                    "<title>Vines</title><a href=red>Red</a> <a href=white>White</a><a href=rose>"
-                        .getBytes(UTF_8));
-          }
-        });
-    start(
-        "spider",
-        0,
-        "requester,worker",
-        "--grapevine.web-scrape.allowed-networks=127.0.0.1/32",
-        "--grapevine.web-scrape.interval=0");
-    String site = "http://127.0.0.1:" + work.getAddress().getPort() + "/site/";
-    String call = "crawls?maxAttempts=1&worker=" + peer("spider").getBean(Peer.class).peerId();
-    browser.open(
-        page("laptop")
-            + "#/batches/"
-            + post("laptop", call, "{'maxPages':3,'urls':['" + site + "']}"));
-    browser.see("At least 1 left out, such as " + site + "rose");
-    browser.see("3 pages: 1 succeeded, 2 failed");
-    browser.see("2 × ");
-
-    isMended.set(true);
-    browser.click("Retry the failed ones");
-
-    browser.see("2 pages: 2 succeeded");
-    browser.see(site + "white 200 Vines");
-    switchOff("spider");
-  }
-
-  @Test
-  void cancelledCrawlBeginsAgain() throws Exception {
-    String call = "crawls?worker=" + peer("laptop").getBean(Peer.class).peerId();
-    browser.open(
-        page("laptop") + "#/batches/" + post("laptop", call, "{'urls':['http://127.0.0.1/']}"));
-    browser.click("Cancel");
-
-    browser.click("Crawl again");
-
-    browser.see("1 page so far: 1 waiting");
   }
 
   @Test
