@@ -50,6 +50,18 @@ class FollowJobsTest extends RestTest {
   }
 
   @Test
+  void streamEscapesTheLineSeparatorsOfUnicode() throws Exception {
+    Job job = service.given("echo", "1", Map.of("team", "a\u2028b"));
+    BufferedReader lines = open("");
+    next(lines);
+
+    JobStories.fail(service, job);
+
+    assertThat(lines.lines().filter(line -> line.contains("team")).findFirst())
+        .hasValueSatisfying(data -> assertThat(data).contains("a\\u2028b"));
+  }
+
+  @Test
   void streamAppliesFilters() throws Exception {
     Job other = service.given("echo", "1", Map.of());
     Job wanted = service.given("web-scrape", "1", Map.of("team", "a,b"));
