@@ -43,7 +43,7 @@ class PageTest extends RestTest {
   @Test
   void modulesImportOnlyWhatOthersExport() throws IOException {
     Pattern imports = Pattern.compile("import \\{([^}]+)} from '\\./([^']+)'");
-    try (Stream<Path> files = Files.list(FILES.resolve("page"))) {
+    try (Stream<Path> files = Files.list(FILES.resolve("resources/static/page"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         for (MatchResult line : imports.matcher(Files.readString(file)).results().toList()) {
           List<String> exported =
