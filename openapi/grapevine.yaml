@@ -123,11 +123,8 @@ paths:
                   priority: HIGH
                   attemptTimeout: PT10S
               web-scrape:
-                summary: Read a web page (this one, in a local network)
+                summary: Read a web page (this one, which only the trial peers allow)
                 value: {type: web-scrape, payload: {url: "http://localhost:8080/swagger-ui/index.html"}, timeout: PT20S}
-              http:
-                summary: Have a configured endpoint do it
-                value: {type: http, payload: {question: "how many?"}, delivery: AT_MOST_ONCE}
         required: true
       responses:
         "200":
@@ -504,7 +501,7 @@ paths:
         content:
           application/json:
             schema: {$ref: "#/components/schemas/BatchSubmission"}
-            examples: {echo: {value: {type: echo, items: [{"n": 1}, {"n": 2}]}}}
+            examples: {echo: {value: {items: [{"n": 1}, {"n": 2}]}}}
           application/x-ndjson:
             schema: {type: string}
             examples: {echo: {value: "{\"n\":1}\n{\"n\":2}\n"}}
@@ -632,7 +629,7 @@ paths:
       description: >-
         The body is one JSON object, or has one URL per line. Each page is a web-scrape, and is fetched once, breadth
         first. A crawl is a batch that grows: its items are the pages that were found so far, and the calls for batches
-        accept it too.
+        accept it too. The examples read this peer's own pages, which only the trial peers allow; elsewhere name a public site.
       security: [{key: [submit]}]
       parameters:
         - name: depth
@@ -666,10 +663,10 @@ paths:
         content:
           application/json:
             schema: {$ref: "#/components/schemas/CrawlSubmission"}
-            examples: {site: {value: {urls: ["https://example.com/"], depth: 2}}}
+            examples: {site: {value: {urls: ["http://localhost:8080/swagger-ui/index.html"], depth: 2}}}
           text/plain:
             schema: {type: string}
-            examples: {urls: {value: "https://example.com/\nhttps://example.org/\n"}}
+            examples: {urls: {value: "http://localhost:8080/\nhttp://localhost:8080/swagger-ui/index.html\n"}}
         required: true
       responses:
         "200":

@@ -13,6 +13,7 @@ import org.springframework.http.MediaType;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Serves the contract to Swagger UI and to generators of clients. */
 @RestController
@@ -23,9 +24,15 @@ final class ContractController {
     this.features = features.stream().map(Feature::name).collect(Collectors.toSet());
   }
 
+  /**
+   * Swagger UI reads this form. Its examples that fetch this peer's own pages get the real port.
+   */
   @GetMapping(path = "/v3/api-docs", produces = MediaType.APPLICATION_JSON_VALUE)
   JsonNode json(HttpServletRequest request) {
-    return Contract.json(serverPath(request), features);
+    String contract = Contract.json(serverPath(request), features).toString();
+    return JsonMapper.shared()
+        .readTree(
+            contract.replace("//localhost:8080/", "//localhost:" + request.getLocalPort() + "/"));
   }
 
   @GetMapping(path = "/v3/api-docs.yaml", produces = "application/vnd.oai.openapi")

@@ -107,6 +107,28 @@ class OpenApiContractTest extends RestTest {
     }
   }
 
+  /**
+   * Swagger UI fills in the example of a parameter and sends it with each example of a body. Prefer
+   * changes only when the answer comes, and the examples of batches have their type in the query.
+   */
+  @Test
+  void optionalParametersHaveNoExamples() throws Exception {
+    Set<String> prefilled = new TreeSet<>();
+    for (JsonNode parameters : contract().path("paths").findValues("parameters")) {
+      parameters
+          .valueStream()
+          .map(Contract::resolve)
+          .filter(parameter -> !parameter.path("required").asBoolean(false))
+          .filter(
+              parameter ->
+                  Stream.of(parameter, Contract.resolve(parameter.path("schema")))
+                      .anyMatch(node -> node.has("example") || node.has("examples")))
+          .forEach(parameter -> prefilled.add(parameter.path("name").asString()));
+    }
+
+    assertThat(prefilled).containsExactly("Prefer", "type");
+  }
+
   @Test
   void schemasRefuseWhatTheServiceRefuses() throws Exception {
     assertThat(errors("JobSubmission", "{\"type\":\"echo\",\"payload\":1}")).isEmpty();

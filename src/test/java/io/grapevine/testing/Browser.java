@@ -25,6 +25,7 @@ import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
+import org.openqa.selenium.interactions.Actions;
 import org.openqa.selenium.logging.LogType;
 
 /** A headless Chromium, used as a person uses it: by what is seen, and by keys. */
@@ -145,6 +146,16 @@ public final class Browser implements AutoCloseable {
         WebElement::click);
   }
 
+  /** Clicks the first element that a selector finds, as soon as there is one. */
+  public void clickOn(String selector) {
+    act(By.cssSelector(selector), WebElement::click);
+  }
+
+  /** Chooses the option with this value in the list that a selector finds. */
+  public void select(String selector, String value) {
+    clickOn("%s option[value='%s']".formatted(selector, value));
+  }
+
   /** Replaces what is in the field with this label. */
   public void fill(String label, String text) {
     act(
@@ -191,6 +202,21 @@ public final class Browser implements AutoCloseable {
   /** Presses a key where the focus is. */
   public void press(Keys key) {
     driver.switchTo().activeElement().sendKeys(key);
+  }
+
+  /**
+   * Presses the mouse at a point of an element, moves it sideways by some pixels, and releases it.
+   */
+  public void drag(String selector, int fromMiddleX, int fromMiddleY, int distance) {
+    act(
+        By.cssSelector(selector),
+        element ->
+            new Actions(driver)
+                .moveToElement(element, fromMiddleX, fromMiddleY)
+                .clickAndHold()
+                .moveByOffset(distance, 0)
+                .release()
+                .perform());
   }
 
   /** Goes on with the tab key to the link, button or field that says this, as one can see. */

@@ -1,0 +1,110 @@
+package io.grapevine.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.testing.Browser;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.TestFactory;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.test.web.server.LocalServerPort;
+import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.test.context.ActiveProfiles;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Presses Execute in Swagger UI, in front of the trial peers, and changes nothing that it has
+ * filled in. The examples come from the served contract, so a new one is tried without a change
+ * here.
+ */
+@SpringBootTest(
+    webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
+    properties = {
+      "grapevine.storage.url=memory",
+      "grapevine.identity.key-file=target/swagger-ui-it/peer.key",
+      // The trial peers allow their own port, which is not known here before the start.
+      "grapevine.web-scrape.allowed-networks=127.0.0.1/32"
+    })
+@ActiveProfiles("local")
+@DirtiesContext
+class SwaggerUiIT {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static Browser browser;
+
+  @LocalServerPort private int port;
+
+  @BeforeAll
+  static void startBrowser() {
+    browser = Browser.start();
+  }
+
+  @AfterAll
+  static void stopBrowser() {
+    if (browser != null) {
+      browser.close();
+    }
+  }
+
+  @TestFactory
+  Stream<DynamicTest> everyExampleSucceeds() {
+    browser.open("http://localhost:" + port + "/swagger-ui.html");
+    browser.see("Submit a job");
+    List<DynamicTest> tests = new ArrayList<>();
+    for (JsonNode path : fetch("/v3/api-docs").path("paths")) {
+      for (JsonNode operation : path) {
+        String id =
+            "#operations-%s-%s"
+                .formatted(
+                    operation.at("/tags/0").asString(), operation.path("operationId").asString());
+        for (var content : operation.at("/requestBody/content").properties()) {
+          for (String example : content.getValue().path("examples").propertyNames()) {
+            String name = String.join(" ", id, content.getKey(), example);
+            tests.add(DynamicTest.dynamicTest(name, () -> run(id, content.getKey(), example)));
+          }
+        }
+      }
+    }
+    assertThat(tests).isNotEmpty();
+    return tests.stream();
+  }
+
+  private static void run(String operation, String mediaType, String example) {
+    if (!browser
+        .script("return !!document.querySelector('%s.is-open')".formatted(operation))
+        .equals("true")) {
+      browser.clickOn(operation + " .opblock-summary-control");
+    }
+    browser.select(operation + " .body-param-content-type select", mediaType);
+    browser.select(operation + " .opblock-section-request-body .examples-select-element", example);
+
+    browser.clickOn(operation + " .execute");
+
+    String answer = operation + " .live-responses-table .response";
+    assertThat(browser.textOf(answer + " .response-col_status"))
+        .as(browser.textOf(answer))
+        .isIn("200", "202");
+    assertThat(browser.textOf(operation + " .curl-command")).contains("Content-Type: " + mediaType);
+    String headers = browser.textOf(answer);
+    String location = headers.replaceFirst("(?s).*\\slocation: (\\S+).*", "$1");
+    JsonNode ended =
+        await()
+            .atMost(PATIENCE)
+            .until(() -> fetch(location), state -> state.hasNonNull("finishedAt"));
+    assertThat(ended.path("status").asString()).as(ended.toString()).isEqualTo("SUCCEEDED");
+    assertThat(ended.path("failed").asInt(0)).as(ended.toString()).isZero();
+    browser.clickOn(operation + " .btn-clear");
+  }
+
+  private static JsonNode fetch(String address) {
+    return JsonMapper.shared()
+        .readTree(
+            browser.script("return fetch('%s').then(answer => answer.text())".formatted(address)));
+  }
+}
