@@ -599,7 +599,8 @@ paths:
       description: >-
         One line for each item that is over, in the order in which the items ended: {"item":7,"result":…},
         {"item":7,"mediaType":"…","base64":"…"} if the result is not JSON, or {"item":7,"failure":{…}}. Items are
-        counted from 1.
+        counted from 1. The line of an item that reached a worker also has worker (its peer id), workerName if that is
+        known, and runTime (the duration of its last attempt, as the worker states it) unless the worker was lost.
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"

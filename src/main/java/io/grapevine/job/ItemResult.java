@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Objects;
@@ -24,6 +25,9 @@ import java.util.regex.Pattern;
  *   <li>{@code {"item":7,"deferred":"PT30S"}}: the worker did not start it, and it can start after
  *       this pause; clients never see this.
  * </ul>
+ *
+ * <p>A worker may end a line with the time that the item took, as in {@code
+ * {"item":7,"result":…,"runTime":"PT0.012S"}}. For clients, the requester appends the worker.
  *
  * @param item its number in the batch
  * @param text the line
@@ -51,6 +55,9 @@ public record ItemResult(int item, Kind kind, Bytes text) {
           "\\{\"item\":([0-9]{1,9}),(?:(\"result\":|\"mediaType\":)|\"deferred\":\"PT([0-9]{1,9})S\"\\}"
               + "|\"failure\":\\{\"code\":\"([A-Z_]+)\",\"retryable\":(true|false),"
               + "(?:\"retryAfter\":\"PT([0-9]{1,9})S\",)?\"detail\":(?:\"((?:[^\"\\\\]|\\\\.)*+))?)");
+
+  /** The end of a line that has a run time. No JSON value ends like this, so it is unambiguous. */
+  private static final Pattern RUN_TIME = Pattern.compile(",\"runTime\":\"PT[0-9HMS.]{2,30}\"}$");
 
   /** How an item ended at its worker. */
   public enum Kind {
@@ -224,7 +231,33 @@ public record ItemResult(int item, Kind kind, Bytes text) {
       return Optional.empty();
     }
     String line = text.text();
-    return Optional.of(line.substring(head.end(), line.lastIndexOf('}')));
+    Matcher runTime =
+        RUN_TIME
+            .matcher(line)
+            .region(Math.max(head.end(), line.length() - HEAD_MAX), line.length());
+    int end = runTime.find() ? runTime.start() : line.lastIndexOf('}');
+    return Optional.of(line.substring(head.end(), end));
+  }
+
+  /** The same with the time that the handler took for the item, rounded down to microseconds. */
+  public ItemResult withRunTime(Duration runTime) {
+    return kind == Kind.DEFERRED
+        ? this
+        : withLastMember("runTime", runTime.truncatedTo(ChronoUnit.MICROS).toString());
+  }
+
+  /** The same with one more member at the end of the line. */
+  public ItemResult withLastMember(String name, String value) {
+    byte[] line = text.array();
+    int end = line.length - 1;
+    while (line[end] != '}') {
+      end--; // JSON allows spaces behind the object.
+    }
+    ByteArrayOutputStream out = new ByteArrayOutputStream(line.length + HEAD_MAX);
+    out.write(line, 0, end);
+    out.writeBytes(
+        ("," + JsonText.quoted(name) + ":" + JsonText.quoted(value) + "}").getBytes(UTF_8));
+    return new ItemResult(item, kind, Bytes.wrap(out.toByteArray()));
   }
 
   /** The line with one more member after the number of the item. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.GrapevineApplication;
+import io.grapevine.testing.ItemLines;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -116,6 +117,8 @@ class AnyPeerAnswersIT {
         send(other, "/api/v1/batches/" + batch + "/results?follow=true", "GET");
 
     assertThat(results.body().lines().filter(line -> !line.isBlank()))
+        .allMatch(line -> line.matches(".*,\"runTime\":\"PT.+\",\"worker\":\"12D3KooW.+"))
+        .map(ItemLines::bare)
         .containsExactlyInAnyOrder(
             "{\"item\":1,\"result\":1}", "{\"item\":2,\"result\":2}", "{\"item\":3,\"result\":3}");
   }

@@ -18,6 +18,7 @@ import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
 import io.grapevine.storage.jobs.SqlJobJournal;
+import io.grapevine.testing.ItemLines;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -236,7 +237,10 @@ class HandOverIT {
                     .anyMatch(share -> share.id().mayBelongTo(peer("first").peerId())));
     assertThat(send("second", "POST", "batches/" + batch + "/cancel", ANN).statusCode())
         .isEqualTo(202);
-    assertThat(results("second", batch)).hasSize(2).contains("{\"item\":1,\"result\":1}");
+    assertThat(results("second", batch))
+        .hasSize(2)
+        .map(ItemLines::bare)
+        .contains("{\"item\":1,\"result\":1}");
   }
 
   @Test

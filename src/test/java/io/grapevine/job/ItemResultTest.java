@@ -20,6 +20,26 @@ class ItemResultTest {
   }
 
   @Test
+  void runTimeIsNoPartOfTheResult() {
+    String json = "{\"runTime\":\"PT1S\"}";
+    ItemResult line = ItemResult.succeeded(7, Content.of(Content.JSON, json.getBytes(UTF_8)));
+    ItemResult timed =
+        ItemResult.parse(line.withRunTime(Duration.ofNanos(2_500_700)).text().array());
+
+    assertThat(timed.text().text()).endsWith("},\"runTime\":\"PT0.0025S\"}");
+    assertThat(timed.json()).contains(json);
+    assertThat(line.json()).contains(json);
+  }
+
+  @Test
+  void lastMemberGoesInsideALineThatEndsWithSpaces() {
+    ItemResult line = ItemResult.parse("{\"item\":7,\"result\":1}  ".getBytes(UTF_8));
+
+    assertThat(line.withLastMember("worker", "a\"b").text().text())
+        .isEqualTo("{\"item\":7,\"result\":1,\"worker\":\"a\\\"b\"}");
+  }
+
+  @Test
   void jsonResultIsCopiedOnOneLine() {
     ItemResult line = ItemResult.succeeded(7, json("{\n\t\"a\": \"ä\"\r\n}"));
     assertThat(text(line)).isEqualTo("{\"item\":7,\"result\":{  \"a\": \"ä\"  }}");

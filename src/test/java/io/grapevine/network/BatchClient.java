@@ -15,6 +15,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
+import io.grapevine.testing.ItemLines;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.WorkHandler;
@@ -92,7 +93,8 @@ record BatchClient(TestPeer requester) {
     Optional<byte[]> block = lines.next();
     while (block.isPresent()) {
       for (String line : new String(block.get(), UTF_8).lines().toList()) {
-        String before = byItem.put(ItemResult.parse(line.getBytes(UTF_8)).item(), line);
+        String before =
+            byItem.put(ItemResult.parse(line.getBytes(UTF_8)).item(), ItemLines.bare(line));
         assertThat(before).as("an earlier line of the same item").isNull();
       }
       lines.await(PATIENCE);

@@ -13,6 +13,7 @@ import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.job.WorkType;
+import io.grapevine.testing.ItemLines;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.JobContext;
@@ -94,6 +95,7 @@ class GrowingBatchTest {
   @Test
   void batchGrowsToItsDepthWithEachItemOnce() throws Exception {
     assertThat(lines(new Children(100, 1), JobStatus.SUCCEEDED))
+        .map(ItemLines::bare)
         .containsExactlyInAnyOrder(
             "{\"item\":1,\"result\":[2,3,1]}",
             "{\"item\":2,\"result\":[4,5,1]}",

@@ -5,6 +5,7 @@ import static io.grapevine.testing.JobSamples.ECHO;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.journal.FinishedShares;
 import io.grapevine.coordination.journal.JournalBatchResults;
 import io.grapevine.coordination.journal.ShareResultReader;
@@ -31,6 +32,7 @@ import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.batch.ShareResult;
 import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.NoArchive;
 import io.grapevine.testing.Randomised;
 import io.grapevine.testing.Settings;
 import io.grapevine.worker.WorkerConfig;
@@ -457,7 +459,14 @@ final class Simulation {
     shares.complete();
     Job job = journal.find(batch.job.id()).orElseThrow();
     JournalBatchResults results =
-        new JournalBatchResults(journal, job, BatchPlan.FIXED, items, shares, 0);
+        new JournalBatchResults(
+            journal,
+            new PeerNames(job.requester(), "requester", new NoArchive()),
+            job,
+            BatchPlan.FIXED,
+            items,
+            shares,
+            0);
     List<Integer> seen = new ArrayList<>();
     Set<Integer> succeeded = new LinkedHashSet<>();
     Optional<byte[]> lines = results.next();

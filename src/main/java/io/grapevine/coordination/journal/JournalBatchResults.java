@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.BatchPlan;
 import io.grapevine.job.Failure;
@@ -13,6 +14,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.LineSeparators;
 import io.grapevine.job.Outcome;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.batch.ItemTally;
 import io.grapevine.scheduler.batch.ShareResult;
 import java.io.ByteArrayOutputStream;
@@ -24,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the results of a batch from the journal, one share at a time, so that a slow client costs
@@ -34,6 +37,7 @@ public final class JournalBatchResults implements BatchResults {
       Failure.permanent(FailureCode.INTERNAL, "The result of this item was deleted.");
 
   private final JobJournal journal;
+  private final PeerNames names;
   private final Job batch;
   private final int items;
   private final FinishedShares shares;
@@ -62,8 +66,15 @@ public final class JournalBatchResults implements BatchResults {
    * @param after as for {@link io.grapevine.coordination.BatchService#results}
    */
   public JournalBatchResults(
-      JobJournal journal, Job batch, BatchPlan plan, int items, FinishedShares shares, int after) {
+      JobJournal journal,
+      PeerNames names,
+      Job batch,
+      BatchPlan plan,
+      int items,
+      FinishedShares shares,
+      int after) {
     this.journal = journal;
+    this.names = names;
     this.batch = batch;
     this.items = plan.growth().isAllowed() ? 0 : items;
     this.submitted = items;
@@ -97,7 +108,7 @@ public final class JournalBatchResults implements BatchResults {
     Outcome outcome = journal.find(batch.id()).map(Job::outcome).orElse(null);
     // Without an outcome the batch continues at another requester.
     Optional<byte[]> last =
-        Optional.ofNullable(outcome).map(end -> joined(tally.abandon(reason(end)), true));
+        Optional.ofNullable(outcome).map(end -> joined(tally.abandon(reason(end)), null, true));
     if (after > 0) {
       readAll();
       return Optional.of(new byte[0]);
@@ -135,7 +146,19 @@ public final class JournalBatchResults implements BatchResults {
         keys.put(item.number(), plan.key(item.payload().text()));
       }
     }
-    return joined(share.settle(tally), place > shares.reordered());
+    return joined(share.settle(tally), workerOf(share), place > shares.reordered());
+  }
+
+  /** The worker that delivered the share, or that began it and failed; null if none began it. */
+  private @Nullable PeerId workerOf(ShareResult share) {
+    return share.worker() != null || share.end() == null
+        ? share.worker()
+        : journal.find(share.share()).map(Job::worker).orElse(null);
+  }
+
+  private ItemResult withWorker(ItemResult line, PeerId worker) {
+    ItemResult withId = line.withLastMember("worker", worker.toString());
+    return names.find(worker).map(name -> withId.withLastMember("workerName", name)).orElse(withId);
   }
 
   /** Why items that were in no share have no result. */
@@ -145,9 +168,10 @@ public final class JournalBatchResults implements BatchResults {
   }
 
   /**
+   * @param worker that had the items; null if none had them
    * @param sameOrder whether earlier readers had the same lines before these
    */
-  private byte[] joined(List<ItemResult> lines, boolean sameOrder) {
+  private byte[] joined(List<ItemResult> lines, @Nullable PeerId worker, boolean sameOrder) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (ItemResult line : lines) {
       String key = keys.remove(line.item());
@@ -162,11 +186,12 @@ public final class JournalBatchResults implements BatchResults {
       if (plan.growth().isAllowed() && key == null) {
         continue; // No item has this number.
       }
+      ItemResult shown = worker == null ? line : withWorker(line, worker);
       // The client does not know further items by their numbers. A result can name its item itself.
       out.writeBytes(
           key == null || line.kind() == ItemResult.Kind.SUCCEEDED
-              ? line.text().array()
-              : line.lineWith(plan.growth().keyName(), key));
+              ? shown.text().array()
+              : shown.lineWith(plan.growth().keyName(), key));
       out.write('\n');
     }
     return LineSeparators.escape(out.toByteArray());

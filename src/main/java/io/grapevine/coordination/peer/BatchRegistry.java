@@ -3,6 +3,7 @@ package io.grapevine.coordination.peer;
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.BatchService;
 import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.journal.FinishedShares;
 import io.grapevine.coordination.journal.JournalBatchResults;
@@ -28,6 +29,7 @@ final class BatchRegistry implements BatchService {
   private static final int CLOSED_MAX = 50;
 
   private final JobJournal journal;
+  private final PeerNames names;
   private final WorkCatalog catalog;
   private final RecentActivity activity;
   private final Map<JobId, Active> active = new ConcurrentHashMap<>();
@@ -38,8 +40,9 @@ final class BatchRegistry implements BatchService {
 
   private record Active(BatchProgress progress, FinishedShares shares) {}
 
-  BatchRegistry(JobJournal journal, WorkCatalog catalog, RecentActivity activity) {
+  BatchRegistry(JobJournal journal, PeerNames names, WorkCatalog catalog, RecentActivity activity) {
     this.journal = journal;
+    this.names = names;
     this.catalog = catalog;
     this.activity = activity;
   }
@@ -90,6 +93,7 @@ final class BatchRegistry implements BatchService {
             job ->
                 new JournalBatchResults(
                     journal,
+                    names,
                     job,
                     plan(job),
                     items(job),

@@ -125,7 +125,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             bounds.mailboxCapacity(),
             clock,
             listeners::invariantBroken);
-    this.batches = new BatchRegistry(components.journal(), components.catalog(), activity);
+    this.batches =
+        new BatchRegistry(components.journal(), components.names(), components.catalog(), activity);
     this.ids = new JobIds(self, clock, components.random());
     this.scheduler =
         new SchedulerDriver(

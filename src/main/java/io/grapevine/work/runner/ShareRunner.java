@@ -198,24 +198,27 @@ final class ShareRunner {
 
   private ItemResult outcomeOf(BatchItem item) throws InterruptedException, IOException {
     RunContext context = new RunContext(run, item, spool);
+    Duration start = run.elapsed();
     RunResult ending = step.apply(context);
+    Duration runTime = run.elapsed().minus(start);
     Duration pause = context.pause();
     return switch (ending) {
-      case RunResult.Completed done -> result(item, done.result());
+      case RunResult.Completed done -> result(item, done.result(), runTime);
       case RunResult.Suspended _ -> ItemResult.deferred(item.number(), Duration.ZERO);
       case RunResult.Failed _ when pause != null -> ItemResult.deferred(item.number(), pause);
-      case RunResult.Failed(Failure failure) -> ItemResult.failed(item.number(), failure);
+      case RunResult.Failed(Failure failure) ->
+          ItemResult.failed(item.number(), failure).withRunTime(runTime);
     };
   }
 
   /** A result takes at most the room that is always left. */
-  private ItemResult result(BatchItem item, Content result)
+  private ItemResult result(BatchItem item, Content result, Duration runTime)
       throws InterruptedException, IOException {
     int room = roomMax - roomMax / PARTS - ShareFormat.OVERHEAD_MAX;
     if (result.size() <= room) {
       try (var _ =
           HeapBudget.PARSING.await(result.bytes().isLarge() ? COPIES * result.size() : 0)) {
-        ItemResult line = ItemResult.succeeded(item.number(), result);
+        ItemResult line = ItemResult.succeeded(item.number(), result).withRunTime(runTime);
         Bytes text = line.text();
         if (text.size() <= room) {
           return new ItemResult(line.item(), line.kind(), spool.read(text.stream(), room));
@@ -226,6 +229,6 @@ final class ShareRunner {
         WorkException.permanent(
             "the result has %d bytes; an item of a batch may have about %d. Submit it as a job of its own"
                 .formatted(result.size(), roomMax - roomMax / PARTS));
-    return ItemResult.failed(item.number(), tooLarge.failure());
+    return ItemResult.failed(item.number(), tooLarge.failure()).withRunTime(runTime);
   }
 }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.BatchResults;
 import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.BatchPlan;
@@ -25,12 +26,15 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.testing.CoordinationSamples;
 import io.grapevine.testing.JobSamples;
+import io.grapevine.testing.NoArchive;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class JournalBatchResultsTest {
+  private static final PeerNames NAMES =
+      new PeerNames(JobSamples.peer(1), "laptop", new NoArchive());
   private static final JobId BATCH = job(1);
   private static final JobId SHARE = job(2);
 
@@ -41,7 +45,7 @@ class JournalBatchResultsTest {
   void itemThatWaitsForARetryHasAResultAfterTheBatchExpired() throws Exception {
     BatchResults lines =
         new JournalBatchResults(
-            journal, submit(BATCH, batchPayload()), BatchPlan.FIXED, 1, shares, 0);
+            journal, NAMES, submit(BATCH, batchPayload()), BatchPlan.FIXED, 1, shares, 0);
     submit(SHARE, sharePayload());
     conclude(CoordinationSamples.succeeded(SHARE, peer(1), retryableFailure()), retryableFailure());
     shares.add(SHARE, false);
@@ -85,7 +89,8 @@ class JournalBatchResultsTest {
   void lineSeparatorsOfUnicodeAreEscaped() throws Exception {
     Job batch = submit(BATCH, batchPayload());
     finish(1, false, "\"a\u2028b\u2029c\u0085d…Å\"");
-    BatchResults lines = new JournalBatchResults(journal, batch, BatchPlan.FIXED, 1, shares, 0);
+    BatchResults lines =
+        new JournalBatchResults(journal, NAMES, batch, BatchPlan.FIXED, 1, shares, 0);
     assertThat(new String(lines.next().orElseThrow(), UTF_8))
         .contains("\"a\\u2028b\\u2029c\\u0085d…Å\"");
   }
@@ -111,7 +116,8 @@ class JournalBatchResultsTest {
 
   /** The items of the lines that can be read now. */
   private List<Integer> items(Job batch, int after) throws InterruptedException {
-    BatchResults lines = new JournalBatchResults(journal, batch, BatchPlan.FIXED, 3, shares, after);
+    BatchResults lines =
+        new JournalBatchResults(journal, NAMES, batch, BatchPlan.FIXED, 3, shares, after);
     List<Integer> items = new ArrayList<>();
     while (!lines.isCaughtUp()) {
       new String(lines.next().orElseThrow(), UTF_8)

@@ -12,6 +12,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.testing.ItemLines;
 import io.grapevine.testing.Runners;
 import io.grapevine.testing.Settings;
 import io.grapevine.work.Runs;
@@ -84,7 +85,15 @@ class ShareRunnerTest {
   private List<String> lines() throws InterruptedException {
     Content result = heard.awaitDone().result();
     assertThat(result.mediaType()).isEqualTo(ShareFormat.RESULT_MEDIA_TYPE);
-    return new String(result.bytes().array(), UTF_8).lines().toList();
+    return new String(result.bytes().array(), UTF_8).lines().map(ItemLines::bare).toList();
+  }
+
+  @Test
+  void linesOfItemsThatRanEndWithTheirRunTime() throws Exception {
+    start(TestHandler.of(job -> new WorkResult(job.payload())), "1");
+
+    assertThat(heard.awaitDone().result().bytes().text())
+        .matches("\\{\"item\":5,\"result\":1,\"runTime\":\"PT[0-9.]+S\"}\n");
   }
 
   @Test
