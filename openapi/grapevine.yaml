@@ -3590,6 +3590,13 @@ components:
           type: [integer, "null"]
           format: int64
           description: Free memory of its NVIDIA GPUs together, in MiB; null without such a GPU or a model server.
+        attributes:
+          type: object
+          additionalProperties: {type: string}
+          description: >-
+            What jobs can require of its machine, as it states them: cpus (the processors for jobs), memory-mb (in MiB),
+            os, arch and name; gpus and gpu-model if it has NVIDIA GPUs; and those that its operator has added.
+          example: {cpus: "8", memory-mb: "32000", os: linux, arch: amd64, name: studio}
         load:
           anyOf: [{$ref: "#/components/schemas/Load"}, {type: "null"}]
           description: Its latest load; null for a peer that does no work.
@@ -3606,7 +3613,7 @@ components:
         reach:
           anyOf: [{$ref: "#/components/schemas/Reach"}, {type: "null"}]
           description: Null for a peer that was never dialled from here, and for this peer while it cannot tell.
-      required: [freeGpuMemoryMb, freeMemoryMb, lastSeen, load, models, name, peerId, reach, self, version, workTypes]
+      required: [attributes, freeGpuMemoryMb, freeMemoryMb, lastSeen, load, models, name, peerId, reach, self, version, workTypes]
 
     Reach:
       type: object

@@ -64,6 +64,7 @@ public final class LocalMachine {
     values.put("memory-mb", Long.toString(memoryBytes >> 20));
     values.put("os", System.getProperty("os.name", "unknown").toLowerCase(Locale.ROOT));
     values.put("arch", System.getProperty("os.arch", "unknown").toLowerCase(Locale.ROOT));
+    values.putAll(NvidiaGpus.attributes());
     values.putAll(configured);
     if (values.put("cpus", Integer.toString(processors)) != null) {
       throw new IllegalArgumentException("cpus is set by grapevine.worker.processors");

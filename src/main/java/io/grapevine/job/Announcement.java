@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param version of its software
  * @param variants of the work types that the peer serves at the moment, at most {@value
  *     Variant#COUNT_MAX}
+ * @param attributes of the machine, such as its processors and its memory
  */
 public record Announcement(
     PeerId peer,
@@ -24,7 +25,8 @@ public record Announcement(
     SortedSet<WorkType> workTypes,
     @Nullable Load load,
     String version,
-    List<Variant> variants) {
+    List<Variant> variants,
+    Attributes attributes) {
   /** Longest name. */
   public static final int NAME_LENGTH_MAX = 63;
 

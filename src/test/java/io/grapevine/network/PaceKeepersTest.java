@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.job.Announcement;
+import io.grapevine.job.Attributes;
 import io.grapevine.job.SharedPace;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.host.Stream;
@@ -45,7 +46,8 @@ class PaceKeepersTest {
 
   private static KnownPeer worker(TestPeer peer) {
     Announcement announcement =
-        new Announcement(peer.id(), "", new TreeSet<>(List.of(TYPE)), null, "", List.of());
+        new Announcement(
+            peer.id(), "", new TreeSet<>(List.of(TYPE)), null, "", List.of(), Attributes.NONE);
     return new KnownPeer(announcement, Instant.EPOCH, false);
   }
 

@@ -10,6 +10,7 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Attributes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.Failure;
@@ -80,7 +81,8 @@ class JobLogTest {
             new TreeSet<>(List.of(new WorkType("http"), new WorkType("echo"))),
             null,
             "1",
-            List.of()));
+            List.of(),
+            Attributes.NONE));
 
     assertThat(texts()).containsExactly("INFO gpu-box is in the network and does echo, http");
   }

@@ -453,7 +453,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         available,
         load,
         components.version(),
-        isStopping ? List.of() : components.runner().variants());
+        isStopping ? List.of() : components.runner().variants(),
+        components.worker().attributes());
   }
 
   private void announce(Announcement announcement) {

@@ -28,8 +28,8 @@ public final class AnnouncementCodec {
   static final int WORK_TYPES_MAX = 64;
   static final int VERSION_LENGTH_MAX = 64;
 
-  /** Bytes before a variant: its tag and its length. */
-  private static final int VARIANT_OVERHEAD_MAX = 3;
+  /** Bytes before an attribute or a variant: its tag and its length. */
+  private static final int FIELD_OVERHEAD_MAX = 3;
 
   private AnnouncementCodec() {}
 
@@ -60,7 +60,7 @@ public final class AnnouncementCodec {
     if (peerRecord.length <= PEER_RECORD_BYTES_MAX) {
       message.setPeerRecord(ByteString.copyFrom(peerRecord));
     }
-    // Variants that would make the message too long are left out.
+    // Variants and attributes that would make the message too long are left out.
     int length = message.build().getSerializedSize();
     for (Variant variant : announcement.variants()) {
       var encoded =
@@ -69,9 +69,15 @@ public final class AnnouncementCodec {
               .setName(variant.name())
               .addAllDetails(WireFields.attributes(variant.details()))
               .build();
-      length += encoded.getSerializedSize() + VARIANT_OVERHEAD_MAX;
+      length += encoded.getSerializedSize() + FIELD_OVERHEAD_MAX;
       if (length <= BYTES_MAX) {
         message.addVariants(encoded);
+      }
+    }
+    for (var attribute : WireFields.attributes(announcement.attributes())) {
+      length += attribute.getSerializedSize() + FIELD_OVERHEAD_MAX;
+      if (length <= BYTES_MAX) {
+        message.addAttributes(attribute);
       }
     }
     return message.build().toByteArray();
@@ -96,7 +102,14 @@ public final class AnnouncementCodec {
     String name = message.getName();
     require(name.isEmpty() || Announcement.isName(name), "the name of the peer is not printable");
     return new Decoded(
-        new Announcement(author, name, types, load, version, variants(message)),
+        new Announcement(
+            author,
+            name,
+            types,
+            load,
+            version,
+            variants(message),
+            WireFields.attributes(message.getAttributesList())),
         peerRecord(message.getPeerRecord(), author));
   }
 

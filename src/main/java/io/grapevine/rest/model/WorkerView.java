@@ -10,6 +10,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** A known peer. */
@@ -20,6 +21,7 @@ public record WorkerView(
     List<String> models,
     @Nullable Long freeMemoryMb,
     @Nullable Long freeGpuMemoryMb,
+    Map<String, String> attributes,
     @Nullable Load load,
     Instant lastSeen,
     String version,
@@ -60,6 +62,7 @@ public record WorkerView(
         loadable(said),
         free(said, "free-memory-mb"),
         free(said, "free-gpu-memory-mb"),
+        said.attributes().values(),
         said.load(),
         known.lastSeen(),
         said.version(),

@@ -3,6 +3,7 @@ package io.grapevine.coordination.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.job.Announcement;
+import io.grapevine.job.Attributes;
 import io.grapevine.job.WorkType;
 import io.grapevine.testing.CoordinationSamples;
 import java.time.Duration;
@@ -32,7 +33,13 @@ class AnnouncerTest {
         new Announcer(
             () ->
                 new Announcement(
-                    CoordinationSamples.SELF, "", new TreeSet<>(), null, "1", List.of()),
+                    CoordinationSamples.SELF,
+                    "",
+                    new TreeSet<>(),
+                    null,
+                    "1",
+                    List.of(),
+                    Attributes.NONE),
             announced -> {},
             Duration.ofSeconds(5),
             CoordinationSamples.T0);
@@ -53,7 +60,9 @@ class AnnouncerTest {
     Instant[] now = {CoordinationSamples.T0};
     Announcer announcer =
         new Announcer(
-            () -> new Announcement(CoordinationSamples.SELF, "", types, null, "1", List.of()),
+            () ->
+                new Announcement(
+                    CoordinationSamples.SELF, "", types, null, "1", List.of(), Attributes.NONE),
             announced -> seconds.add(Duration.between(CoordinationSamples.T0, now[0]).toSeconds()),
             Duration.ofSeconds(5),
             CoordinationSamples.T0);

@@ -14,6 +14,7 @@ import io.grapevine.coordination.ResultStore;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Attributes;
 import io.grapevine.job.Bid;
 import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
@@ -176,7 +177,13 @@ class PeerCoordinationWorkerTest {
         .events()
         .announcementHeard(
             new Announcement(
-                peer(9), "", announcement.workTypes(), announcement.load(), "1", List.of()));
+                peer(9),
+                "",
+                announcement.workTypes(),
+                announcement.load(),
+                "1",
+                List.of(),
+                Attributes.NONE));
     assertThat(bench.peer.workers())
         .extracting(KnownPeer::self)
         .containsExactlyInAnyOrder(true, false);

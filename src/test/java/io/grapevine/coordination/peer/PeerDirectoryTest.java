@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Announcement;
+import io.grapevine.job.Attributes;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.NoArchive;
 import java.time.Duration;
@@ -76,7 +77,8 @@ class PeerDirectoryTest {
   }
 
   private static Announcement announcement(int number) {
-    return new Announcement(peer(number), "", new TreeSet<>(), null, "1", List.of());
+    return new Announcement(
+        peer(number), "", new TreeSet<>(), null, "1", List.of(), Attributes.NONE);
   }
 
   private static List<PeerId> peers(PeerDirectory directory, int second) {

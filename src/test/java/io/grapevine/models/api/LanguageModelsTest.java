@@ -14,6 +14,7 @@ import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.job.Announcement;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.Attributes;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Delivery;
@@ -68,7 +69,8 @@ class LanguageModelsTest extends RestTest {
                 new TreeSet<>(),
                 null,
                 "1.0",
-                Stream.of(models).map(Model::toVariant).toList()),
+                Stream.of(models).map(Model::toVariant).toList(),
+                Attributes.NONE),
             JobStories.NOW,
             false));
   }

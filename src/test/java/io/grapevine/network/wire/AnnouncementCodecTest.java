@@ -24,7 +24,7 @@ class AnnouncementCodecTest {
   private static final KeyPair AUTHOR = TestKeys.pair(1);
   private static final KeyPair OTHER = TestKeys.pair(2);
   private static final Announcement SAID =
-      new Announcement(AUTHOR.peerId(), "", new TreeSet<>(), null, "1", List.of());
+      new Announcement(AUTHOR.peerId(), "", new TreeSet<>(), null, "1", List.of(), Attributes.NONE);
 
   private static PeerRecord origin(KeyPair of) throws MalformedException {
     return new PeerRecord(of.peerId(), 7, List.of(Multiaddr.parse("/ip4/198.51.100.7/tcp/1")));
@@ -46,7 +46,9 @@ class AnnouncementCodecTest {
         new Variant(
             new WorkType("print"), "n".repeat(200), Attributes.of(Map.of("tray", "t".repeat(200))));
     List<Variant> variants = Collections.nCopies(Variant.COUNT_MAX, variant);
-    Announcement said = new Announcement(AUTHOR.peerId(), "", new TreeSet<>(), null, "1", variants);
+    Announcement said =
+        new Announcement(
+            AUTHOR.peerId(), "", new TreeSet<>(), null, "1", variants, Attributes.NONE);
     byte[] message = AnnouncementCodec.encode(said, new byte[0]);
     assertThat(AnnouncementCodec.decode(message, AUTHOR.peerId()).announcement().variants())
         .hasSize(38)

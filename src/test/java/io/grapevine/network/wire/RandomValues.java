@@ -233,7 +233,13 @@ public final class RandomValues {
     }
     @Nullable Load load = types.isEmpty() ? null : load();
     return new Announcement(
-        author, random.nextBoolean() ? "" : "gpu box 1", types, load, text(64), List.of());
+        author,
+        random.nextBoolean() ? "" : "gpu box 1",
+        types,
+        load,
+        text(64),
+        List.of(),
+        attributes());
   }
 
   WorkMessage.Award award() {

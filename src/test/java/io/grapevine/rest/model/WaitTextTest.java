@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Announcement;
+import io.grapevine.job.Attributes;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Refusal;
@@ -77,7 +78,8 @@ class WaitTextTest {
   private String text(String type, WaitReason reason, Requirement... hard) {
     List<WorkType> types = Stream.of("web-scrape", "echo", "http").map(WorkType::new).toList();
     Announcement own =
-        new Announcement(peer(1), "gpu-box", new TreeSet<>(types), null, "1", List.of());
+        new Announcement(
+            peer(1), "gpu-box", new TreeSet<>(types), null, "1", List.of(), Attributes.NONE);
     Requirements wanted = new Requirements(List.of(hard), List.of());
     JobSpec job =
         new JobSpec(

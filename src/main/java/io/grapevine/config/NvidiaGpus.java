@@ -1,0 +1,64 @@
+package io.grapevine.config;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.grapevine.job.Attributes;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/** Finds the NVIDIA GPUs of this machine with {@code nvidia-smi}. */
+final class NvidiaGpus {
+  /** A driver that has to initialise its GPUs answers within seconds; a broken one may hang. */
+  private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
+
+  private static final int REPORT_BYTES_MAX = 16 << 10;
+
+  private NvidiaGpus() {}
+
+  /** The attributes {@code gpus} and {@code gpu-model}; empty if the machine has no such GPU. */
+  static Map<String, String> attributes() {
+    return attributes(report());
+  }
+
+  /**
+   * Reads a report with the name of one GPU in each line. Different models become a list that is
+   * separated by commas, so that a job can require one of them with {@code CONTAINS}.
+   */
+  static Map<String, String> attributes(String report) {
+    List<String> names =
+        report.lines().map(String::strip).filter(name -> name.matches("[ -~]+")).toList();
+    if (names.isEmpty()) {
+      return Map.of();
+    }
+    String models = String.join(",", names.stream().distinct().toList());
+    return Map.of(
+        "gpus",
+        Integer.toString(names.size()),
+        "gpu-model",
+        models.substring(0, Math.min(models.length(), Attributes.VALUE_LENGTH_MAX)));
+  }
+
+  private static String report() {
+    try {
+      Process process =
+          new ProcessBuilder("nvidia-smi", "--query-gpu=name", "--format=csv,noheader")
+              .redirectError(ProcessBuilder.Redirect.DISCARD)
+              .start();
+      try (InputStream out = process.getInputStream()) {
+        return process.waitFor(ANSWER_LIMIT) && process.exitValue() == 0
+            ? new String(out.readNBytes(REPORT_BYTES_MAX), US_ASCII)
+            : "";
+      } finally {
+        process.destroyForcibly();
+      }
+    } catch (IOException notInstalled) {
+      return "";
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      return "";
+    }
+  }
+}
