@@ -66,7 +66,9 @@ export async function send(method, path, { parameters, body, headers, signal } =
 
 export async function call(method, path, options) {
   const response = await send(method, path, options);
-  return response.status === 204 ? null : response.json().catch(() => ({}));
+  const body = response.status === 204 ? null : await response.json().catch(() => ({}));
+  options?.signal?.throwIfAborted();
+  return body;
 }
 
 /** A payload or a result as text; with a size, only its first bytes. */

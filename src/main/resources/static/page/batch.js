@@ -6,10 +6,11 @@ import { progress } from './batches.js';
 import { downloadButton } from './content.js';
 import { h, render } from './dom.js';
 import { aboutKind, aboutType, answerText } from './features.js';
-import { count, plural } from './format.js';
+import { count, milliseconds, peerName, plural, span } from './format.js';
 import { action, age, duration, errorText, heading, isOpen, labels, problem, status } from './parts.js';
 import { link } from './router.js';
 import { recordRows, table } from './table.js';
+import { showShares } from './task-sources.js';
 
 const PAUSE = 1000;
 const RESULTS_MAX = 200;
@@ -18,7 +19,7 @@ const EXAMPLES_MAX = 20;
 
 export async function show({ element, id, signal, may }) {
   const path = 'batches/' + encodeURIComponent(id);
-  const parts = { head: h('div'), failures: h('section'), results: h('section') };
+  const parts = { head: h('div'), timeline: h('section'), failures: h('section'), results: h('section') };
   let batch;
 
   async function readBatch() {
@@ -54,6 +55,7 @@ export async function show({ element, id, signal, may }) {
 
   render(parts.head, await readBatch());
   element.append(...Object.values(parts));
+  showShares(parts.timeline, id, () => isOpen(batch), signal);
   follow(parts.head, () => (isOpen(batch) ? performance.now() : 0), readBatch);
   // Items that no worker had get their lines only with the outcome.
   follow(parts.failures, () => batch.failed && `${batch.failed} ${batch.status}`,
@@ -89,7 +91,7 @@ function failures(path, lines) {
       // The last line of a stack trace has its cause.
       h('summary', null, h('strong', null, `${count(all.length)} × `), String(all[0].failure.detail).trim().split('\n').at(-1)),
       h('ul', null, all.slice(0, EXAMPLES_MAX).map(line =>
-        h('li', null, h('span', { class: 'quiet' }, line.url ?? `Item ${line.item}`, ': '), errorText(String(line.failure.detail)))),
+        h('li', null, h('span', { class: 'quiet' }, line.url ?? `Item ${line.item}`, line.worker && ` on ${machineOf(line)}`, line.runTime && ` after ${durationOf(line)}`, ': '), errorText(String(line.failure.detail)))),
       all.length > EXAMPLES_MAX && h('li', null, `and ${count(all.length - EXAMPLES_MAX)} more`)))),
     reasons.length > REASONS_MAX && h('p', { class: 'quiet' }, `The download has ${plural(reasons.length - REASONS_MAX, 'more reason')}.`),
   ];
@@ -101,9 +103,19 @@ function results(path, batch, lines) {
     section('Results', () => getBlob(path + '/results'), 'results.ndjson'),
     lines.length === RESULTS_MAX && h('p', { class: 'quiet' }, `These are the first ${RESULTS_MAX}. The download has all.`),
     h('div', { class: 'result items', tabindex: 0, role: 'group', 'aria-label': 'Results' },
-      table(recordRows(records).map((cells, place) => [place ? String(lines[place - 1].item) : 'Item', ...cells]), text => h('span', { title: text }, text))),
+      table(recordRows(records).map((cells, place) => [...(place ? origin(lines[place - 1]) : ['Item', 'Machine', 'Duration']), ...cells]), text => h('span', { title: text }, text))),
   ];
 }
+
+const machineOf = line => peerName(line.workerName, line.worker);
+
+/** A worker may send any text as the run time, or none. */
+function durationOf({ runTime }) {
+  const time = milliseconds(String(runTime));
+  return !runTime ? '' : time < 1 ? '< 1 ms' : span(time);
+}
+
+const origin = line => [String(line.item), machineOf(line), durationOf(line)];
 
 function columns(type, { result, mediaType, base64 }) {
   if (mediaType) {

@@ -12,6 +12,7 @@ import { every, live, paced } from './live.js';
 import { network } from './network.js';
 import { duration, heading, machine } from './parts.js';
 import { link } from './router.js';
+import { showRecentWork } from './task-sources.js';
 
 const RUNNING_MAX = 100;
 const LATEST = 6;
@@ -27,7 +28,7 @@ let examined = { at: 0, findings: [] };
 
 export async function show(view) {
   const { element, signal, may } = view;
-  const parts = Object.fromEntries(['findings', 'figures', 'machines', 'activity', 'batches', 'latest'].map(name => [name, h('div')]));
+  const parts = Object.fromEntries(['findings', 'figures', 'machines', 'timeline', 'activity', 'batches', 'latest'].map(name => [name, h('div')]));
   render(element, heading('Machines',
     may('admin') && h('a', { class: 'button quiet', href: link('add') }, 'Add a machine'),
     featureActions(may),
@@ -78,6 +79,7 @@ export async function show(view) {
   live.addEventListener('job', readTotals, { signal });
   network.addEventListener('change', () => (seen.isRead ? draw() : readJobs()), { signal });
   every(REEXAMINATION_PAUSE, signal, examine);
+  showRecentWork(parts.timeline, view.parameters.period, signal);
   showActivity(parts.activity, signal);
   showLatestBatches(parts.batches, signal);
   readJobs();
@@ -129,6 +131,7 @@ function card(one, running) {
   const jobs = running.filter(job => job.worker === one.peerId);
   return h('li', { class: 'card', 'data-key': one.peerId },
     h('h2', null, machine(one.peerId, one.name), one.self && h('span', { class: 'tag' }, 'this one')),
+    h('p', { class: 'hardware' }, hardware(one.attributes).map(([, text]) => text).filter(Boolean).join(' · ')),
     one.load ? load(one, jobs.length) : h('p', { class: 'quiet' }, 'Accepts jobs, does no work itself'),
     !one.self && one.reach && one.reach.way !== 'DIRECT' && h('p', { class: 'quiet', title: one.reach.detail }, reached(one.reach)),
     h('ul', { class: 'doing' },
@@ -136,6 +139,19 @@ function card(one, running) {
         h('a', { href: link('jobs/' + job.id) }, jobName(job)), ' ', duration(job.attempts.at(-1)?.startedAt ?? job.submittedAt))),
       jobs.length > SHOWN_PER_MACHINE && h('li', null,
         h('a', { href: link('jobs', { status: 'RUNNING', worker: one.peerId }) }, `${count(jobs.length - SHOWN_PER_MACHINE)} more`))));
+}
+
+const SYSTEMS = [[/^linux/, 'Linux'], [/^mac/, 'macOS'], [/^windows/, 'Windows']];
+
+/** Processors, memory, GPUs and system as pairs of a name and a text. The text is empty for what was not announced. */
+export function hardware({ cpus, 'memory-mb': memory, gpus, 'gpu-model': model, os = '', arch }) {
+  const gibibytes = memory / 1024;
+  return [
+    ['Processors', cpus > 0 && plural(Number(cpus), 'CPU')],
+    ['Memory', gibibytes > 0 && `${gibibytes < 10 ? Number(gibibytes.toFixed(1)) : count(Math.round(gibibytes))}\u00a0GiB`],
+    ['GPUs', gpus > 0 && plural(Number(gpus), 'GPU') + (model ? ` (${model.replaceAll(',', ', ')})` : '')],
+    ['System', [SYSTEMS.find(([pattern]) => pattern.test(os))?.[1] ?? os, arch].filter(Boolean).join(' ')],
+  ];
 }
 
 /** How a machine is reached, in a few words. */

@@ -11,7 +11,9 @@ import { action, age, duration, errorText, facts, heading, isOpen, labels, machi
 import { curlButton, optionsOf, requestBody } from './request.js';
 import { link } from './router.js';
 import { checkedJson } from './schema-form.js';
-import { lanes, steps } from './timeline.js';
+import { attemptBars, waitBars } from './task-layout.js';
+import { TaskStream } from './task-stream.js';
+import { protocol, steps } from './timeline.js';
 
 const RETRY = 1500;
 
@@ -22,6 +24,7 @@ export async function show({ element, id, signal, may }) {
   const path = 'jobs/' + encodeURIComponent(id);
   const events = [];
   const top = h('div');
+  const stream = new TaskStream(signal, { isOneJob: true });
   const story = h('section', { class: 'story', 'aria-label': 'What happened' });
   const result = h('section', { hidden: true });
   const input = h('section', { hidden: true });
@@ -30,7 +33,8 @@ export async function show({ element, id, signal, may }) {
   let payload = '';
   let about = {};
   let panel = null;
-  element.append(top, h('div', { class: 'columns' }, story, h('div', { class: 'side' }, result, input, options)));
+  stream.element.hidden = true;
+  element.append(top, stream.element, h('div', { class: 'columns' }, story, h('div', { class: 'side' }, result, input, options)));
 
   const body = () => {
     about.requireRepeatable?.(payload);
@@ -51,7 +55,9 @@ export async function show({ element, id, signal, may }) {
       ]),
       summary(job), about.advice?.(job));
     panel?.update(job);
-    render(story, lanes(job), h('ol', { class: 'steps' }, steps(job, events)));
+    stream.element.hidden = job.outcomeOnly;
+    stream.show([...waitBars(job), ...attemptBars(job)], [], job.requester);
+    render(story, !job.outcomeOnly && protocol(events), h('ol', { class: 'steps' }, steps(job, events)));
     render(options, h('h2', null, 'Job'), settings(job));
   };
 

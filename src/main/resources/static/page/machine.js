@@ -3,7 +3,7 @@
 import { call, get } from './api.js';
 import { h, render } from './dom.js';
 import { count, milliseconds, peerName, span } from './format.js';
-import { load, reached } from './home.js';
+import { hardware, load, reached } from './home.js';
 import { jobRow } from './jobs.js';
 import { live, paced } from './live.js';
 import { network } from './network.js';
@@ -24,6 +24,8 @@ export async function show({ element, id, signal, may }) {
       one?.load && h('div', { class: 'card wide' }, load(one)),
       !one && h('p', { class: 'note warn' }, 'This machine is off, or cannot be reached.'),
       facts([
+        ...hardware(one?.attributes ?? {}),
+        ['Attributes', one && attributes(one)],
         ['Models', one?.models.join(', ') || null],
         ['Work types', one?.workTypes.length > 0 && one.workTypes.map(type => h('a', { class: 'label', href: link('new', { type }) }, type))],
         ['Last seen', known?.lastSeen && (known.self ? 'this peer answers' : age(known.lastSeen))],
@@ -64,6 +66,14 @@ export async function show({ element, id, signal, may }) {
   network.addEventListener('change', draw, { signal });
   draw();
   read();
+}
+
+const HARDWARE = ['name', 'cpus', 'memory-mb', 'gpus', 'gpu-model', 'os', 'arch'];
+
+/** The attributes that the operator has added, which jobs can require; null if there are none. */
+function attributes(one) {
+  const added = Object.entries(one.attributes).filter(([name]) => !HARDWARE.includes(name));
+  return added.length ? added.map(([name, value]) => h('span', { class: 'label' }, `${name}=${value}`)) : null;
 }
 
 /** Asks first: the machine has to be invited again to come back. */

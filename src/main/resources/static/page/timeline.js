@@ -1,8 +1,7 @@
 // The history of a job as steps: offers, attempts with the machines that were considered, and the outcome.
 
 import { h } from './dom.js';
-import { now } from './api.js';
-import { clock, peerName, plural, span, words } from './format.js';
+import { clock, plural, span, words } from './format.js';
 import { duration, errorText, machine, STATUS_TEXT, statusKey } from './parts.js';
 
 const END_TEXT = {
@@ -62,11 +61,23 @@ export function steps(job, received) {
   return shown;
 }
 
+const PROTOCOL = ['offer', 'bids', 'dial', 'send', 'fail over', 'broadcast'];
+
+/** The six steps of the protocol, which explain the numbers in the history. Those that the job has not taken are grey. */
+export function protocol(events) {
+  return h('ol', { class: 'protocol', 'aria-label': 'The steps of the protocol' }, PROTOCOL.map((name, place) => {
+    const isTaken = events.some(event => event?.step === place + 1);
+    return h('li', { class: !isTaken && 'untaken' }, h('span', { class: 'step-number' }, place + 1), name,
+      !isTaken && h('span', { class: 'unseen' }, ', not taken'));
+  }));
+}
+
 /** The first step has the time of day, the others their distance from it. An offer or a bid may be older than the job. */
-function step(job, event, title, { tone, body } = {}) {
+function step(job, event, title, { tone, body, numbers = event.step } = {}) {
   const after = Date.parse(event.at) - Date.parse(job.submittedAt);
   const time = event.kind === 'SUBMITTED' ? clock(event.at) : `${after < 0 ? '\u2212' : '+'}${span(Math.abs(after))}`;
   return h('li', { 'data-tone': tone, 'data-key': event.sequence },
+    numbers && h('span', { class: 'step-number', title: `Step ${numbers} of the protocol` }, h('span', { class: 'unseen' }, 'Step '), numbers),
     h('div', { class: 'title' }, h('span', null, title), h('time', { datetime: event.at, title: event.at }, time)),
     body);
 }
@@ -83,10 +94,10 @@ const isAnswer = event => event?.kind === 'BID_RECEIVED' || event?.kind === 'BID
 function answers(job, events) {
   const bids = events.filter(event => event.kind === 'BID_RECEIVED').length;
   const title = [bids && `${plural(bids, 'machine')} bid`, bids < events.length && `${plural(events.length - bids, 'machine')} refused`];
-  const said = event => (event.slots ? ` reserved ${plural(event.slots, 'slot')}` : `: ${event.detail || words(event.reason)}`);
+  const said = event => (event.slots ? `: ${plural(event.slots, 'slot')}` : `: ${event.detail || words(event.reason)}`);
   return step(job, events[0], title.filter(Boolean).join(', '), {
-    body: h('ul', null, events.map(event =>
-      h('li', null, machine(event.worker, event.workerName), said(event), event.earlier && ', before this job came'))),
+    body: h('ul', { class: 'answered' }, events.map(event =>
+      h('li', { class: !event.slots && 'refused' }, machine(event.worker, event.workerName), said(event), event.earlier && ' (before this job came)'))),
   });
 }
 
@@ -121,12 +132,13 @@ function attempt(job, event, isSent) {
   const progress = made?.progress;
   return step(job, event, title, {
     tone,
+    numbers: isSent ? '3, 4' : event.step,
     body: [
       h('p', null, why(job, bids), event.reusedSlot && ' An earlier job had freed the slot.',
         isSent && ' It was dialled, confirmed the slot and was sent the payload.',
         made && [' ', isOver ? 'It had the job for ' : 'It has had the job for ', duration(made.awardedAt, made.endedAt), '.']),
-      bids.length > 1 && considered(bids),
       isOver && made.end !== 'SUCCEEDED' && made.detail && folded(made.detail),
+      bids.length > 1 && h('details', null, h('summary', null, `Compare the ${bids.length} machines`), considered(bids)),
       !isOver && progress && h('p', { class: 'progress' },
         h('progress', { max: 100, value: progress.percent, 'aria-label': 'Progress' }), ` ${progress.percent}\u2009%`, progress.message && ` ${progress.message}`),
     ],
@@ -172,27 +184,7 @@ function outcome(job, event) {
   const isGood = event.status === 'SUCCEEDED';
   return step(job, event, [h('strong', null, STATUS_TEXT[statusKey(event.status, job.type)]), ' after ', duration(job.submittedAt, event.at)], {
     tone: isGood ? 'good' : 'bad',
+    numbers: null,
     body: event.failure && h('p', { class: 'quiet' }, words(event.failure.code)),
   });
-}
-
-/** The same as a picture: one line for the wait, one for each attempt, on a common axis of time. */
-export function lanes(job) {
-  const start = Date.parse(job.submittedAt);
-  const end = Math.max(start + 1, job.finishedAt ? Date.parse(job.finishedAt) : now());
-  const attempts = job.attempts ?? [];
-  const bar = (from, to, tone, text) => {
-    const left = (Date.parse(from) - start) / (end - start);
-    const width = ((to ? Date.parse(to) : end) - Date.parse(from)) / (end - start);
-    return h('i', { 'data-tone': tone, title: text, style: { left: `${left * 100}%`, width: `${Math.max(0, width) * 100}%` } });
-  };
-  const lane = (name, text, bars) => h('li', null, h('span', { class: 'name' }, name), h('span', { class: 'track' }, bars), h('span', { class: 'quiet' }, text));
-  const found = attempts[0]?.awardedAt ?? job.finishedAt;
-  return h('ul', { class: 'lanes', 'aria-hidden': 'true' },
-    lane('waiting', span((found ? Date.parse(found) : end) - start), bar(job.submittedAt, found, 'search', 'The wait for a machine')),
-    attempts.map(one => {
-      const tone = !one.end ? 'now' : one.end === 'SUCCEEDED' ? 'good' : 'bad';
-      const text = one.end ? words(one.end) : 'running';
-      return lane(peerName(one.workerName, one.worker), text, bar(one.awardedAt, one.endedAt, tone, text));
-    }));
 }

@@ -30,7 +30,12 @@ class PageListsIT extends PageFixture {
   void machineThatIsOffStaysButIsNoWorker() {
     start("cellar", 0, "requester,worker");
     browser.open(page("laptop"));
-    browser.see("cellar Idle");
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThat(browser.text())
+                    .containsPattern("cellar 4 CPUs · [0-9.]+.GiB · .{5,40} Idle"));
 
     switchOff("cellar");
 
@@ -88,7 +93,10 @@ class PageListsIT extends PageFixture {
 
     browser.see("4 items: 2 succeeded, 2 failed");
     browser.see("2 × the payload asks for a final failure");
-    browser.see("Item n word 1 12345678901234567890 <b>one</b> 3 3");
+    browser.see("Item Machine Duration n word");
+    assertThat(browser.text())
+        .containsPattern(
+            "word 1 (studio|garage-pc|attic-nas) [<0-9. ]+m?s 12345678901234567890 <b>one</b> 3 ");
     browser.click("Retry the failed ones");
 
     browser.see("2 items: 2 failed");

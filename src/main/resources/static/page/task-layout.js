@@ -1,0 +1,147 @@
+// The geometry of a task stream: turns jobs into bars, stacks them in lanes, and places them in a range of time.
+// Nothing here touches the document. Times are milliseconds since the epoch, and lengths are CSS pixels.
+
+import { peerName } from './format.js';
+
+const LANE_MIN = 38;
+const LANE_MAX = 172;
+const LANE_PADDING = 6;
+const ROW_MAX = 20;
+
+/** More attempts than this at once on one machine share their rows, since thinner rows could not be seen. */
+const ROWS_MAX = 40;
+
+/** The lanes get lower when they would need more than this height together. */
+const HEIGHT_GOAL = 400;
+
+/** An attempt of a millisecond stays visible in a range of a day. */
+const BAR_MIN = 2;
+
+const SECOND = 1000;
+const TICK_STEPS = [1, 2, 5, 10, 20, 50, 100, 200, 500,
+  ...[1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10800, 21600, 43200, 86400].map(seconds => seconds * SECOND)];
+
+const OUTCOMES = { SUCCEEDED: 'succeeded', CANCELLED: 'stopped', HANDED_BACK: 'stopped', NOT_BEGUN: 'stopped' };
+
+/**
+ * One bar for each attempt of a job. The end of a bar that still grows is Infinity. "next" is the bar that took over
+ * from this one, and "previous" the reverse.
+ */
+export function attemptBars(job) {
+  const bars = (job.attempts ?? []).map(attempt => ({
+    key: `${job.id} ${attempt.number}`,
+    job,
+    attempt,
+    machine: attempt.worker,
+    machineName: attempt.workerName,
+    start: Date.parse(attempt.awardedAt),
+    end: Date.parse(attempt.endedAt ?? job.finishedAt) || Infinity,
+    outcome: attempt.end ? OUTCOMES[attempt.end] ?? 'failed' : job.finishedAt ? 'stopped' : 'running',
+  }));
+  bars.forEach((bar, place) => Object.assign(bar, { previous: bars[place - 1], next: bars[place + 1] }));
+  return bars;
+}
+
+/** The times in which a job waited at its requester: before its first attempt, between two, and after the last. */
+export function waitBars(job) {
+  const attempts = attemptBars(job);
+  const starts = [Date.parse(job.submittedAt), ...attempts.map(bar => bar.end)];
+  const ends = [...attempts.map(bar => bar.start), Date.parse(job.finishedAt) || Infinity];
+  return starts
+    .map((start, place) => ({
+      key: `${job.id} wait ${place}`, job, machine: job.requester, machineName: job.requesterName, start, end: ends[place], outcome: 'waiting',
+    }))
+    .filter((bar, place) => place === 0 || (bar.start < bar.end && attempts[place - 1].outcome !== 'succeeded'));
+}
+
+/**
+ * Groups bars by machine, and gives each bar the first row of its lane that is free at its start. Machines without a
+ * bar get an empty lane. The lanes are sorted by name, but that of the peer "first" is on top.
+ */
+export function stack(bars, machines, first) {
+  const lanes = new Map(machines.map(({ peerId, name }) => [peerId, { id: peerId, name, bars: [], freeAt: [] }]));
+  for (const bar of bars.toSorted((one, other) => one.start - other.start)) {
+    if (!lanes.has(bar.machine)) {
+      lanes.set(bar.machine, { id: bar.machine, bars: [], freeAt: [] });
+    }
+    const lane = lanes.get(bar.machine);
+    const free = lane.freeAt.findIndex(time => time <= bar.start);
+    bar.row = free >= 0 ? free : lane.freeAt.length < ROWS_MAX ? lane.freeAt.length : lane.bars.length % ROWS_MAX;
+    lane.freeAt[bar.row] = Math.max(lane.freeAt[bar.row] ?? 0, bar.end);
+    lane.name ??= bar.machineName;
+    lane.bars.push(bar);
+  }
+  const name = lane => peerName(lane.name, lane.id);
+  return [...lanes.values()].sort((one, other) =>
+    (other.id === first) - (one.id === first) || name(one).localeCompare(name(other), 'en', { numeric: true }));
+}
+
+/** From the first start to the last end. */
+export function extent(bars, now) {
+  const from = bars.reduce((least, bar) => Math.min(least, bar.start), now);
+  return { from, to: bars.reduce((most, bar) => Math.max(most, bar.end === Infinity ? now : bar.end), from + 1) };
+}
+
+const rowsOf = bars => bars.reduce((most, bar) => Math.max(most, bar.row + 1), 1);
+
+/** Splits bars, which are sorted by their start, wherever none of them runs. */
+function clusters(bars) {
+  const all = [];
+  let end = -Infinity;
+  for (const bar of bars) {
+    if (bar.start >= end) {
+      all.push([]);
+    }
+    all.at(-1).push(bar);
+    end = Math.max(end, bar.end);
+  }
+  return all;
+}
+
+/**
+ * The lanes with their top and height, and with a box for each bar that is in the range. As in a calendar, only bars that
+ * overlap share the height of their lane, so one burst does not make all bars thin.
+ */
+export function place(lanes, { from, to }, width, now) {
+  const x = time => Math.min(Math.max((time - from) / (to - from), 0), 1) * (width - BAR_MIN);
+  const heightMax = Math.min(Math.max(HEIGHT_GOAL / lanes.length, LANE_MIN), LANE_MAX);
+  let top = 0;
+  return lanes.map(lane => {
+    const bars = lane.bars.filter(bar => bar.start <= to && bar.end >= from);
+    const used = Math.min(rowsOf(bars) * ROW_MAX, heightMax - 2 * LANE_PADDING);
+    const height = Math.max(LANE_MIN, Math.round(used) + 2 * LANE_PADDING);
+    const boxes = clusters(bars).flatMap(cluster => {
+      const pitch = Math.min(ROW_MAX, used / rowsOf(cluster));
+      return cluster.map(bar => ({
+        bar,
+        x: x(bar.start),
+        y: top + (height - used) / 2 + bar.row * pitch,
+        width: Math.max(BAR_MIN, x(bar.end === Infinity ? now : bar.end) - x(bar.start)),
+        height: Math.max(1, pitch > 3 ? pitch - 1 : pitch),
+      }));
+    });
+    top += height;
+    return { id: lane.id, name: lane.name, top: top - height, height, boxes };
+  });
+}
+
+/** The box that is nearest to a point, if one is within reach. */
+export function nearest(boxes, x, y, reach = Infinity) {
+  let best;
+  let least = reach;
+  for (const box of boxes) {
+    const distance = Math.hypot(Math.max(box.x - x, 0, x - box.x - box.width), Math.max(box.y - y, 0, y - box.y - box.height));
+    if (distance <= least) {
+      [best, least] = [box, distance];
+    }
+  }
+  return best;
+}
+
+/** At most so many round times in a range, counted from an origin, and the step between them. */
+export function ticks({ from, to }, most, origin) {
+  const least = (to - from) / Math.max(1, most);
+  const step = TICK_STEPS.find(one => one >= least) ?? Math.ceil(least / TICK_STEPS.at(-1)) * TICK_STEPS.at(-1);
+  const first = origin + Math.ceil((from - origin) / step) * step;
+  return { step, times: Array.from({ length: Math.max(0, Math.floor((to - first) / step) + 1) }, (_, place) => first + place * step) };
+}

@@ -1,0 +1,127 @@
+package io.grapevine.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.job.JobId;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.openqa.selenium.Keys;
+
+/** The timeline with one lane for each machine, in a real browser. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class TimelineIT extends PageFixture {
+  /** It goes first, so that the lanes have no other jobs. */
+  @Test
+  @Order(1)
+  void lanesAppearWithTheFirstJobAndLeadToIt() {
+    gate = new CountDownLatch(1);
+    awaitMachines();
+    browser.open(page("laptop"));
+    browser.see("No job has been submitted to this peer yet.");
+    assertThat(browser.text()).doesNotContain("Timeline");
+
+    JobId job = submit("transcribe", "garage-pc");
+
+    browser.see("Timeline");
+    browser.see("transcribe running");
+    gate.countDown();
+    browser.see("attic-nas garage-pc 1 done studio");
+    // The middle of the canvas is a little below that of the lanes, because of the axis.
+    browser.drag(".task-stream canvas", 0, -11, 0);
+    browser.see("Succeeded after");
+    assertThat(browser.address()).endsWith("#/jobs/" + job);
+  }
+
+  @Test
+  void keyboardFollowsAFailOverAndOpensItsJob() {
+    browser.open(page("studio"));
+    String job = post("jobs", "{type: 'echo', payload: {failFirst: 1}, labels: {name: 'flaky'}}");
+    browser.see("fail-over");
+    browser.see("1 done");
+
+    focusTimeline();
+    browser.press(Keys.ARROW_DOWN);
+    String upper = browser.textOf(".task-stream .details");
+    browser.press(Keys.ARROW_DOWN);
+    String lower = browser.textOf(".task-stream .details");
+    browser.press(Keys.ENTER);
+
+    assertThat(upper + lower)
+        .contains("flaky on ", "work failed", "Failed over to", "It took over from");
+    browser.see("Succeeded after");
+    assertThat(browser.address()).endsWith("#/jobs/" + job);
+    assertThat(browser.textOf(".legend")).contains("succeeded", "failed", "waiting", "fail-over");
+    await().atMost(PATIENCE).until(() -> count(".protocol .untaken") == 0);
+  }
+
+  @Test
+  void draggingZoomsAndEscapeShowsAll() {
+    browser.open(page("laptop"));
+    browser.open(
+        page("laptop") + "#/jobs/" + post("jobs", "{type: 'echo', payload: {delay: 'PT0.3S'}}"));
+    browser.see("Succeeded after");
+
+    browser.drag(".task-stream canvas", 100, 0, 200);
+
+    browser.see("Show all");
+    focusTimeline();
+    browser.press(Keys.ESCAPE);
+    browser.seeNo("Show all");
+  }
+
+  @Test
+  void batchShowsItsSharesOnItsOwnPageAndAmongAllJobs() {
+    browser.open(page("attic-nas"));
+    String batch = post("batches?label=name=thumbnails", "{type: 'echo', items: [1, 2, 3]}");
+    browser.see("Timeline");
+    focusTimeline();
+    browser.press(Keys.HOME);
+    browser.see("thumbnails on ");
+
+    browser.press(Keys.ENTER);
+
+    browser.see("3 items: 3 succeeded");
+    assertThat(browser.address()).endsWith("#/batches/" + batch);
+    browser.see("Timeline delivered");
+  }
+
+  @Test
+  void attemptsThatOverlapAreStackedInRows() {
+    browser.open(page("laptop"));
+
+    String rows =
+        browser.script(
+            """
+            return import(new URL('page/task-layout.js', document.baseURI)).then(({ stack }) => {
+              const times = [[0, 10], [5, Infinity], [8, 9], [10, 20], [12, 13]];
+              const [lane] = stack(times.map(([start, end]) => ({ machine: 'a', start, end })), []);
+              return lane.bars.map(bar => bar.row).join(' ');
+            })\
+            """);
+
+    assertThat(rows).isEqualTo("0 1 2 0 2");
+  }
+
+  private static void focusTimeline() {
+    browser.script("document.querySelector('.task-stream canvas').focus()");
+  }
+
+  private static int count(String selector) {
+    return Integer.parseInt(
+        browser.script("return document.querySelectorAll('" + selector + "').length"));
+  }
+
+  /** Submits as the browser's client, to the peer whose page is open, and returns the id. */
+  private static String post(String path, String javaScriptValue) {
+    return browser.script(
+        """
+        const options = { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(%s) };
+        return fetch('api/v1/%s', options).then(answer => answer.json()).then(made => made.id)\
+        """
+            .formatted(javaScriptValue, path));
+  }
+}
