@@ -7,7 +7,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -23,7 +23,7 @@ public final class WorkTotals {
   private final Map<WorkRole, Map<PeerId, WorkTotal>> totals = new EnumMap<>(WorkRole.class);
 
   /** The youngest job of each requester whose entry was dropped. */
-  private final Map<PeerId, JobId> dropped = new HashMap<>();
+  private final Map<PeerId, JobId> dropped = new LinkedHashMap<>();
 
   /** Adds a total that was stored. */
   public synchronized void restore(WorkRole role, WorkTotal total) {
@@ -56,7 +56,7 @@ public final class WorkTotals {
    */
   public synchronized List<WorkTotal> count(WorkRole role, List<LedgerEntry> entries) {
     Map<PeerId, WorkTotal> ofRole = totals(role);
-    Map<PeerId, WorkTotal> changed = new HashMap<>();
+    Map<PeerId, WorkTotal> changed = new LinkedHashMap<>();
     for (LedgerEntry entry : entries) {
       Outcome outcome = entry.outcome();
       Receipt receipt = outcome.receipt();
@@ -83,6 +83,6 @@ public final class WorkTotals {
   }
 
   private Map<PeerId, WorkTotal> totals(WorkRole role) {
-    return totals.computeIfAbsent(role, _ -> new HashMap<>());
+    return totals.computeIfAbsent(role, _ -> new LinkedHashMap<>());
   }
 }

@@ -16,5 +16,6 @@ import com.tngtech.archunit.junit.CacheMode;
     cacheMode = CacheMode.PER_CLASS)
 class ArchitectureTest {
   @ArchTest static final ArchTests packageArrows = ArchTests.in(PackageArrows.class);
+  @ArchTest static final ArchTests documentedArrows = ArchTests.in(DocumentedArrows.class);
   @ArchTest static final ArchTests pureCores = ArchTests.in(PureCores.class);
 }

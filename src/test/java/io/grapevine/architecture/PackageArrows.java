@@ -9,6 +9,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.grapevine.testing.Features;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -26,6 +27,10 @@ class PackageArrows {
 
   /** The interface of work types, without the packages below it. */
   private static final String WORK = BASE + "work";
+
+  /** They are not among the named packages, since a build may leave them out. */
+  private static final String[] FEATURES =
+      Features.ALL.stream().map(name -> BASE + name + "..").toArray(String[]::new);
 
   private static final String[] HTTP_WORK = {
     WORK, "job", "work.http", "org.apache.hc", "tools.jackson", "org.slf4j"
@@ -136,10 +141,12 @@ class PackageArrows {
           .resideInAnyPackage("..jackson..");
 
   @ArchTest
-  static final ArchRule onlyTheConfigurationStartsPeers =
+  static final ArchRule onlyTheConfigurationAndFeaturesSeeTheRunningPeer =
       noClasses()
           .that()
           .resideOutsideOfPackages(named("coordination.peer"), named("config"))
+          .and()
+          .resideOutsideOfPackages(FEATURES)
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(named("coordination.peer"));
@@ -205,59 +212,8 @@ class PackageArrows {
   @ArchTest static final ArchRule echoSeesTheInterface = only("work.echo", WORK, "job");
 
   @ArchTest
-  static final ArchRule runSeesTheInterfaceAndFiles =
-      only(
-          "work.run",
-          WORK,
-          "job",
-          "files",
-          "libp2p.peer",
-          "libp2p.identity",
-          "tools.jackson",
-          "org.slf4j");
-
-  @ArchTest
   static final ArchRule httpSeesTheInterface =
       only("work.http", with(HTTP_WORK, "libp2p.multiformats", "libp2p.resources"));
-
-  @ArchTest
-  static final ArchRule modelsSeeTheInterface =
-      only(
-          "models",
-          with(
-              HTTP_WORK,
-              "rest",
-              "coordination",
-              "libp2p.peer",
-              "org.springframework",
-              "org.apache.tomcat",
-              "jakarta.servlet"));
-
-  @ArchTest
-  static final ArchRule webSeesTheInterface =
-      only(
-          "web",
-          with(
-              HTTP_WORK,
-              "libp2p.multiformats",
-              "libp2p.resources",
-              "crawlercommons.robots",
-              "org.jsoup",
-              "org.apache.fontbox",
-              "org.apache.pdfbox",
-              "io.airlift.compress",
-              "org.brotli.dec",
-              "org.mozilla.universalchardet"));
-
-  @ArchTest
-  static final ArchRule webBorrowsOnlyAddressRangesFromTheStack =
-      noClasses()
-          .that()
-          .resideInAPackage(named("web"))
-          .should()
-          .dependOnClassesThat()
-          .haveNameMatching(
-              BASE + "libp2p.(?!resources.NetworkRange$|multiformats.MalformedException$).*");
 
   @ArchTest
   static final ArchRule callbacksSeeTheirPortsAndTheHttpClient =
@@ -290,45 +246,36 @@ class PackageArrows {
           .resideOutsideOfPackages(
               "io.grapevine",
               named("rest"),
-              named("models.api"),
               named("observability"),
               named("storage"),
               named("config"))
+          .and()
+          .resideOutsideOfPackages(FEATURES)
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("org.springframework..");
 
   @ArchTest
-  static final ArchRule onlyObservabilityKnowsMicrometer =
+  static final ArchRule onlyObservabilityAndFeaturesKnowMicrometer =
       noClasses()
           .that()
           .resideOutsideOfPackages(named("observability"), named("config"))
+          .and()
+          .resideOutsideOfPackages(FEATURES)
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("io.micrometer..");
 
+  /** Commands answer at once only as long as they do not load Spring. */
   @ArchTest
-  static final ArchRule restTalksToTheCoordinationServiceOnly =
+  static final ArchRule commandsOfFeaturesRunWithoutSpring =
       noClasses()
           .that()
-          .resideInAPackage(named("rest"))
+          .resideInAnyPackage(BASE + "*.command..", BASE + "*.folder..")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage(
-              named("network"),
-              named("scheduler"),
-              named("worker"),
-              named("observability"),
-              named("config"));
-
-  @ArchTest
-  static final ArchRule onlyTheApplicationUsesTheConfiguration =
-      noClasses()
-          .that()
-          .resideOutsideOfPackages("io.grapevine", named("config"))
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(named("config"));
+          .resideInAnyPackage("org.springframework..", named("config"), named("rest"))
+          .allowEmptyShould(true);
 
   @ArchTest
   static final ArchRule packagesHaveNoCycles =
@@ -380,10 +327,7 @@ class PackageArrows {
       allowed.add(named("limits"));
     }
     for (String other : others) {
-      boolean outside =
-          Stream.of(
-                  "org.", "com.", "tools.", "javax.", "io.airlift.", "crawlercommons.", "jakarta.")
-              .anyMatch(other::startsWith);
+      boolean outside = Stream.of("org.", "com.", "tools.", "javax.").anyMatch(other::startsWith);
       allowed.add(outside ? other + ".." : other.equals(WORK) ? WORK : named(other));
     }
     return classes()

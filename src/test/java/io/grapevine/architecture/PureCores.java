@@ -30,6 +30,7 @@ class PureCores {
     "io.grapevine.scheduler..",
     "io.grapevine.worker..",
     "io.grapevine.job..",
+    "io.grapevine.ledger..",
     "io.grapevine.limits..",
     "io.grapevine.membership..",
     "io.grapevine.libp2p.gossip..",

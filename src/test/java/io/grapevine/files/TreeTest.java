@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.grapevine.files.Tree.Entry;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
-import io.grapevine.run.folder.Ignore;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -94,24 +93,5 @@ class TreeTest {
     assertThat(TREE.subtree("aa").entries())
         .extracting(Entry::path)
         .containsExactly("bb", "bb/near", "bb/é\udcff");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "*.log,a/b.log,true",
-    "*.log,a.logs,false",
-    "/data,a/data,false",
-    "data/,a/data/x,true",
-    "a/*.c,a/b/c.c,false",
-    "a/**/c.c,a/c.c,true",
-    "a/**/c.c,a/b/b/c.c,true",
-    "a/**/c.c,a/xc.c,false",
-    "?.txt,ab.txt,false",
-    "#x,#x,false",
-    "x,.GIT/hooks,true",
-    "!.env,.env,false"
-  })
-  void ruleLeavesOutWhatItMatches(String rule, String path, boolean isLeftOut) {
-    assertThat(Ignore.of(List.of(rule)).test(path)).isEqualTo(isLeftOut);
   }
 }
