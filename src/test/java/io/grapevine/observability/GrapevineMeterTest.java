@@ -46,6 +46,7 @@ class GrapevineMeterTest {
             "protocol",
             "topic",
             "priority",
+            "state",
             "owner");
   }
 
@@ -58,6 +59,7 @@ class GrapevineMeterTest {
     // exist as soon as they are bound to it.
     Set<GrapevineMeter> elsewhere =
         EnumSet.of(
+            GrapevineMeter.CALLBACK_ATTEMPTS,
             GrapevineMeter.STORE_WRITES,
             GrapevineMeter.STORE_WRITES_FAILED,
             GrapevineMeter.OUTCOMES_CONFLICTING,
