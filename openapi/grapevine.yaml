@@ -259,9 +259,14 @@ paths:
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
+        - $ref: "#/components/parameters/PreferWait"
       responses:
         "200":
           description: OK
+          headers:
+            Preference-Applied:
+              description: "With Prefer: wait, the longest wait; absent if the peer has not granted one."
+              schema: {type: string}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Job"}
@@ -416,10 +421,14 @@ paths:
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
+        - $ref: "#/components/parameters/PreferWait"
       responses:
         "200":
           description: The result.
           headers:
+            Preference-Applied:
+              description: "With Prefer: wait, the longest wait; absent if the peer has not granted one."
+              schema: {type: string}
             ETag:
               description: SHA-256 of the bytes.
               schema: {type: string}
@@ -553,9 +562,14 @@ paths:
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
+        - $ref: "#/components/parameters/PreferWait"
       responses:
         "200":
           description: OK
+          headers:
+            Preference-Applied:
+              description: "With Prefer: wait, the longest wait; absent if the peer has not granted one."
+              schema: {type: string}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Batch"}
@@ -717,9 +731,14 @@ paths:
       security: [{key: [read]}]
       parameters:
         - $ref: "#/components/parameters/Id"
+        - $ref: "#/components/parameters/PreferWait"
       responses:
         "200":
           description: OK
+          headers:
+            Preference-Applied:
+              description: "With Prefer: wait, the longest wait; absent if the peer has not granted one."
+              schema: {type: string}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Batch"}
@@ -1843,6 +1862,14 @@ components:
       description: >-
         wait=N: wait up to N seconds for the outcome. handling=strict: refuse a new Idempotency-Key while a machine that
         may have it is off (RFC 7240).
+      schema: {type: string}
+      example: wait=20
+    PreferWait:
+      name: Prefer
+      in: header
+      description: >-
+        wait=N: hold the answer until the outcome is there, for at most N seconds and the peer's limit of 25 by default
+        (RFC 7240). Then answer as without the header, so check the status and repeat the call if need be.
       schema: {type: string}
       example: wait=20
     ResultsAfter:

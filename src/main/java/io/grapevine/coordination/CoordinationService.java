@@ -59,10 +59,10 @@ public interface CoordinationService {
   Watch watchAll(Consumer<JobEvent> consumer);
 
   /**
-   * Waits until the job is over.
+   * Waits until the job is over, also if another peer on the same database runs it.
    *
    * @param limit longest wait
-   * @return the state of the job then; empty if there is no such job
+   * @return the state of the job then; empty if there is no such job, or it was handed over
    * @throws InterruptedException if the caller is interrupted
    */
   Optional<Job> await(JobId id, Duration limit) throws InterruptedException;

@@ -32,7 +32,8 @@ public interface PeerHttp {
 
   /** The headers of a client that reach the called peer. Its key is not among them. */
   List<String> CLIENT_HEADERS =
-      List.of("Accept", "Range", "If-Range", "If-Match", "If-None-Match", "Last-Event-ID");
+      List.of(
+          "Accept", "Range", "If-Range", "If-Match", "If-None-Match", "Last-Event-ID", "Prefer");
 
   /** The calls that peers serve; the first group is the id. */
   Pattern CALLS =

@@ -37,6 +37,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import tools.jackson.databind.JsonNode;
@@ -119,6 +122,65 @@ class JobEndIT {
         .contains("400", "/callback", "grapevine.callbacks.allowed-networks");
     assertThat(post("first", "jobs/live", job.formatted("http://127.0.0.1:8/")).body())
         .contains("400", "/callback", "live job");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "first, jobs, ''",
+    "second, jobs, ''",
+    "second, jobs, /result",
+    "first, batches, ''",
+    "second, batches, ''"
+  })
+  void readThatPrefersToWaitIsAnsweredWithTheOutcomeAtAnyPeer(
+      String peer, String kind, String suffix) throws Exception {
+    String slow = "{\"delay\":\"PT1S\"}";
+    String members = kind.equals("jobs") ? "\"payload\":" + slow : "\"items\":[" + slow + "]";
+    String id = id(post("first", kind, "{\"type\":\"echo\"," + members + "}"));
+
+    HttpResponse<String> answer =
+        send(to(peer, kind + "/" + id + suffix, "ann").header("Prefer", "wait=999"));
+
+    assertThat(answer.statusCode()).isEqualTo(200);
+    assertThat(answer.body()).contains(suffix.isEmpty() ? "\"status\":\"SUCCEEDED\"" : slow);
+    assertThat(answer.headers().firstValue("Preference-Applied")).contains("wait=25");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"first", "second"})
+  void readThatWaitsInVainIsAnsweredAsUsualAndAStrangerDoesNotWait(String peer) throws Exception {
+    String id = id(post("first", "jobs", "{" + STUCK + "}"));
+
+    var ofOwner = send(to(peer, "jobs/" + id + "/result", "ann").header("Prefer", "wait=1"));
+    var ofStranger = send(to(peer, "jobs/" + id + "/result", "bob").header("Prefer", "wait=1"));
+
+    assertThat(ofOwner.statusCode()).isEqualTo(409);
+    assertThat(ofOwner.headers().firstValue("Preference-Applied")).contains("wait=1");
+    assertThat(ofStranger.statusCode()).isEqualTo(404);
+    assertThat(ofStranger.headers().firstValue("Preference-Applied")).isEmpty();
+    cancel("first", id);
+  }
+
+  @Test
+  void readThatWaitsFollowsItsJobThroughAHandOver() throws Exception {
+    String id = id(post("second", "jobs", "{" + STUCK + "}"));
+    var waiting =
+        client.sendAsync(
+            to("second", "jobs/" + id, "ann").header("Prefer", "wait=25").build(),
+            BodyHandlers.ofString());
+    await().atMost(PATIENCE).until(() -> watches("second") == 1);
+
+    String successor = context("first").getBean(Peer.class).peerId().toString();
+    send(
+        to("second", "jobs/" + id + "/requester/" + successor, "ann").PUT(BodyPublishers.noBody()));
+    await().atMost(PATIENCE).until(() -> watches("first") == 1);
+    cancel("first", id);
+
+    assertThat(body(waiting.get()).path("status").asString()).isEqualTo("CANCELLED");
+  }
+
+  private int watches(String peer) {
+    return context(peer).getBean(Peer.class).coordination().snapshot().watches();
   }
 
   @Test

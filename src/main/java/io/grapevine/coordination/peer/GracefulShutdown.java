@@ -75,11 +75,13 @@ final class GracefulShutdown {
     }
   }
 
-  /** Waits for a latch or the end of all work, up to the limit. */
-  void awaitUnlessOver(CountDownLatch latch, Duration limit) throws InterruptedException {
+  /**
+   * Waits for the latch, but not past the end of the drain. Returns false if the limit came first.
+   */
+  boolean awaitUnlessOver(CountDownLatch latch, Duration limit) throws InterruptedException {
     waits.add(latch);
     try {
-      boolean _ = finished.getCount() == 0 || latch.await(limit.toNanos(), TimeUnit.NANOSECONDS);
+      return finished.getCount() == 0 || latch.await(limit.toNanos(), TimeUnit.NANOSECONDS);
     } finally {
       waits.remove(latch);
     }

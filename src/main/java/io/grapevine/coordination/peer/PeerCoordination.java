@@ -43,6 +43,7 @@ import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.RecentWork;
 import io.grapevine.ledger.WorkTotals;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.JobQueueLimits;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
@@ -75,6 +76,12 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   /** Pause between two announcements; shorter at the start. */
   private static final Duration ANNOUNCE_INTERVAL = Duration.ofSeconds(10);
+
+  /**
+   * How often a wait for an outcome reads the journal. This peer gets no event when another one on
+   * the same database ends the job, or when the job is handed over.
+   */
+  private static final Duration RECHECK_INTERVAL = Duration.ofMillis(500);
 
   /** Other peers that are remembered. */
   private static final int DIRECTORY_SIZE = 1_000;
@@ -303,12 +310,16 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
           }
         };
     try (Watch _ = watch(id, consumer)) {
-      Optional<Job> job = journal().find(id);
-      if (job.isEmpty() || job.get().status().isFinal()) {
-        return job;
+      long deadline = System.nanoTime() + limit.toNanos();
+      boolean mayWait = true;
+      while (true) {
+        Optional<Job> job = journal().find(id);
+        Duration left = Duration.ofNanos(deadline - System.nanoTime());
+        if (job.isEmpty() || job.get().status().isFinal() || !left.isPositive() || !mayWait) {
+          return job;
+        }
+        mayWait = !shutdown.awaitUnlessOver(over, Comparables.min(left, RECHECK_INTERVAL));
       }
-      shutdown.awaitUnlessOver(over, limit);
-      return journal().find(id);
     }
   }
 

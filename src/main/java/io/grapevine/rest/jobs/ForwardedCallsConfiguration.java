@@ -56,13 +56,14 @@ class ForwardedCallsConfiguration {
       RequesterForwarding forwarding,
       BatchKinds kinds,
       ForwardedCallsConnector connector,
+      RestProperties properties,
       @Value("${server.servlet.context-path:}") String contextPath) {
     peers.serve(connector.socket, contextPath.replaceAll("/+$", ""));
     return new WebMvcConfigurer() {
       @Override
       public void addInterceptors(InterceptorRegistry registry) {
         registry
-            .addInterceptor(new JobGate(service, callers, forwarding))
+            .addInterceptor(new JobGate(service, callers, forwarding, properties.waitMax()))
             .addPathPatterns(JobController.PATH + "/{id}/**")
             .addPathPatterns(kinds.pathPatterns());
       }

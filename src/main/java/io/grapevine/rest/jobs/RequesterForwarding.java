@@ -58,6 +58,7 @@ final class RequesterForwarding implements UnknownKeys {
           "content-type",
           "etag",
           "grapevine-attempt",
+          "preference-applied",
           "repr-digest",
           "retry-after",
           "x-accel-buffering");
@@ -67,6 +68,8 @@ final class RequesterForwarding implements UnknownKeys {
   private final PeerHttp peers;
   private final Callers callers;
   private final BatchKinds kinds;
+  private final Duration waitMax;
+  private final int permitsMax;
   private final Semaphore permits;
   private final Semaphore unknownKeys = new Semaphore(UNKNOWN_KEYS_MAX);
 
@@ -82,7 +85,9 @@ final class RequesterForwarding implements UnknownKeys {
     this.peers = peers;
     this.callers = callers;
     this.kinds = kinds;
-    this.permits = new Semaphore(properties.eventStreamsMax());
+    this.waitMax = properties.waitMax();
+    this.permitsMax = properties.eventStreamsMax();
+    this.permits = new Semaphore(permitsMax);
   }
 
   /**
@@ -106,7 +111,8 @@ final class RequesterForwarding implements UnknownKeys {
       throw ProblemException.temporary(
           ProblemType.OVERLOADED, "This peer forwards too many calls. Retry later.");
     }
-    try (PeerHttp.Response answer = search(id, peer -> call(peer, id, request))) {
+    try (PeerHttp.Response answer =
+        search(id, peer -> call(peer, id, request, canSpare(permits, permitsMax)))) {
       if (answer == null || answer.status() == HttpServletResponse.SC_NOT_FOUND) {
         return false;
       }
@@ -245,14 +251,26 @@ final class RequesterForwarding implements UnknownKeys {
       throw new IOException("too many calls with unknown keys wait");
     }
     try {
-      return call(requester, id, request);
+      return call(
+          requester,
+          id,
+          request,
+          canSpare(permits, permitsMax) && canSpare(unknownKeys, UNKNOWN_KEYS_MAX));
     } finally {
       unknownKeys.release();
     }
   }
 
-  private PeerHttp.Response call(PeerId requester, JobId id, HttpServletRequest request)
-      throws IOException {
+  /** Calls that wait leave a quarter of the permits to those that are answered at once. */
+  private static boolean canSpare(Semaphore permits, int all) {
+    return permits.availablePermits() >= all / 4;
+  }
+
+  /**
+   * @param mayWait whether the client's {@code Prefer: wait} is passed on, within this peer's limit
+   */
+  private PeerHttp.Response call(
+      PeerId requester, JobId id, HttpServletRequest request, boolean mayWait) throws IOException {
     Map<String, String> headers = new LinkedHashMap<>(callers.headers(requester, id, request));
     for (String name : PeerHttp.CLIENT_HEADERS) {
       String value = request.getHeader(name);
@@ -260,6 +278,8 @@ final class RequesterForwarding implements UnknownKeys {
         headers.put(name, value);
       }
     }
+    Optional<Duration> wait = WaitPreference.remaining(request, waitMax).filter(_ -> mayWait);
+    headers.compute("Prefer", (_, _) -> wait.map(WaitPreference::format).orElse(null));
     String path = path(request);
     String query = request.getQueryString();
     return peers.call(
@@ -267,7 +287,7 @@ final class RequesterForwarding implements UnknownKeys {
         request.getMethod(),
         query == null ? path : path + "?" + query,
         headers,
-        RESPONSE_LIMIT);
+        RESPONSE_LIMIT.plus(wait.orElse(Duration.ZERO)));
   }
 
   /** Decoded, as the other peer expects it. That peer may not know this kind of batch. */

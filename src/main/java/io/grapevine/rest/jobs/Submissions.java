@@ -128,7 +128,8 @@ public final class Submissions {
     ResponseEntity.BodyBuilder response =
         ResponseEntity.status(wait.isPresent() && isOver ? 200 : 202)
             .location(URI.create(call.getContextPath() + call.getServletPath() + "/" + id));
-    wait.ifPresent(granted -> response.header("Preference-Applied", "wait=" + granted.toSeconds()));
+    wait.ifPresent(
+        granted -> response.header("Preference-Applied", WaitPreference.format(granted)));
     return response;
   }
 

@@ -2,9 +2,12 @@ package io.grapevine.rest.jobs;
 
 import static io.grapevine.limits.Comparables.min;
 
+import io.grapevine.rest.Parameters;
+import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +20,41 @@ final class WaitPreference {
 
   private static final Pattern WAIT = Pattern.compile("wait\\s*=\\s*\"?(\\d{1,9})\"?(\\s*;.*)?");
 
+  /** The calls that can wait for an outcome, besides submissions. */
+  private static final Pattern WAITING_READS =
+      Pattern.compile("(GET|HEAD) /api/v1/(jobs/[^/]+(/result)?|(batches|crawls)/[^/]+)");
+
+  private static final String DEADLINE = WaitPreference.class.getName() + ".deadline";
+
   private WaitPreference() {}
+
+  /**
+   * How much longer a read of a job, a batch or a result may wait, rounded up to seconds. The time
+   * runs from the first call for this request, so a request that follows its job to another peer
+   * does not wait twice.
+   *
+   * @return empty for any other call, if the client does not want to wait, or if the time is over
+   */
+  static Optional<Duration> remaining(HttpServletRequest request, Duration limit) {
+    if (request.getAttribute(DEADLINE) instanceof Long deadline) {
+      long seconds = Math.ceilDiv(deadline - System.nanoTime(), TimeUnit.SECONDS.toNanos(1));
+      return Optional.of(Duration.ofSeconds(seconds)).filter(Duration::isPositive);
+    }
+    Optional<Duration> wait =
+        parse(Parameters.header(request, "Prefer"), limit)
+            .filter(
+                _ ->
+                    WAITING_READS
+                        .matcher(request.getMethod() + " " + request.getServletPath())
+                        .matches());
+    wait.ifPresent(time -> request.setAttribute(DEADLINE, System.nanoTime() + time.toNanos()));
+    return wait;
+  }
+
+  /** A wait as the headers {@code Prefer} and {@code Preference-Applied} have it. */
+  static String format(Duration wait) {
+    return "wait=" + wait.toSeconds();
+  }
 
   /** How long the client would wait, at most the limit; empty if it does not say, or says 0. */
   static Optional<Duration> parse(@Nullable String header, Duration limit) {
