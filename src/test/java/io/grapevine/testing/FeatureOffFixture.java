@@ -23,7 +23,7 @@ import org.springframework.test.annotation.DirtiesContext;
       "grapevine.identity.key-file=target/feature-off/peer.key",
       "grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
       "grapevine.network.mdns=false",
-      "grapevine.storage.url=jdbc:sqlite:target/feature-off/grapevine.db"
+      "grapevine.storage.url=memory"
     })
 @DirtiesContext
 public abstract class FeatureOffFixture {

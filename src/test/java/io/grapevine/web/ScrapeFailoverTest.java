@@ -85,7 +85,7 @@ class ScrapeFailoverTest {
 
       Job job = finished(id);
       assertThat(job.status()).isEqualTo(JobStatus.SUCCEEDED);
-      assertThat(job.attempts().getFirst().detail()).contains("not known to this worker");
+      assertThat(job.attempts().getFirst().detail()).contains("is not known to");
       assertThat(job.worker()).isEqualTo(workers.getLast().id());
     } finally {
       web.stop(0);

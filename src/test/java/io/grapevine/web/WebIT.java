@@ -31,7 +31,7 @@ import tools.jackson.databind.json.JsonMapper;
       "grapevine.access.keys.bob.key=" + WebIT.BOB,
       "grapevine.access.keys.bob.right=submit",
       "grapevine.identity.key-file=target/web-it/peer.key",
-      "grapevine.storage.url=jdbc:sqlite:target/web-it/grapevine.db",
+      "grapevine.storage.url=memory",
       "grapevine.web-scrape.interval=0"
     })
 @ActiveProfiles("local")
