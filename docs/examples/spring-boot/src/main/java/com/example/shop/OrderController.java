@@ -1,0 +1,48 @@
+package com.example.shop;
+
+import io.grapevine.client.JobClient;
+import io.grapevine.client.JobFailedException;
+import io.grapevine.client.JobRejectedException;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ProblemDetail;
+import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RestController;
+
+@RestController
+class OrderController {
+  private static final JobOptions OPTIONS =
+      JobOptions.builder().timeout(Duration.ofSeconds(20)).build();
+
+  private final JobClient jobs;
+
+  OrderController(JobClient jobs) {
+    this.jobs = jobs;
+  }
+
+  @PostMapping("/orders")
+  CompletableFuture<Quote> order(@RequestBody Order order) {
+    JobId id = jobs.submit("quote", order, OPTIONS);
+    return jobs.result(id).thenApply(result -> result.as(Quote.class));
+  }
+
+  @ExceptionHandler
+  ProblemDetail rejected(JobRejectedException rejected) {
+    return problem(rejected.retryAfter().isPresent(), rejected.getMessage());
+  }
+
+  @ExceptionHandler
+  ProblemDetail failed(JobFailedException failed) {
+    return problem(failed.failure().retryable(), failed.failure().detail());
+  }
+
+  private static ProblemDetail problem(boolean isTemporary, String detail) {
+    return ProblemDetail.forStatusAndDetail(
+        isTemporary ? HttpStatus.SERVICE_UNAVAILABLE : HttpStatus.UNPROCESSABLE_CONTENT, detail);
+  }
+}

@@ -1,0 +1,269 @@
+package io.grapevine.config;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.client.JobClient;
+import io.grapevine.client.JobFailedException;
+import io.grapevine.client.JobRejectedException;
+import io.grapevine.client.JobRejectedException.Reason;
+import io.grapevine.client.JobResult;
+import io.grapevine.job.Delivery;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobOptions;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.WorkType;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkHandler;
+import io.grapevine.work.WorkResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.convert.ConversionService;
+import org.springframework.core.convert.support.DefaultConversionService;
+
+/**
+ * A peer inside another application. The contexts are made without {@link SpringApplication}, which
+ * would find the service's own settings on this class path. {@link ExampleApplicationIT} covers the
+ * real class path of an application.
+ */
+@Tag("slow")
+class EmbeddedPeerTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final JobOptions DEFAULTS = JobOptions.DEFAULTS;
+
+  /** No worker has this type, so its jobs wait. */
+  private static final String UNSERVED = "unserved";
+
+  private final List<AnnotationConfigApplicationContext> contexts = new ArrayList<>();
+  @TempDir private Path data;
+
+  record Name(String first) {}
+
+  record Greeting(String text) {}
+
+  /** Like many real handlers, it depends on the client, which depends on the handlers. */
+  record Greeter(JobClient jobs) implements WorkHandler {
+    @Override
+    public WorkType type() {
+      return new WorkType("greet");
+    }
+
+    @Override
+    public String description() {
+      return "Greets.";
+    }
+
+    @Override
+    public String payloadSchema() {
+      return "{\"required\":[\"first\"]}";
+    }
+
+    @Override
+    public String example() {
+      return "{\"first\":\"Ada\"}";
+    }
+
+    @Override
+    public WorkResult run(JobContext job) throws WorkException {
+      String name = job.payloadAs(Name.class).first();
+      if (name.isEmpty()) {
+        throw WorkException.badInput("the name is empty");
+      }
+      JobId echo = jobs.submit("echo", new Greeting("Hello, " + name));
+      return new WorkResult(jobs.result(echo).join().content());
+    }
+  }
+
+  /** Has the bean names that a peer might want, and replaces Spring Boot's conversion service. */
+  static class Application {
+    @Bean
+    WorkHandler greeter(JobClient jobs) {
+      return new Greeter(jobs);
+    }
+
+    @Bean({"store", "network", "peer", "identity", "membership", "handlerCatalog", "echoHandler"})
+    String own() {
+      return "of the application";
+    }
+
+    @Bean
+    ConversionService conversionService() {
+      return new DefaultConversionService();
+    }
+  }
+
+  @AfterEach
+  void stop() {
+    contexts.reversed().forEach(AnnotationConfigApplicationContext::close);
+  }
+
+  @Test
+  void clientGetsTheResultOfAHandlerBean() throws Exception {
+    JobClient jobs = client();
+
+    JobId id = jobs.submit("greet", new Name("Ada"));
+    JobResult result = jobs.await(id, PATIENCE);
+
+    assertThat(result.as(Greeting.class)).isEqualTo(new Greeting("Hello, Ada"));
+    assertThat(new String(result.bytes(), UTF_8)).isEqualTo("{\"text\":\"Hello, Ada\"}");
+    assertThat(jobs.await(id, Duration.ZERO).job()).isEqualTo(id);
+    assertThat(jobs.find(id).orElseThrow().spec().client()).isEqualTo("shop");
+    assertThat(jobs.cancel(id)).isFalse();
+  }
+
+  @Test
+  void clientReportsWhyAJobHasNoResult() {
+    JobClient jobs = client();
+    JobId failing = jobs.submit("greet", new Name(""));
+    JobId waiting = jobs.submit(UNSERVED, 1);
+
+    assertThatExceptionOfType(JobFailedException.class)
+        .isThrownBy(() -> jobs.await(failing, PATIENCE))
+        .withMessageContaining("FAILED: the name is empty");
+    assertThatExceptionOfType(TimeoutException.class)
+        .isThrownBy(() -> jobs.await(waiting, Duration.ZERO));
+    assertThat(jobs.cancel(waiting)).isTrue();
+    assertThatExceptionOfType(JobFailedException.class)
+        .isThrownBy(() -> jobs.await(waiting, PATIENCE))
+        .matches(failed -> failed.status() == JobStatus.CANCELLED);
+    assertThatExceptionOfType(NoSuchElementException.class)
+        .isThrownBy(() -> jobs.await(new JobId(UUID.randomUUID()), PATIENCE));
+  }
+
+  @Test
+  void clientRejectsWhatTheHttpApiRejects() {
+    JobClient jobs = client();
+
+    assertThatExceptionOfType(JobRejectedException.class)
+        .isThrownBy(() -> jobs.submit("greet", Map.of("last", "Lovelace")))
+        .withMessageContaining("first")
+        .matches(rejected -> rejected.retryAfter().isEmpty());
+    assertThatIllegalArgumentException()
+        .isThrownBy(
+            () -> jobs.submit("echo", 1, JobOptions.builder().labels(Map.of("a=", "")).build()));
+    assertThatIllegalArgumentException()
+        .isThrownBy(
+            () -> jobs.submit("echo", 1, JobOptions.builder().delivery(Delivery.LIVE).build()));
+    assertThatIllegalArgumentException().isThrownBy(() -> jobs.submit("echo", 1, DEFAULTS, ""));
+  }
+
+  @Test
+  void idempotencyKeyGivesTheSameJobOnlyForTheSameRequest() {
+    JobClient jobs = client();
+    JobId first = jobs.submit("echo", 1, DEFAULTS, "order-7");
+
+    assertThat(jobs.submit("echo", 1, DEFAULTS, "order-7")).isEqualTo(first);
+    assertThatExceptionOfType(JobRejectedException.class)
+        .isThrownBy(() -> jobs.submit("echo", 2, DEFAULTS, "order-7"))
+        .matches(rejected -> rejected.reason() == Reason.KEY_CONFLICT);
+  }
+
+  @Test
+  void stopEndsTheWaitsAndKeepsTheJobs() {
+    String store = "grapevine.storage.url=jdbc:sqlite:" + data.resolve("jobs.db");
+    JobClient jobs = client(store);
+    JobId id = jobs.submit(UNSERVED, 1);
+    CompletableFuture<JobResult> result = jobs.result(id);
+
+    contexts.removeLast().close();
+
+    assertThat(result)
+        .failsWithin(PATIENCE)
+        .withThrowableOfType(ExecutionException.class)
+        .withCauseInstanceOf(IllegalStateException.class);
+    assertThat(client(store).find(id).orElseThrow().status().isFinal()).isFalse();
+  }
+
+  @Test
+  void peerOutlivesThePauseOfACachedTestContext() throws Exception {
+    JobClient jobs = client();
+
+    contexts.getLast().pause();
+    contexts.getLast().restart();
+
+    assertThat(jobs.await(jobs.submit("echo", 7), PATIENCE).as(Integer.class)).isEqualTo(7);
+  }
+
+  @Test
+  void duplicatePeerLeavesTheNetworkAndTheApplicationGoesOn() throws Exception {
+    String key = "grapevine.network.key-file=" + data.resolve("swarm.key");
+    Peer first = start(key).getBean(Peer.class);
+    Path copy =
+        Files.copy(
+            data.resolve("peer.key"),
+            Files.createDirectory(data.resolve("copy")).resolve("peer.key"));
+    var second =
+        start(
+            key,
+            "grapevine.identity.key-file=" + copy,
+            "grapevine.network.bootstrap=" + first.addresses().getFirst());
+    JobClient jobs = second.getBean(JobClient.class);
+
+    second.publishEvent(
+        new ApplicationReadyEvent(new SpringApplication(), new String[0], second, null));
+
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThatExceptionOfType(JobRejectedException.class)
+                    .isThrownBy(() -> jobs.submit("echo", 1))
+                    .matches(rejected -> rejected.reason() == Reason.UNAVAILABLE));
+    assertThat(second.isActive()).isTrue();
+  }
+
+  @Test
+  void settingsCheckRefusesOnlyMistakesBelowGrapevine() {
+    assertThatExceptionOfType(StartupException.class)
+        .isThrownBy(
+            () -> start("grapevine.jobs.leese=5s", "grapevine.jobs.active-max=0", "shop.color=red"))
+        .withMessageContainingAll("no setting grapevine.jobs.leese", "grapevine.jobs.active-max")
+        .withMessageNotContaining("shop");
+  }
+
+  private JobClient client(String... settings) {
+    return start(settings).getBean(JobClient.class);
+  }
+
+  private AnnotationConfigApplicationContext start(String... settings) {
+    var context = new AnnotationConfigApplicationContext();
+    TestPropertyValues.of(
+            "spring.application.name=shop",
+            "grapevine.identity.key-file=" + data.resolve("peer.key"),
+            "grapevine.storage.url=memory",
+            "grapevine.jobs.drain-limit=100ms",
+            "grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+            "grapevine.network.mdns=false",
+            "grapevine.network.port-mapping=false")
+        .and(settings)
+        .applyTo(context);
+    context.setAllowBeanDefinitionOverriding(false);
+    context.setAllowCircularReferences(false);
+    context.register(Application.class, PeerAutoConfiguration.class);
+    context.refresh();
+    contexts.add(context);
+    return context;
+  }
+}

@@ -1,0 +1,200 @@
+package io.grapevine.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grapevine.testing.Programs;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.util.FileSystemUtils;
+
+/**
+ * Builds the example of docs/use/spring-boot.md with Maven against the plain jar and its pom, and
+ * runs it. Two variants lay the files of src/test/resources/applications over it.
+ */
+@Tag("slow")
+class ExampleApplicationIT {
+  private static final Path PLAIN_JAR = Path.of("target/grapevine-plain.jar");
+  private static final Path EXAMPLE = Path.of("docs/examples/spring-boot");
+  private static final Path VARIANTS = Path.of("src/test/resources/applications");
+
+  /** Maven reads the user's repository behind this one, and writes only here. */
+  private static final Path REPOSITORY = Path.of("target/example-repository").toAbsolutePath();
+
+  private static final String VERSION = "0.1.0-SNAPSHOT";
+  private static final Pattern PORT = Pattern.compile("(?s)started on port (\\d+).*Started Shop");
+  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+  @TempDir private Path project;
+  private @Nullable Process shop;
+  private int port;
+
+  @BeforeAll
+  static void install() throws IOException {
+    Path folder = Files.createDirectories(REPOSITORY.resolve("io/grapevine/grapevine/" + VERSION));
+    String name = "grapevine-" + VERSION;
+    Files.copy(PLAIN_JAR, folder.resolve(name + ".jar"), StandardCopyOption.REPLACE_EXISTING);
+    Files.copy(
+        Path.of("pom.xml"), folder.resolve(name + ".pom"), StandardCopyOption.REPLACE_EXISTING);
+  }
+
+  @AfterEach
+  void stop() throws InterruptedException {
+    if (shop != null) {
+      shop.destroyForcibly().waitFor();
+    }
+  }
+
+  @Test
+  void plainJarHasNothingThatSpringBootTakesForTheApplicationsOwn() throws IOException {
+    assertThat(entries(PLAIN_JAR))
+        .noneMatch(name -> name.matches(".*__.*[.]class"))
+        .filteredOn(name -> !name.matches("(io/grapevine|META-INF/maven)/.*|.*[.]proto"))
+        .containsExactlyInAnyOrder(
+            "META-INF/MANIFEST.MF",
+            "META-INF/spring-configuration-metadata.json",
+            "META-INF/spring/org.springframework.boot.autoconfigure.AutoConfiguration.imports");
+  }
+
+  @Test
+  void exampleRunsItsJobsAndGetsNothingElse() throws Exception {
+    build(null, "starter-webmvc");
+    start();
+
+    assertThat(order("apples", 3).body()).isEqualTo("{\"totalCents\":120}");
+    assertThat(order("plums", 3).body()).contains("422", "We sell no plums");
+    assertThat(order("apples", 0).body()).contains("422", "quantity");
+    for (String path : List.of("/", "/api/v1/jobs", "/swagger-ui.html", "/actuator/health")) {
+      assertThat(get(path).body()).as(path).contains("\"status\":404,\"error\":\"Not Found\"");
+    }
+    assertThat(Files.readString(log())).contains(":: Spring Boot ::", "[shop]");
+    assertThat(String.join(" ", entries(project.resolve("target/shop.jar"))))
+        .doesNotContain("pdfbox", "jsoup", "swagger", "crawler", "security", "actuator", "health")
+        .doesNotContain("spring-boot-jdbc", "spring-boot-flyway", "httpclient5", "dataformat")
+        .doesNotContain("opentelemetry", "prometheus", "micrometer-tracing");
+  }
+
+  @Test
+  void applicationKeepsItsSecurityDatabaseJsonPagesAndActuator() throws Exception {
+    build(
+        "opinionated", "starter-webmvc", "starter-security", "starter-flyway", "starter-actuator");
+    start();
+
+    assertThat(order("apples", 3).body()).isEqualTo("{\"total_cents\":120}");
+    assertThat(get("/admin").headers().firstValue("WWW-Authenticate").orElseThrow())
+        .startsWith("Basic");
+    assertThat(get("/tables").body()).isEqualTo("[\"flyway_schema_history\",\"orders\"]");
+    assertThat(get("/").body()).contains("The shop");
+    assertThat(get("/actuator/info").body()).isEqualTo("{}");
+    assertThat(get("/actuator/health").body()).contains("\"db\"", "\"grapevine\"", "\"store\"");
+    assertThat(get("/actuator/metrics").body()).contains("grapevine.jobs", "grapevine.store");
+  }
+
+  @Test
+  void applicationWithoutAWebServerRunsItsJobAndEnds() throws Exception {
+    build("headless", "starter");
+
+    assertThat(Programs.run(project, Programs.java("-jar", "target/shop.jar")))
+        .contains("Quote[totalCents=110]")
+        .doesNotContain("Tomcat", "ERROR");
+  }
+
+  /** Builds the example with these starters of Spring Boot in place of its own. */
+  private void build(@Nullable String variant, String... starters) throws IOException {
+    FileSystemUtils.copyRecursively(EXAMPLE.resolve("src"), project.resolve("src"));
+    if (variant != null) {
+      FileSystemUtils.copyRecursively(VARIANTS.resolve(variant), project);
+    }
+    String next =
+        "</artifactId></dependency><dependency><groupId>org.springframework.boot</groupId><artifactId>";
+    String artifacts =
+        Arrays.stream(starters).map("spring-boot-"::concat).collect(Collectors.joining(next));
+    Path pom = project.resolve("pom.xml");
+    Files.writeString(
+        pom,
+        Files.readString(EXAMPLE.resolve("pom.xml"))
+            .replace("spring-boot-starter-webmvc", artifacts));
+    String usersRepository =
+        System.getProperty("localRepository", System.getProperty("user.home") + "/.m2/repository");
+    Programs.run(
+        Path.of("").toAbsolutePath(),
+        List.of(
+            "env",
+            "JAVA_HOME=" + System.getProperty("java.home"),
+            "./mvnw",
+            "--batch-mode",
+            "--quiet",
+            "--file=" + pom,
+            "-Dmaven.repo.local=" + REPOSITORY,
+            "-Dmaven.repo.local.tail=" + usersRepository,
+            "-Dmaven.test.skip=true",
+            "package"));
+  }
+
+  private void start() throws IOException {
+    Process started =
+        new ProcessBuilder(Programs.java("-jar", "target/shop.jar", "--server.port=0"))
+            .directory(project.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(log().toFile())
+            .start();
+    shop = started;
+    await()
+        .atMost(PATIENCE)
+        .until(() -> !started.isAlive() || PORT.matcher(Files.readString(log())).find());
+    Matcher line = PORT.matcher(Files.readString(log()));
+    assertThat(line.find()).as(Files.readString(log())).isTrue();
+    port = Integer.parseInt(line.group(1));
+  }
+
+  private Path log() {
+    return project.resolve("shop.log");
+  }
+
+  private HttpResponse<String> order(String article, int quantity) throws Exception {
+    String order = "{\"article\":\"%s\",\"quantity\":%d}".formatted(article, quantity);
+    return HTTP.send(
+        request("/orders")
+            .header("Content-Type", "application/json")
+            .POST(BodyPublishers.ofString(order))
+            .build(),
+        BodyHandlers.ofString());
+  }
+
+  private HttpResponse<String> get(String path) throws Exception {
+    return HTTP.send(request(path).build(), BodyHandlers.ofString());
+  }
+
+  private HttpRequest.Builder request(String path) {
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path)).timeout(PATIENCE);
+  }
+
+  private static List<String> entries(Path jar) throws IOException {
+    try (ZipFile zip = new ZipFile(jar.toFile())) {
+      return zip.stream().filter(entry -> !entry.isDirectory()).map(ZipEntry::getName).toList();
+    }
+  }
+}
