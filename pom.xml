@@ -91,7 +91,7 @@
     <dependency><groupId>org.flywaydb</groupId><artifactId>flyway-database-postgresql</artifactId></dependency>
 
     <!-- Signatures of callbacks, by the reference library of Standard Webhooks -->
-    <dependency><groupId>com.standardwebhooks</groupId><artifactId>standardwebhooks</artifactId><version>1.3.0</version></dependency>
+    <dependency><groupId>com.standardwebhooks</groupId><artifactId>standardwebhooks</artifactId><version>1.3.0</version><optional>true</optional></dependency>
 
     <!-- Work types: payload schemas, HTTP calls to a checked address, HTML, character sets, PDF, Zstandard, Brotli, robots.txt -->
     <dependency>
