@@ -2,9 +2,13 @@ package io.grapevine.config;
 
 import io.grapevine.client.JobClient;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Client;
 import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -24,6 +28,7 @@ import org.springframework.util.function.SingletonSupplier;
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnMissingBean(ServiceConfiguration.class)
 class EmbeddedConfiguration {
+  private static final Logger LOG = LoggerFactory.getLogger(EmbeddedConfiguration.class);
 
   @Bean
   static EmbeddedSettings grapevineSettings(ConfigurableEnvironment environment) {
@@ -43,6 +48,13 @@ class EmbeddedConfiguration {
   @Bean
   PeerClients grapevinePeerClients() {
     return PeerClients.EMBEDDED;
+  }
+
+  /** Logs the id and the addresses, which the operator needs to configure other peers. */
+  @Bean
+  SmartInitializingSingleton grapevineReadyMessage(Peer peer, PeerNames names) {
+    return () ->
+        LOG.info("{} is ready as peer {} at {}", names.own(), peer.peerId(), peer.addresses());
   }
 
   /** A duplicate leaves the network. The application goes on, and can still read its jobs. */

@@ -41,12 +41,8 @@ class HandlerConfiguration {
     return new EchoHandler(ECHOES_MAX);
   }
 
-  /**
-   * Apache's client is an optional dependency, because Spring's {@code RestClient} switches to it
-   * as soon as it is on the class path of an application.
-   */
   @Bean
-  @ConditionalOnClass(name = "org.apache.hc.client5.http.impl.classic.HttpClients")
+  @ConditionalOnClass(name = OptionalLibrary.HTTP_CLIENT_MARKER)
   BoundedHttpClient grapevineEndpointClient() throws NoSuchAlgorithmException {
     // The worker's slots already limit the number of connections.
     return new BoundedHttpClient(SSLContext.getDefault(), CONNECT_TIMEOUT, Integer.MAX_VALUE);
@@ -60,10 +56,8 @@ class HandlerConfiguration {
       ObjectProvider<BoundedHttpClient> clients) {
     List<WorkHandler> all = new ArrayList<>(handlers);
     all.addAll(WorkTypeJars.load(peer.workTypeJars()));
-    if (!http.endpoints().isEmpty() && clients.getIfAvailable() == null) {
-      throw new StartupException(
-          "grapevine.http.endpoints needs Apache HttpClient. Add the dependency"
-              + " org.apache.httpcomponents.client5:httpclient5.");
+    if (!http.endpoints().isEmpty()) {
+      OptionalLibrary.require("grapevine.http.endpoints", OptionalLibrary.HTTP_CLIENT);
     }
     try {
       http.endpoints()

@@ -69,8 +69,8 @@ class ObservabilityConfiguration {
   }
 
   @Bean
-  CallbackMeters grapevineCallbackMeters(Peer peer) {
-    return new CallbackMeters(peer.callbacks());
+  MeterBinder grapevineCallbackMeters(Peer peer) {
+    return peer.callbacks() == null ? _ -> {} : new CallbackMeters(peer.callbacks());
   }
 
   @Bean

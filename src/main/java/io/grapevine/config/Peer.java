@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param files moves trees of files between peers
  * @param consoles the standard streams of its jobs at their workers
  * @param journal the peer's jobs
- * @param callbacks notifies clients that their jobs have ended
+ * @param callbacks notifies clients that their jobs have ended; absent without the HTTP API
  * @param ledger the outcomes of all peers
  * @param ledgerSync reads missed outcomes from other peers
  * @param requesters shares keys and jobs with other requesters; absent in a network that is open,
@@ -43,7 +43,7 @@ public record Peer(
     FileExchange files,
     Consoles consoles,
     JobJournal journal,
-    CallbackSender callbacks,
+    @Nullable CallbackSender callbacks,
     OutcomeLedger ledger,
     LedgerSync ledgerSync,
     @Nullable Requesters requesters)
@@ -73,7 +73,9 @@ public record Peer(
     if (requesters != null) {
       requesters.close();
     }
-    callbacks.close();
+    if (callbacks != null) {
+      callbacks.close();
+    }
     ledgerSync.close();
     ledger.close();
     journal.close();

@@ -183,7 +183,7 @@ final class PeerFactory {
     var limits = new NetworkConfig(spool, files, catalog::hasSecrets, jobs.allowedWorkers());
     var exchange = new Libp2pJobNetwork(peers, limits, observers.network(), observers.tracing());
     HandlerRunner runner = runner(work, observers);
-    CallbackSender sender = callbackSender(journal, host, roles);
+    CallbackSender sender = clients.useHttp() ? callbackSender(journal, host, roles) : null;
     PeerCoordination coordination =
         PeerCoordination.start(
             new PeerComponents(
@@ -202,7 +202,7 @@ final class PeerFactory {
                 names,
                 store.results(identity.peerId()),
                 new JobFiles(identity.peerId(), files, catalog, store.jobsKept().keptFor()),
-                clients.useHttp() ? sender : CallbackAdmission.NONE));
+                Objects.requireNonNullElse(sender, CallbackAdmission.NONE)));
     LedgerSync ledgerSync =
         LedgerSync.start(peers, ledger, new MonotonicClock(), observers.network());
     Requesters requesters = null;
@@ -244,7 +244,7 @@ final class PeerFactory {
     WebhookClient client =
         new WebhookClient(policy, NameResolver.system(), tls, clients.callbackSecretOf(), clock);
     CallbackSender sender = new CallbackSender(journal.callbacks(), client, clock);
-    if (roles.contains(Role.REQUESTER) && clients.useHttp()) {
+    if (roles.contains(Role.REQUESTER)) {
       sender.start();
     }
     return sender;

@@ -1,6 +1,7 @@
 package io.grapevine.models;
 
 import io.grapevine.config.ConditionalOnFeature;
+import io.grapevine.config.OptionalLibrary;
 import io.grapevine.config.PeerProperties;
 import io.grapevine.config.Role;
 import io.grapevine.coordination.Finding;
@@ -9,16 +10,15 @@ import io.grapevine.models.api.ModelsApi;
 import io.grapevine.work.http.BoundedHttpClient;
 import io.grapevine.work.http.HttpUrl;
 import java.util.List;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 
-/** The beans of the feature while it is on, and Apache HttpClient is on the class path. */
+/** The beans of the feature while it is on. */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnFeature("models")
-@ConditionalOnClass(name = "org.apache.hc.client5.http.impl.classic.HttpClients")
 @Import(ModelsApi.class)
 class ModelsConfiguration {
   /** An answer that is not streamed is parsed on the heap. */
@@ -32,11 +32,12 @@ class ModelsConfiguration {
   @Bean
   InferenceHandler grapevineInferenceHandler(
       InferenceProperties properties,
-      BoundedHttpClient client,
+      ObjectProvider<BoundedHttpClient> client,
       RecentModels recent,
       Environment environment) {
+    OptionalLibrary.require("grapevine.models.enabled", OptionalLibrary.HTTP_CLIENT);
     return new InferenceHandler(
-        client,
+        client.getObject(),
         properties.urls(),
         properties.keyForServers(),
         properties.slotsOr(environment.getProperty("OLLAMA_NUM_PARALLEL", "")),

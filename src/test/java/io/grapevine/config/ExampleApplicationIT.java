@@ -72,7 +72,10 @@ class ExampleApplicationIT {
   void plainJarHasNothingThatSpringBootTakesForTheApplicationsOwn() throws IOException {
     assertThat(entries(PLAIN_JAR))
         .noneMatch(name -> name.matches(".*__.*[.]class"))
-        .filteredOn(name -> !name.matches("(io/grapevine/|META-INF/maven/|META-INF/services/io.grapevine).*|.*[.]proto"))
+        .filteredOn(
+            name ->
+                !name.matches(
+                    "(io/grapevine/|META-INF/maven/|META-INF/services/io.grapevine).*|.*[.]proto"))
         .containsExactlyInAnyOrder(
             "META-INF/MANIFEST.MF",
             "META-INF/spring-configuration-metadata.json",

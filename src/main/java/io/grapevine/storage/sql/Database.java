@@ -178,7 +178,7 @@ public final class Database implements AutoCloseable {
   private static HikariDataSource readers(
       DatabaseConfig config, DataSource source, Dialect dialect) {
     HikariConfig readers = new HikariConfig();
-    readers.setPoolName("store-readers");
+    readers.setPoolName("grapevine-store-readers");
     readers.setDataSource(source);
     readers.setMaximumPoolSize(config.readers());
     readers.setMinimumIdle(1);
