@@ -1,16 +1,19 @@
 import java.io.File;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.TreeSet;
 import javax.xml.parsers.DocumentBuilder;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.w3c.dom.Element;
 import org.w3c.dom.NodeList;
 
 /**
- * Prints what the reports of a test run say: totals for each folder, each failure, and each skipped
- * test with its reason. The last line is "N passed, N failed, N skipped". A class that is named
- * behind {@code --must-run} and did not run counts as a failure. Ends with 1 if something failed.
+ * Prints what the reports of a test run say: totals for each folder, each failure, and the skipped
+ * tests of each class with their reason. The last line is "N passed, N failed, N skipped". A class
+ * that is named behind {@code --must-run} and did not run counts as a failure. Ends with 1 if
+ * something failed.
  */
 final class TestSummary {
   private final DocumentBuilder parser;
@@ -63,7 +66,8 @@ final class TestSummary {
     if (failure != null) {
       failures.add(name + ": " + firstLine(failure));
     } else if (skip != null) {
-      skips.add(name + ": " + firstLine(skip));
+      String reason = firstLine(skip).replaceFirst("^.*Assumption failed: ", "");
+      skips.add(test.getAttribute("classname") + ": " + reason);
     } else {
       ran.add(test.getAttribute("classname").replaceFirst(".*\\.", ""));
     }
@@ -73,7 +77,9 @@ final class TestSummary {
     mustRun.stream()
         .filter(name -> !ran.contains(name))
         .forEach(name -> failures.add(name + ": did not run, but has to"));
-    skips.forEach(line -> System.out.println("  skipped: " + line));
+    for (String line : new TreeSet<>(skips)) {
+      System.out.printf("  skipped %d in %s%n", Collections.frequency(skips, line), line);
+    }
     failures.forEach(line -> System.out.println("  failed: " + line));
     System.out.printf(
         "%d passed, %d failed, %d skipped%n", ran.size(), failures.size(), skips.size());

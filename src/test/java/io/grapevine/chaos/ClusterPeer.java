@@ -137,7 +137,8 @@ final class ClusterPeer {
       return;
     }
     try {
-      Process kill = new ProcessBuilder("kill", "-" + signal, "" + victim.pid()).start();
+      // A bare Debian has only the built-in kill of its shell.
+      Process kill = new ProcessBuilder("sh", "-c", "kill -" + signal + " " + victim.pid()).start();
       awaitEnd(kill, Duration.ofSeconds(5));
     } catch (IOException noSuchProgram) {
       throw new AssertionError(noSuchProgram);

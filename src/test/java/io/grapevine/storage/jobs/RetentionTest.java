@@ -49,8 +49,11 @@ class RetentionTest {
 
   @AfterEach
   void close() {
-    journal.close();
-    database.close();
+    // Nothing is open if the test was skipped for lack of PostgreSQL.
+    if (database != null) {
+      journal.close();
+      database.close();
+    }
   }
 
   @Test

@@ -59,6 +59,9 @@ public final class PostgresServer implements AutoCloseable {
 
   static void assumeAvailable() {
     assumeTrue(
+        INSTALLED.isEmpty() || !"?".equals(System.getProperty("user.name")),
+        "PostgreSQL does not start for a user that has only a number");
+    assumeTrue(
         INSTALLED.isPresent() || DockerClientFactory.instance().isDockerAvailable(),
         "PostgreSQL is not installed, and no Docker engine answers");
   }
