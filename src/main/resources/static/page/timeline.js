@@ -32,9 +32,13 @@ const VERDICT_TEXT = {
 const EQUAL_FACTOR = 1.25;
 const EQUAL_SECONDS = 0.02;
 
+/** These events are shown as part of their attempt. */
+const OF_ATTEMPTS = ['ATTEMPT_STARTED', 'PAYLOAD_SENT', 'PROGRESS_REPORTED', 'ATTEMPT_ENDED'];
+
 /** The events as steps, the oldest first. Answers that follow each other are one step, and so is all that an attempt reports. */
 export function steps(job, received) {
-  const events = received.filter(Boolean);
+  const all = received.filter(Boolean);
+  const events = chronological(all.filter(event => !OF_ATTEMPTS.includes(event.kind)));
   const shown = [];
   events.forEach((event, index) => {
     if (event.kind === 'SUBMITTED') {
@@ -49,7 +53,7 @@ export function steps(job, received) {
     } else if (event.kind === 'FAILED_OVER') {
       shown.push(failOver(job, event));
     } else if (event.kind === 'AWARDED') {
-      shown.push(attempt(job, event, events.some(one => one.kind === 'PAYLOAD_SENT' && one.attempt === event.attempt)));
+      shown.push(attempt(job, event, all.some(one => one.kind === 'PAYLOAD_SENT' && one.attempt === event.attempt)));
     } else if (event.kind === 'RESULT_ACKNOWLEDGED') {
       shown.push(step(job, event, ['Result acknowledged to ', machine(event.worker, event.workerName)]));
     } else if (event.kind === 'OUTCOME_BROADCAST') {
@@ -70,6 +74,17 @@ export function protocol(events) {
     return h('li', { class: !isTaken && 'untaken' }, h('span', { class: 'step-number' }, place + 1), name,
       !isTaken && h('span', { class: 'unseen' }, ', not taken'));
   }));
+}
+
+/** Offers and answers arrive with the award that considered them. This moves them back to their time, but behind the submission. */
+function chronological(events) {
+  const ordered = [];
+  for (const event of events) {
+    const isMovable = event.kind === 'OFFER_ANNOUNCED' || isAnswer(event);
+    const place = isMovable ? ordered.findLastIndex(other => Date.parse(other.at) <= Date.parse(event.at)) + 1 : ordered.length;
+    ordered.splice(Math.max(1, place), 0, event);
+  }
+  return ordered;
 }
 
 /** The first step has the time of day, the others their distance from it. An offer or a bid may be older than the job. */
