@@ -103,14 +103,17 @@ public final class AnnouncementCodec {
     require(name.isEmpty() || Announcement.isName(name), "the name of the peer is not printable");
     return new Decoded(
         new Announcement(
-            author,
-            name,
-            types,
-            load,
-            version,
-            variants(message),
-            WireFields.attributes(message.getAttributesList())),
+            author, name, types, load, version, variants(message), attributes(message)),
         peerRecord(message.getPeerRecord(), author));
+  }
+
+  private static Attributes attributes(io.grapevine.network.wire.Announcement message)
+      throws MalformedException {
+    try {
+      return WireFields.attributes(message.getAttributesList());
+    } catch (IllegalArgumentException wrong) {
+      throw new MalformedException(String.valueOf(wrong.getMessage()));
+    }
   }
 
   private static List<Variant> variants(io.grapevine.network.wire.Announcement message)

@@ -56,6 +56,19 @@ class AnnouncementCodecTest {
   }
 
   @Test
+  void unprintableAttributeMakesTheAnnouncementMalformed() {
+    byte[] message =
+        io.grapevine.network.wire.Announcement.newBuilder()
+            .addAttributes(Attribute.newBuilder().setName("os").setValue("\u001b[2J"))
+            .build()
+            .toByteArray();
+
+    assertThatThrownBy(() -> AnnouncementCodec.decode(message, AUTHOR.peerId()))
+        .isInstanceOf(MalformedException.class)
+        .hasMessageContaining("printable");
+  }
+
+  @Test
   void recordOfAnotherPeerMakesTheAnnouncementMalformed() throws Exception {
     byte[] foreign = origin(OTHER).seal(OTHER).encoded();
     assertThatThrownBy(() -> decode(foreign))
