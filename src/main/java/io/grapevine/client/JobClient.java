@@ -81,7 +81,8 @@ public interface JobClient {
    * Asks to cancel a job, and returns without waiting. A job that is just finishing may still
    * succeed.
    *
-   * @return false if the job is unknown or has ended already
+   * @return false if the job is unknown, has ended already, or belongs to another instance on the
+   *     same database
    */
   boolean cancel(JobId id);
 }

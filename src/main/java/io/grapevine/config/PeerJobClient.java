@@ -196,13 +196,17 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
       } else if (stopped) {
         throw new IllegalStateException(
             "The application stops before job %s has ended.".formatted(id));
-      } else if (!job.requester().equals(service.get().names().self()) && !future.isDone()) {
+      } else if (!isOwn(job) && !future.isDone()) {
         // Another instance on the same database runs this job, so no event arrives here.
         AFTER_A_SECOND.execute(() -> completeIfOver(id, future));
       }
     } catch (RuntimeException failure) {
       future.completeExceptionally(failure);
     }
+  }
+
+  private boolean isOwn(Job job) {
+    return job.requester().equals(service.get().names().self());
   }
 
   private static NoSuchElementException unknown(JobId id) {
@@ -242,7 +246,7 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
     return service
         .get()
         .cancel(id, "cancelled by the client")
-        .filter(answer -> !answer.tooLate())
+        .filter(answer -> !answer.tooLate() && isOwn(answer.job()))
         .isPresent();
   }
 

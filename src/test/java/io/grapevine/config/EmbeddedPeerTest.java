@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.GrapevineApplication;
 import io.grapevine.client.JobClient;
 import io.grapevine.client.JobFailedException;
 import io.grapevine.client.JobRejectedException;
@@ -16,10 +17,16 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.WorkType;
+import io.grapevine.storage.sql.TestPostgres;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
 import io.grapevine.work.WorkResult;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -232,6 +239,69 @@ class EmbeddedPeerTest {
                     .isThrownBy(() -> jobs.submit("echo", 1))
                     .matches(rejected -> rejected.reason() == Reason.UNAVAILABLE));
     assertThat(second.isActive()).isTrue();
+  }
+
+  @Test
+  void clientGetsTheOutcomeFromAnotherInstanceOnTheSameDatabase() {
+    String store = "grapevine.storage.url=" + TestPostgres.freshUrl();
+    JobClient first = client(store);
+    JobClient second = client(store, "grapevine.identity.key-file=" + data.resolve("2/peer.key"));
+    JobId id = first.submit(UNSERVED, 1);
+    CompletableFuture<JobResult> result = second.result(id);
+
+    assertThat(second.find(id)).isPresent();
+    assertThat(second.cancel(id)).isFalse();
+    assertThat(first.cancel(id)).isTrue();
+
+    assertThat(result)
+        .failsWithin(PATIENCE)
+        .withThrowableOfType(ExecutionException.class)
+        .withCauseInstanceOf(JobFailedException.class);
+  }
+
+  @Test
+  void serviceUsesTheWorkTypesOfTheApplicationAndShowsItsOutcomes() throws Exception {
+    String key = "grapevine.network.key-file=" + data.resolve("swarm.key");
+    var application = start(key);
+    JobClient jobs = application.getBean(JobClient.class);
+    try (var service =
+        SpringApplication.run(
+            GrapevineApplication.class,
+            "--" + key,
+            "--server.port=0",
+            "--grapevine.access.open=true",
+            "--grapevine.access.key-file=" + data.resolve("service/access.key"),
+            "--grapevine.identity.key-file=" + data.resolve("service/peer.key"),
+            "--grapevine.storage.url=memory",
+            "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
+            "--grapevine.network.mdns=false",
+            "--grapevine.network.port-mapping=false",
+            "--grapevine.network.bootstrap="
+                + application.getBean(Peer.class).addresses().getFirst())) {
+      String port = service.getEnvironment().getProperty("local.server.port");
+      String api = "http://127.0.0.1:" + port + "/api/v1/jobs";
+      HttpRequest.Builder greet =
+          HttpRequest.newBuilder(URI.create(api))
+              .headers("Content-Type", "application/json", "Prefer", "wait=60")
+              .POST(
+                  BodyPublishers.ofString("{\"type\":\"greet\",\"payload\":{\"first\":\"Ada\"}}"));
+      assertThat(send(greet)).contains("Hello, Ada");
+      assertThat(send(HttpRequest.newBuilder(URI.create(api)))).doesNotContain("\"partial\":true");
+
+      JobId id = jobs.submit(UNSERVED, 1);
+      HttpRequest.Builder read = HttpRequest.newBuilder(URI.create(api + "/" + id));
+      assertThat(send(read)).contains("\"status\":503");
+      jobs.cancel(id);
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(() -> assertThat(send(read)).contains("\"status\":\"CANCELLED\""));
+    }
+  }
+
+  private static String send(HttpRequest.Builder request) throws Exception {
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      return http.send(request.build(), BodyHandlers.ofString()).body();
+    }
   }
 
   @Test
