@@ -2,6 +2,7 @@ package io.grapevine.models;
 
 import io.grapevine.config.PeerAutoConfiguration;
 import io.grapevine.models.api.ModelPolicies;
+import io.grapevine.models.worker.InferenceProperties;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Import;

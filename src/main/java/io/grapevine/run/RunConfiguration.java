@@ -11,7 +11,7 @@ import io.grapevine.config.WorkerProperties;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.rest.access.AccessProperties;
-import io.grapevine.run.rest.RunApi;
+import io.grapevine.run.api.RunApi;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.RunHandler;
 import io.grapevine.run.worker.RunPeer;

@@ -1,6 +1,7 @@
 package io.grapevine.web;
 
 import io.grapevine.config.PeerAutoConfiguration;
+import io.grapevine.web.worker.WebScrapeProperties;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Import;

@@ -5,6 +5,8 @@ import io.grapevine.config.LocalMachine;
 import io.grapevine.config.OptionalLibrary;
 import io.grapevine.config.Peer;
 import io.grapevine.web.api.CrawlsApi;
+import io.grapevine.web.worker.WebScrapeHandler;
+import io.grapevine.web.worker.WebScrapeProperties;
 import io.grapevine.work.http.NameResolver;
 import java.security.NoSuchAlgorithmException;
 import javax.net.ssl.SSLContext;

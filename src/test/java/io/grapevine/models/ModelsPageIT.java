@@ -11,6 +11,7 @@ import io.grapevine.coordination.UsageStore;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.models.worker.Model;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -3,11 +3,11 @@ package io.grapevine.models.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.job.Digest;
+import io.grapevine.models.worker.Model;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.rest.problem.ProblemWriter;
-import io.grapevine.models.Model;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;

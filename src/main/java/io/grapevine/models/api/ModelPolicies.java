@@ -2,8 +2,8 @@ package io.grapevine.models.api;
 
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.job.WorkType;
-import io.grapevine.models.InferenceHandler;
-import io.grapevine.models.PullHandler;
+import io.grapevine.models.worker.InferenceHandler;
+import io.grapevine.models.worker.PullHandler;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.Right;
 import io.grapevine.rest.jobs.SubmissionPolicy;

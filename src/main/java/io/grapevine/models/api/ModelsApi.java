@@ -1,7 +1,7 @@
 package io.grapevine.models.api;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.models.InferenceProperties;
+import io.grapevine.models.worker.InferenceProperties;
 import io.grapevine.rest.Feature;
 import io.grapevine.rest.access.AccessRule;
 import io.grapevine.rest.access.Right;

@@ -11,7 +11,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
-import io.grapevine.models.InferenceHandler;
+import io.grapevine.models.worker.InferenceHandler;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.access.Access;
 import io.grapevine.rest.access.Right;

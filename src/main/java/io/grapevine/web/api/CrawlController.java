@@ -4,7 +4,7 @@ import io.grapevine.job.ShareFormat;
 import io.grapevine.rest.jobs.BatchController;
 import io.grapevine.rest.jobs.BatchResultsController;
 import io.grapevine.rest.model.BatchView;
-import io.grapevine.web.WebScrapeHandler;
+import io.grapevine.web.worker.WebScrapeHandler;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;

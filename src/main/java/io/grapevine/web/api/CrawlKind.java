@@ -4,7 +4,7 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.Content;
 import io.grapevine.job.LeftOut;
 import io.grapevine.rest.jobs.BatchKind;
-import io.grapevine.web.CrawlPlan;
+import io.grapevine.web.worker.CrawlPlan;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -23,7 +23,7 @@ import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.WorkType;
-import io.grapevine.models.Model;
+import io.grapevine.models.worker.Model;
 import io.grapevine.rest.RestTest;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.JobStories;

@@ -1,0 +1,116 @@
+package io.grapevine.models.worker;
+
+import io.grapevine.job.Attributes;
+import io.grapevine.job.Readiness;
+import io.grapevine.job.Requirements;
+import io.grapevine.job.Variant;
+import io.grapevine.job.WorkType;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkHandler;
+import io.grapevine.work.WorkResult;
+import io.grapevine.work.http.BoundedHttpClient;
+import io.grapevine.work.http.Responses;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.function.Supplier;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.ContentType;
+import org.apache.hc.core5.http.io.entity.StringEntity;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * Has Ollama on this machine download a model.
+ *
+ * @param isAllowed by the owner of the machine
+ * @param freeMemory is announced in any case, as the only variant, and jobs can require it
+ */
+public record PullHandler(
+    InferenceHandler models, boolean isAllowed, Supplier<Attributes> freeMemory)
+    implements WorkHandler {
+  /** Name of the work type. */
+  public static final WorkType TYPE = new WorkType("pull-model");
+
+  private static final String REFUSAL = "pulls only with Ollama and grapevine.inference.allow-pull";
+
+  @Override
+  public WorkType type() {
+    return TYPE;
+  }
+
+  @Override
+  public String description() {
+    return "Downloads a language model on a machine whose owner allows it. For administrators.";
+  }
+
+  /** A name with another host would make Ollama call it. */
+  @Override
+  public String payloadSchema() {
+    return """
+    {"type": "object", "required": ["model"], "properties": {"model": {
+      "description": "Its name in Ollama's library, or hf.co/USER/NAME.", "type": "string", "maxLength": 200,
+      "pattern": "^((hf[.]co/)?[A-Za-z0-9][A-Za-z0-9_-]*/)?[A-Za-z0-9][A-Za-z0-9_.-]*(:[A-Za-z0-9_.-]+)?$"}}}
+    """;
+  }
+
+  @Override
+  public String example() {
+    return "{\"model\": \"llama3.2\"}";
+  }
+
+  @Override
+  public int concurrency() {
+    return 1;
+  }
+
+  @Override
+  public boolean isLongRunning() {
+    return true;
+  }
+
+  @Override
+  public List<Variant> variants() {
+    return List.of(new Variant(TYPE, "memory", freeMemory.get()));
+  }
+
+  @Override
+  public Readiness readiness(Requirements wanted) {
+    return isAllowed && models.ollama().isPresent()
+        ? new Readiness(null, freeMemory.get())
+        : Readiness.unequipped(REFUSAL);
+  }
+
+  @Override
+  public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+    ServerClient ollama =
+        models.ollama().filter(_ -> isAllowed).orElseThrow(() -> WorkException.retryable(REFUSAL));
+    JsonNode request =
+        JsonMapper.shared().createObjectNode().set("model", job.payloadTree().path("model"));
+    try {
+      StringEntity body = new StringEntity(request.toString(), ContentType.APPLICATION_JSON);
+      JsonNode last = ollama.send("/api/pull", body, job.timeLeft(), answer -> follow(answer, job));
+      if (!last.path("status").stringValue("").equals("success")) {
+        throw WorkException.permanent(
+            "Ollama: " + last.path("error").stringValue("ended too early"));
+      }
+      return WorkResult.json(request);
+    } catch (IOException fault) {
+      throw WorkException.retryable("Ollama " + BoundedHttpClient.describe(fault));
+    }
+  }
+
+  /** Reports each line as progress, and returns the last one. */
+  private static JsonNode follow(ClassicHttpResponse answer, JobContext job) throws IOException {
+    InputStream lines = new BufferedInputStream(Responses.content(answer));
+    JsonNode last = JsonMapper.shared().missingNode();
+    for (String line = ServerCall.line(lines); line != null; line = ServerCall.line(lines)) {
+      last = JsonMapper.shared().readTree(line);
+      double done = last.path("completed").asDouble(0) / last.path("total").asDouble(1);
+      job.progress((int) (100 * done), last.path("status").stringValue(""));
+    }
+    return last;
+  }
+}

@@ -1,0 +1,86 @@
+package io.grapevine.run.api;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobId;
+import io.grapevine.job.JobStatus;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.run.worker.Lending;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.json.JsonMapper;
+
+/** The state of a job for a call that lasts as long as the job. For one thread. */
+final class JobWatch implements AutoCloseable {
+  private static final long PAUSE_MIN_MILLIS = 20;
+  private static final long PAUSE_MAX_MILLIS = 1000;
+
+  private final CoordinationService service;
+  private final JobId id;
+  private final Semaphore changes = new Semaphore(0);
+  private final CoordinationService.Watch watch;
+  private long pauseMillis = PAUSE_MIN_MILLIS;
+
+  JobWatch(CoordinationService service, JobId id) {
+    this.service = service;
+    this.id = id;
+    this.watch = service.watch(id, _ -> changes.release());
+  }
+
+  Job get() {
+    changes.drainPermits();
+    return service
+        .journal()
+        .find(id)
+        .orElseThrow(
+            () ->
+                ProblemException.temporary(
+                    ProblemType.REQUESTER_UNREACHABLE, "The job has left this peer. Ask again."));
+  }
+
+  /** Whether the job has changed since {@link #get}. */
+  boolean hasChanged() {
+    return changes.availablePermits() > 0;
+  }
+
+  /** Waits for a change, or for the time to try again, which doubles up to a second. */
+  void pause() throws InterruptedException {
+    boolean hasChanged = changes.tryAcquire(pauseMillis, TimeUnit.MILLISECONDS);
+    pauseMillis = hasChanged ? PAUSE_MIN_MILLIS : Math.min(2 * pauseMillis, PAUSE_MAX_MILLIS);
+  }
+
+  /** The attempt whose streams are the job's: the one that delivered, or the oldest that runs. */
+  static Job.@Nullable Attempt current(Job job) {
+    AttemptEnd end = job.status() == JobStatus.SUCCEEDED ? AttemptEnd.SUCCEEDED : null;
+    return job.attempts().stream()
+        .filter(one -> one.end() == end && (end != null || one.startedAt() != null))
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** The tree that the result of a command names. */
+  Optional<BlobId> outputs(Job job) {
+    try {
+      return service
+          .journal()
+          .result(id)
+          .filter(result -> !result.bytes().isLarge())
+          .filter(_ -> job.spec().type().equals(Lending.TYPE))
+          .map(result -> JsonMapper.shared().readTree(result.bytes().array()))
+          .flatMap(result -> BlobId.ofText(result.path("outputs").asString("")));
+    } catch (JacksonException notJson) {
+      return Optional.empty();
+    }
+  }
+
+  @Override
+  public void close() {
+    watch.close();
+  }
+}

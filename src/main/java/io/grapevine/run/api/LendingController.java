@@ -1,0 +1,153 @@
+package io.grapevine.run.api;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.PayloadError;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.membership.NetworkMembers;
+import io.grapevine.rest.Contract;
+import io.grapevine.rest.JsonBody;
+import io.grapevine.rest.Parameters;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.run.worker.Lending;
+import io.grapevine.work.runner.JsonSchema;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpMethod;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
+import org.springframework.web.bind.annotation.DeleteMapping;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PutMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestMethod;
+import org.springframework.web.bind.annotation.ResponseStatus;
+import org.springframework.web.bind.annotation.RestController;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+
+/** The peers that may run commands on this machine, and those that may get its commands. */
+@RestController
+@RequestMapping(path = "/api/v1", produces = MediaType.APPLICATION_JSON_VALUE)
+final class LendingController {
+  private final JsonSchema schema = Contract.schema("LendingTerms");
+  private final Lending lending;
+  private final Lenders lenders;
+  private final CoordinationService service;
+  private final NetworkMembers members;
+
+  LendingController(
+      Lending lending, Lenders lenders, CoordinationService service, NetworkMembers members) {
+    this.service = service;
+    this.members = members;
+    this.lending = lending;
+    this.lenders = lenders;
+  }
+
+  @GetMapping("/lending")
+  LendingView show() {
+    Lending.Terms terms = lending.terms();
+    return new LendingView(
+        terms.to().stream().map(PeerId::toString).toList(),
+        terms.read().stream().map(Path::toString).toList(),
+        System.getProperty("user.name"),
+        lending.sandbox(),
+        lending.isContainersOnly(),
+        lending.containers().orElse(null),
+        lending.warning().orElse(null));
+  }
+
+  @PutMapping(path = "/lending", consumes = MediaType.APPLICATION_JSON_VALUE)
+  LendingView lend(@RequestBody byte[] body) throws IOException {
+    JsonNode terms;
+    try {
+      terms = JsonBody.VALUES.readTree(body);
+    } catch (JacksonException notJson) {
+      throw JsonBody.malformed(notJson);
+    }
+    List<PayloadError> errors = schema.check(terms);
+    if (!errors.isEmpty()) {
+      PayloadError first = errors.getFirst();
+      throw invalid("The body is invalid: %s %s".formatted(first.pointer(), first.detail()));
+    }
+    set(
+        new Lending.Terms(
+            terms.path("to").valueStream().map(id -> Parameters.peerId(id.asString())).toList(),
+            terms.path("read").valueStream().map(path -> existing(path.asString())).toList()));
+    return show();
+  }
+
+  @DeleteMapping("/lending")
+  @ResponseStatus(HttpStatus.NO_CONTENT)
+  void takeBack() throws IOException {
+    set(Lending.Terms.NONE);
+  }
+
+  private void set(Lending.Terms terms) throws IOException {
+    Optional<String> refusal = lending.set(terms);
+    if (refusal.isPresent()) {
+      throw ProblemException.of(ProblemType.CANNOT_LEND, refusal.get());
+    }
+  }
+
+  @GetMapping("/lenders")
+  LendersView lenders() {
+    return new LendersView(
+        lenders.isOpen(), lenders.trusted().stream().map(PeerId::toString).toList());
+  }
+
+  @RequestMapping(
+      path = "/lenders/{peerId}",
+      method = {RequestMethod.PUT, RequestMethod.DELETE})
+  @ResponseStatus(HttpStatus.NO_CONTENT)
+  void trust(@PathVariable String peerId, HttpMethod method) throws IOException {
+    lenders.set(Parameters.peerId(peerId), method.equals(HttpMethod.PUT));
+  }
+
+  @GetMapping("/jobs/{id}/obstacles")
+  Obstacles obstacles(@PathVariable String id) {
+    var job =
+        service.journal().find(Parameters.jobId(id)).orElseThrow(() -> Parameters.jobNotFound(id));
+    var workers = job.spec().options().workers();
+    // Unless the client has named them, these are the requester and the machines that it trusts.
+    boolean areTrusted =
+        workers.contains(job.requester())
+            && (!job.requester().equals(service.names().self())
+                || (!lenders.isOpen() && workers.containsAll(lenders.trusted())));
+    boolean isNamed = !areTrusted && !workers.isEmpty();
+    return service
+        .waitReason(job.id())
+        .filter(_ -> job.spec().type().equals(Lending.TYPE))
+        .map(reason -> Obstacles.of(job, isNamed, reason, members.members(), service))
+        .orElse(new Obstacles("", "", false));
+  }
+
+  private static Path existing(String path) {
+    File file = new File(path);
+    if (!file.isAbsolute() || !file.exists()) {
+      throw invalid(path + " is not on this machine. Name an absolute path that exists.");
+    }
+    return file.toPath();
+  }
+
+  private static ProblemException invalid(String detail) {
+    return ProblemException.of(ProblemType.INVALID_REQUEST, detail);
+  }
+
+  record LendersView(boolean open, List<String> trusted) {}
+
+  record LendingView(
+      List<String> to,
+      List<String> read,
+      String user,
+      Lending.Protection sandbox,
+      boolean containersOnly,
+      @Nullable String containers,
+      @Nullable String warning) {}
+}

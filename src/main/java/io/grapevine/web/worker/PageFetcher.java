@@ -1,0 +1,242 @@
+package io.grapevine.web.worker;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import io.grapevine.job.SharedPace;
+import io.grapevine.web.page.PlainText;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.http.BoundedHttpClient;
+import io.grapevine.work.http.HttpUrl;
+import io.grapevine.work.http.NameResolver;
+import io.grapevine.work.http.TargetAddresses;
+import io.grapevine.work.http.TargetPolicy;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.NoRouteToHostException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import org.apache.hc.client5.http.ConnectTimeoutException;
+import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
+import org.apache.hc.core5.http.HttpHeaders;
+
+/**
+ * Fetches a page. {@link TargetAddresses} checks each target, also one that a redirect names. An
+ * invalid URL or page is a permanent failure. A target that this worker cannot reach or must not
+ * fetch may be available to another worker.
+ */
+final class PageFetcher implements AutoCloseable {
+  private static final int REDIRECTS_MAX = 20;
+
+  /** Pages that refresh more often than this in a row take turns, and lead nowhere. */
+  private static final int REFRESHES_MAX = 5;
+
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+  private static final int REASON_LENGTH_MAX = 200;
+
+  private static final int ROBOTS_REDIRECTS_MAX = 5;
+
+  /** What browsers send; some servers refuse other values. */
+  private static final String ACCEPT =
+      "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
+
+  private static final String ACCEPT_LANGUAGE = "en-US,en;q=0.5";
+
+  private final ScrapeConfig config;
+  private final TargetAddresses addresses;
+  private final Browser browser;
+  private final BoundedHttpClient client;
+  private final SiteManners manners;
+  private final String userAgent;
+
+  PageFetcher(
+      ScrapeConfig config,
+      NameResolver resolver,
+      SSLContext tls,
+      Supplier<Set<InetAddress>> own,
+      SharedPace pace) {
+    this.config = config;
+    this.addresses =
+        new TargetAddresses(
+            new TargetPolicy(config.allowedTargets(), own),
+            resolver,
+            "To allow it, set grapevine.web-scrape.allowed-networks at the worker.");
+    this.browser = new Browser(config.browser(), addresses);
+    this.client = new BoundedHttpClient(tls, CONNECT_TIMEOUT, WebScrapeHandler.CONCURRENCY);
+    this.manners = new SiteManners(config.manners(), pace, this::robots);
+    String contact = config.manners().contact();
+    this.userAgent =
+        "Mozilla/5.0 (compatible; Grapevine%s)".formatted(contact.isEmpty() ? "" : "; +" + contact);
+  }
+
+  /**
+   * Fetches a page, following redirects as browsers do. Waits until it is this worker's turn at the
+   * site.
+   *
+   * @param larger may give another limit for a page that was cut off; called on another thread
+   * @throws WorkException if that fails
+   */
+  FetchedPage fetch(PageRequest request, ToIntFunction<FetchedPage> larger, JobContext job)
+      throws WorkException, InterruptedException {
+    boolean renders = Boolean.TRUE.equals(request.render());
+    if (renders) {
+      browser.checkFor(request);
+    }
+    Set<String> visited = new HashSet<>();
+    FetchedPage page =
+        follow(request, larger, REDIRECTS_MAX, target -> manners.awaitTurn(target, visited, job));
+    if (!renders || !page.hasScripts()) {
+      return page;
+    }
+    job.progress(50, "running the scripts of " + page.address());
+    return browser.render(page, userAgent, request.sizeMax(config));
+  }
+
+  /** Whether this worker can run the scripts of a page. */
+  boolean renders() {
+    return browser.isUsable();
+  }
+
+  /** Waits until a request may be made. */
+  @FunctionalInterface
+  private interface Gate {
+    void pass(HttpUrl target) throws WorkException, InterruptedException;
+  }
+
+  private FetchedPage robots(HttpUrl address) throws WorkException, InterruptedException {
+    return follow(
+        new PageRequest(address.toString(), null, SiteManners.RULES_SIZE_MAX, null),
+        _ -> 0,
+        ROBOTS_REDIRECTS_MAX,
+        target -> {});
+  }
+
+  private FetchedPage follow(
+      PageRequest request, ToIntFunction<FetchedPage> larger, int redirectsMax, Gate gate)
+      throws WorkException, InterruptedException {
+    long timeLeft = config.fetchTimeout().toNanos();
+    Cookies cookies = new Cookies();
+    HttpUrl target = HttpUrl.parse(request.url());
+    FetchedPage firstRefreshing = null;
+    int refreshes = 0;
+    for (int redirects = 0; redirects <= redirectsMax; redirects++) {
+      gate.pass(target);
+      long start = System.nanoTime();
+      FetchedPage page = get(target, request, larger, cookies, start + timeLeft);
+      Optional<HttpUrl> next = redirect(page);
+      if (next.isEmpty()) {
+        // A browser follows refreshes itself, and with scripts they may lead elsewhere.
+        next = Boolean.TRUE.equals(request.render()) ? Optional.empty() : page.refresh();
+        if (next.isEmpty()) {
+          return page;
+        }
+        firstRefreshing = firstRefreshing == null ? page : firstRefreshing;
+        if (++refreshes > REFRESHES_MAX) {
+          return firstRefreshing;
+        }
+      }
+      target = next.get();
+      timeLeft -= System.nanoTime() - start;
+    }
+    throw WorkException.permanent(
+        "%s redirects more than %d times".formatted(request.url(), redirectsMax));
+  }
+
+  /**
+   * Checks whether the site refuses this worker.
+   *
+   * @param seen what the page says, for people
+   * @throws WorkException if it does; another worker may be allowed
+   */
+  void checkRefusal(FetchedPage page, String seen) throws WorkException {
+    manners.checkRefusal(page, seen);
+  }
+
+  /** The target of an HTTP redirect; empty for other responses. */
+  private static Optional<HttpUrl> redirect(FetchedPage page) throws WorkException {
+    Optional<String> location = page.redirect();
+    try {
+      return location.isEmpty()
+          ? Optional.empty()
+          : Optional.of(page.address().resolve(location.get()));
+    } catch (WorkException noPage) {
+      throw WorkException.badInput(
+          "%s redirects elsewhere: %s".formatted(page.address(), noPage.getMessage()));
+    }
+  }
+
+  /** Makes one request to one URL; every request of a fetch goes through here. */
+  private FetchedPage get(
+      HttpUrl target,
+      PageRequest page,
+      ToIntFunction<FetchedPage> larger,
+      Cookies cookies,
+      long deadline)
+      throws WorkException, InterruptedException {
+    List<InetAddress> allowed = addresses.of(target.host(), target.port(), target, deadline);
+    HttpUriRequestBase request = target.request("GET");
+    request.setHeader(HttpHeaders.USER_AGENT, userAgent);
+    request.setHeader(HttpHeaders.ACCEPT, ACCEPT);
+    request.setHeader(HttpHeaders.ACCEPT_LANGUAGE, ACCEPT_LANGUAGE);
+    request.setHeader(HttpHeaders.ACCEPT_ENCODING, "gzip");
+    page.setHeaders(target, request);
+    cookies.send(target, request);
+    int sizeMax = page.sizeMax(config);
+    Duration time = Duration.ofNanos(Math.max(1, deadline - System.nanoTime()));
+    // Some answers never end. Browsers show them; this reads what came until shortly before the
+    // end.
+    Duration patience = time.multipliedBy(9).dividedBy(10);
+    long cutAt = System.nanoTime() + patience.toNanos();
+    CompletableFuture<Void> cut = new CompletableFuture<>();
+    var _ =
+        cut.completeOnTimeout(null, patience.toNanos(), NANOSECONDS).thenRunAsync(request::cancel);
+    try {
+      return client.exchange(
+          target,
+          allowed,
+          request,
+          time,
+          response -> {
+            cookies.store(target, response);
+            return FetchedPage.read(target, response, sizeMax, larger);
+          });
+    } catch (IOException broken) {
+      throw System.nanoTime() - cutAt >= 0 ? late(target) : failed(target, broken);
+    } finally {
+      cut.cancel(false);
+    }
+  }
+
+  private WorkException late(HttpUrl target) {
+    return WorkException.unreachable(
+        "%s was not complete within %s".formatted(target, config.fetchTimeout()));
+  }
+
+  private WorkException failed(HttpUrl target, IOException broken) {
+    String why =
+        switch (broken) {
+          case ConnectTimeoutException late -> "accepted no connection within " + CONNECT_TIMEOUT;
+          case ConnectException refused -> "accepts no connections";
+          case NoRouteToHostException lost -> "cannot be reached";
+          case SSLException tls -> "failed to agree on TLS: " + tls.getMessage();
+          default ->
+              "could not be read: "
+                  + PlainText.shorten(String.valueOf(broken.getMessage()), REASON_LENGTH_MAX);
+        };
+    return WorkException.unreachable(target + " " + why);
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+}

@@ -1,0 +1,49 @@
+package io.grapevine.web.worker;
+
+import io.grapevine.web.page.HtmlContent;
+import io.grapevine.work.http.AllowedTarget;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Limits of {@code web-scrape}.
+ *
+ * @param allowedTargets targets that are fetched from although they are not public
+ * @param bodySizeMax largest page in bytes, as sent and after decompression
+ * @param fetchTimeout of the whole fetch: names, connections, redirects and bodies
+ * @param limits of the content
+ * @param manners towards sites
+ * @param browser program of Chromium; empty to search the {@code PATH}
+ */
+public record ScrapeConfig(
+    List<AllowedTarget> allowedTargets,
+    int bodySizeMax,
+    Duration fetchTimeout,
+    HtmlContent.Limits limits,
+    Manners manners,
+    String browser) {
+
+  /**
+   * Manners towards sites.
+   *
+   * @param contact where their operators reach the operator of this worker: a URL or an e-mail
+   *     address, or empty
+   * @param interval between two pages of one site, over all workers
+   * @param robots whether robots.txt is obeyed
+   */
+  public record Manners(String contact, Duration interval, boolean robots) {}
+
+  /** Public targets only. */
+  public static final ScrapeConfig DEFAULT =
+      new ScrapeConfig(
+          List.of(),
+          5 << 20,
+          Duration.ofSeconds(20),
+          new HtmlContent.Limits(200_000, 50_000, 500),
+          new Manners("", Duration.ofSeconds(1), true),
+          "");
+
+  public ScrapeConfig {
+    allowedTargets = List.copyOf(allowedTargets);
+  }
+}

@@ -1,0 +1,191 @@
+package io.grapevine.web.worker;
+
+import io.grapevine.job.Attributes;
+import io.grapevine.job.BatchPlan;
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
+import io.grapevine.job.Readiness;
+import io.grapevine.job.Requirements;
+import io.grapevine.job.SharedPace;
+import io.grapevine.job.WorkType;
+import io.grapevine.limits.HeapBudget;
+import io.grapevine.web.page.PlainText;
+import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkHandler;
+import io.grapevine.work.WorkResult;
+import io.grapevine.work.http.NameResolver;
+import java.net.InetAddress;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+import javax.net.ssl.SSLContext;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Fetches a web page and extracts its content as a {@link ScrapedPage}. Most statuses are results,
+ * 404 for example. If this worker cannot reach the site, or the site refuses it with 403, 429 or
+ * 503, another worker tries.
+ */
+public final class WebScrapeHandler implements WorkHandler, AutoCloseable {
+  /** Headers that reveal nothing, in lower case. Others may be secret, such as cookies. */
+  public static final Set<String> HEADERS_FOR_ALL_SITES =
+      Set.of("user-agent", "accept", "accept-language");
+
+  /** Most runs wait: for a site, or for their turn. */
+  static final int CONCURRENCY = 16;
+
+  /** The tree of a page takes about this many times its bytes. */
+  private static final int TREE_FACTOR = 12;
+
+  /** The name of this work type. */
+  public static final WorkType TYPE = new WorkType("web-scrape");
+
+  /** Characters of a page with which a site refused. */
+  private static final int SEEN_LENGTH_MAX = 200;
+
+  private static final String SCHEMA =
+      """
+      {
+        "$schema": "https://json-schema.org/draft/2020-12/schema",
+        "type": "object",
+        "required": ["url"],
+        "additionalProperties": false,
+        "properties": {
+          "url": {
+            "description": "The page to fetch: an absolute http or https URL without a user name.",
+            "type": "string",
+            "maxLength": 2048,
+            "pattern": "^[hH][tT][tT][pP][sS]?://[^/?#\\\\s]",
+            "errorMessage": {
+              "pattern": "must be an absolute http or https URL"
+            }
+          },
+          "headers": {
+            "description": "Headers of the request, such as Cookie, Authorization, User-Agent or If-None-Match.",
+            "type": "object",
+            "maxProperties": 50,
+            "propertyNames": {"pattern": "^[A-Za-z0-9!#$%&'*+.^_`|~-]{1,100}$"},
+            "additionalProperties": {"type": "string", "maxLength": 8192, "pattern": "^[\\t -~]*$"}
+          },
+          "maxBytes": {
+            "description": "Bytes of the page that are read; the rest is cut off. If absent 5 MiB, and up to 50 MiB of a sitemap or feed.",
+            "type": "integer",
+            "minimum": 1,
+            "maximum": 20971520
+          },
+          "render": {
+            "description": "Runs the scripts of the page first. Needs a worker with Chromium.",
+            "type": "boolean"
+          }
+        }
+      }
+      """;
+
+  private final PageFetcher fetcher;
+  private final ScrapeConfig config;
+  private final Readiness readiness;
+
+  /**
+   * Bodies are on the heap. The slots limit those of the usual size, and this limits the others.
+   */
+  private final HeapBudget largeBodies = HeapBudget.ofHeap(8);
+
+  /**
+   * @param tls trust for https targets, usually the platform's default
+   * @param own the present addresses of this machine, which are refused
+   * @param pace of the requests to each site, over all workers
+   */
+  public WebScrapeHandler(
+      ScrapeConfig config,
+      NameResolver resolver,
+      SSLContext tls,
+      Supplier<Set<InetAddress>> own,
+      SharedPace pace) {
+    this.fetcher = new PageFetcher(config, resolver, tls, own, pace);
+    this.config = config;
+    this.readiness =
+        fetcher.renders()
+            ? new Readiness(null, Attributes.of(Map.of("browser", "chromium")))
+            : Readiness.READY;
+  }
+
+  @Override
+  public WorkType type() {
+    return TYPE;
+  }
+
+  @Override
+  public String description() {
+    return "Fetches a web page and returns its title, text, headings, links, images and metadata.";
+  }
+
+  @Override
+  public String payloadSchema() {
+    return SCHEMA;
+  }
+
+  @Override
+  public String example() {
+    return "{\"url\": \"https://example.com/\"}";
+  }
+
+  @Override
+  public int concurrency() {
+    return CONCURRENCY;
+  }
+
+  @Override
+  public Readiness readiness(Requirements wanted) {
+    return readiness;
+  }
+
+  @Override
+  public BatchPlan plan(Content pages) {
+    return CrawlPlan.of(pages);
+  }
+
+  @Override
+  public WorkResult run(JobContext job) throws WorkException, InterruptedException {
+    PageRequest request = job.payloadAs(PageRequest.class);
+    job.progress(0, "fetching " + request.url());
+    PageRequest list = request.forLargestList(config);
+    try (HeapBudget.Reserved memory = reserve(request)) {
+      int listMax = list.sizeMax(config);
+      ToIntFunction<FetchedPage> larger =
+          start -> request.wantsMoreOf(start, config) && memory.tryGrowTo(listMax) ? listMax : 0;
+      FetchedPage page = fetcher.fetch(request, larger, job);
+      if (!request.wantsMoreOf(page, config)) {
+        return result(request, page, job);
+      }
+    }
+    // Others had the memory. A wait for it during the fetch would have used up its time.
+    try (var _ = reserve(list)) {
+      return result(request, fetcher.fetch(list, _ -> 0, job), job);
+    }
+  }
+
+  private HeapBudget.Reserved reserve(PageRequest request) throws InterruptedException {
+    int size = request.sizeMax(config);
+    return largeBodies.await(size > config.bodySizeMax() ? size : 0);
+  }
+
+  private WorkResult result(PageRequest request, FetchedPage page, JobContext job)
+      throws WorkException, InterruptedException {
+    job.progress(80, "reading " + page.body().size() + " bytes");
+    ObjectNode read;
+    Bytes body = page.body();
+    try (var _ = HeapBudget.PARSING.await(body.isLarge() ? TREE_FACTOR * body.size() : 0)) {
+      read = ScrapedPage.read(request.url(), page, config.limits());
+    }
+    String seen = read.path("title").asString() + " " + read.path("text").asString();
+    fetcher.checkRefusal(page, PlainText.shorten(seen.strip(), SEEN_LENGTH_MAX));
+    return WorkResult.json(read);
+  }
+
+  @Override
+  public void close() {
+    fetcher.close();
+  }
+}

@@ -1,0 +1,47 @@
+package io.grapevine.web.worker;
+
+import io.grapevine.work.http.AllowedTarget;
+import jakarta.validation.constraints.Pattern;
+import java.time.Duration;
+import java.util.List;
+import org.hibernate.validator.constraints.time.DurationMax;
+import org.hibernate.validator.constraints.time.DurationMin;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * Settings of {@code web-scrape}.
+ *
+ * @param allowedNetworks networks, such as 192.168.0.0/16, or ports, such as 127.0.0.1/32:8080,
+ *     from which web-scrape may fetch although they are private or belong to this machine
+ * @param contact URL or e-mail address that sites see in the requests, so that their operators can
+ *     reach you
+ * @param interval shortest time between two pages of one site, over all workers; a site can ask for
+ *     more in its robots.txt. 0 sets no limit
+ * @param robots whether web-scrape obeys the robots.txt of each site
+ * @param browser program of Chromium, for pages that need their scripts; searched in the PATH if
+ *     absent
+ */
+@ConfigurationProperties("grapevine.web-scrape")
+public record WebScrapeProperties(
+    @DefaultValue List<AllowedTarget> allowedNetworks,
+    @DefaultValue("")
+        @Pattern(regexp = "[!-'*-~]{0,200}", message = "must be a URL or an e-mail address")
+        String contact,
+    @DurationMin(millis = 0)
+        @DurationMax(minutes = 5, message = "must be at most 5m")
+        @DefaultValue("1s")
+        Duration interval,
+    @DefaultValue("true") boolean robots,
+    @DefaultValue("") String browser) {
+  public ScrapeConfig toConfig() {
+    ScrapeConfig usual = ScrapeConfig.DEFAULT;
+    return new ScrapeConfig(
+        allowedNetworks,
+        usual.bodySizeMax(),
+        usual.fetchTimeout(),
+        usual.limits(),
+        new ScrapeConfig.Manners(contact, interval, robots),
+        browser);
+  }
+}

@@ -1,0 +1,5 @@
+/** The work type {@code web-scrape}: fetching pages politely, and the plan of a crawl. */
+@NullMarked
+package io.grapevine.web.worker;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,68 @@
+package io.grapevine.run.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.job.Refusal;
+import io.grapevine.job.RefusalReason;
+import io.grapevine.run.api.Obstacles.Kind;
+import io.grapevine.run.api.Obstacles.Machine;
+import io.grapevine.testing.JobSamples;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ObstaclesTest {
+  private static final Machine OFF = new Machine("attic", "is off", Kind.PASSING);
+
+  @Test
+  void eachMachineHasItsReason() {
+    Machine busy = Machine.of("gpu-box", refusal(RefusalReason.BUSY, "", ""));
+
+    assertThat(of(busy, OFF, nas("has no GPU", "no-gpu")))
+        .isEqualTo(new Obstacles("gpu-box is busy, attic is off, nas has no GPU", "", false));
+  }
+
+  @Test
+  void missingProgramEndsTheRunUnlessAMachineIsOff() {
+    assertThat(of(nas("has no program uv", "no-program")).lacksProgram()).isTrue();
+    assertThat(of(nas("has no program uv", "no-program"), OFF).remedy()).isEmpty();
+  }
+
+  @Test
+  void remedyForLendingNamesTheRequester() {
+    Obstacles obstacles = of(nas("in any words", "not-lent"));
+
+    assertThat(obstacles.text()).isEqualTo("nas does not lend to you");
+    assertThat(obstacles.remedy()).endsWith("grapevine lend --to laptop");
+  }
+
+  @Test
+  void machineThatIsNotTrustedGivesNoHope() {
+    assertThat(of(new Machine("stranger", "is not trusted", Kind.NOT_TRUSTED)).remedy())
+        .endsWith("grapevine trust NAME");
+  }
+
+  @Test
+  void passingObstacleLetsTheRunWait() {
+    assertThat(of(nas("has no room", "")))
+        .isEqualTo(new Obstacles("nas is not available (has no room)", "", false));
+  }
+
+  @Test
+  void machineOfAnotherSystemLeadsToTheOption() {
+    Machine mac = Machine.of("mac", refusal(RefusalReason.UNSUITABLE, "in any words", "os"));
+
+    assertThat(of(mac).remedy()).contains("--os any");
+  }
+
+  private static Machine nas(String detail, String code) {
+    return Machine.of("nas", refusal(RefusalReason.UNAVAILABLE, detail, code));
+  }
+
+  private static Refusal refusal(RefusalReason reason, String detail, String code) {
+    return new Refusal(1, JobSamples.peer(1), reason, detail, code);
+  }
+
+  private static Obstacles of(Machine... machines) {
+    return Obstacles.of(List.of(machines), "laptop", "");
+  }
+}

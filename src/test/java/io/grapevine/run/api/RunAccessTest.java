@@ -1,0 +1,56 @@
+package io.grapevine.run.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.rest.RestTest;
+import java.net.http.HttpResponse;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.annotation.Import;
+import org.springframework.test.context.TestPropertySource;
+
+/** A peer that needs keys. */
+@Import(RunSlice.class)
+@TestPropertySource(
+    properties = {
+      "grapevine.access.open=false",
+      "grapevine.access.keys.client.key=" + RunAccessTest.CLIENT_KEY,
+      "grapevine.access.keys.client.right=submit",
+      "grapevine.access.keys.runner.key=" + RunAccessTest.RUNNER,
+      "grapevine.access.keys.runner.right=run"
+    })
+class RunAccessTest extends RestTest {
+  static final String CLIENT_KEY = "client-0123456789";
+  static final String RUNNER = "runner-0123456789";
+
+  @ParameterizedTest
+  @ValueSource(strings = {"jobs", "jobs/live", "batches"})
+  void commandNeedsTheRightRun(String path) throws Exception {
+    String body =
+        path.equals("batches")
+            ? "{\"type\":\"run\",\"items\":[{}]}"
+            : "{\"type\":\"run\",\"payload\":{}}";
+
+    HttpResponse<String> answer =
+        post("/api/v1/" + path, body, "Authorization", "Bearer " + CLIENT_KEY);
+
+    assertThat(problem(answer, 403, "right-missing", "Right is missing").toString())
+        .contains("the right run");
+    assertThat(service.requests()).isEmpty();
+  }
+
+  @Test
+  void rightRunSubmitsCommandsButDoesNotLend() throws Exception {
+    String[] key = {"Authorization", "Bearer " + RUNNER};
+
+    assertThat(submit("{\"type\":\"run\",\"payload\":{}}", key).statusCode()).isEqualTo(202);
+    assertThat(get("/api/v1/lending", key).statusCode()).isEqualTo(403);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/python.zip", "/page/features.json", "/page/run/index.js"})
+  void filesThatAreTheSameAtEveryPeerNeedNoKey(String path) throws Exception {
+    assertThat(get(path).statusCode()).isEqualTo(200);
+  }
+}

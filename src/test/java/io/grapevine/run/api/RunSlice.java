@@ -1,0 +1,25 @@
+package io.grapevine.run.api;
+
+import io.grapevine.config.IdentityProperties;
+import io.grapevine.rest.access.AccessProperties;
+import io.grapevine.run.worker.Lending;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+
+/** Adds the calls of this feature to the HTTP API of a {@code RestTest}, which has no peer. */
+@Import(RunApi.class)
+public class RunSlice {
+  @Bean
+  IdentityProperties identity() throws IOException {
+    return new IdentityProperties(
+        Files.createTempDirectory(Path.of("target"), "run-api").resolve("peer.key"));
+  }
+
+  @Bean
+  Lending lending(IdentityProperties identity, AccessProperties access) throws IOException {
+    return new Lending(identity.keyFile().resolveSibling("lending.json"), access.open());
+  }
+}

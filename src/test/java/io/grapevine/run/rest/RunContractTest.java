@@ -1,8 +1,0 @@
-package io.grapevine.run.rest;
-
-import io.grapevine.rest.ContractAgreementTest;
-import org.springframework.context.annotation.Import;
-
-/** Holds the calls of this feature against the contract. */
-@Import(RunSlice.class)
-class RunContractTest extends ContractAgreementTest {}
