@@ -203,6 +203,7 @@ final class PeerFactory {
                 store.results(identity.peerId()),
                 new JobFiles(identity.peerId(), files, catalog, store.jobsKept().keptFor()),
                 Objects.requireNonNullElse(sender, CallbackAdmission.NONE)));
+    spool.addPeer(coordination::usesSpoolFor);
     LedgerSync ledgerSync =
         LedgerSync.start(peers, ledger, new MonotonicClock(), observers.network());
     Requesters requesters = null;

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.grapevine.job.Bytes;
+import io.grapevine.job.JobId;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,48 +14,70 @@ import java.io.OutputStream;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.lang.ref.Cleaner;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps large payloads and results off the heap while they pass through this peer. Each is in a
- * mapped file without a name: other programs cannot open it, a crash leaves nothing behind, and its
- * space is free when its {@link Bytes} are garbage. So they are values like small ones, which no
- * caller has to release. Safe for use by many threads.
+ * memory-mapped file without a name, so other programs cannot open it and a crash leaves nothing
+ * behind. Safe for use by many threads.
+ *
+ * <p>Every file belongs to a {@link Scope}, which decides when it is deleted:
+ *
+ * <ul>
+ *   <li>The files of an {@linkplain #open open scope} are deleted when its owner closes it. The
+ *       body of an HTTP request lives in one, since the store makes a copy before the request ends.
+ *   <li>The files {@linkplain #of of a job} are deleted a few seconds after the job has left this
+ *       process. Their {@link Bytes} travel through the cores as plain values, which cannot release
+ *       anything. So instead of counting references, the spool asks the peers whether they still
+ *       have the job.
+ * </ul>
+ *
+ * <p>For example, a worker spools a payload, runs the handler, spools its result and sends that.
+ * When the requester has acknowledged the result, the worker forgets the job, and both files go. A
+ * file that is still being read, say by a handler that has not noticed its cancellation, stays
+ * until the reading stops. Reading a deleted file fails with an {@link IOException}.
  */
 public final class Spool {
   /** This much of the disk stays free, for the jobs that were accepted before. */
   private static final long RESERVE = 128 << 20;
 
-  /**
-   * The collector does not know the size of a file. Above this, it is asked to look for garbage.
-   */
-  private static final long UNCOLLECTED_MAX = 64 << 20;
+  private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(2);
 
-  private static final long COLLECT_SECONDS = 10;
+  /** A file of a job is deleted by this many sweeps in a row that find it unused. */
+  static final int IDLE_SWEEPS = 3;
 
-  /** A file counts as at least this, since a process has a limited number of mappings. */
-  private static final long WEIGHT_MIN = 1 << 20;
+  private static final String DELETED = "the content was deleted, since its request or job is over";
 
   private static final Lock TURN = new ReentrantLock(true);
-  private static final Cleaner CLEANER = Cleaner.create();
-  private static final AtomicLong MAPPED = new AtomicLong();
-  private static final AtomicBoolean COLLECTING = new AtomicBoolean();
+  private static final Logger LOG = LoggerFactory.getLogger(Spool.class);
 
   private final Path folder;
   private final LongSupplier freeBytes;
+  private final Set<Entry> entries = ConcurrentHashMap.newKeySet();
+  private final List<Predicate<JobId>> peers = new CopyOnWriteArrayList<>();
+  private final AtomicBoolean isSweepScheduled = new AtomicBoolean();
 
   /** The disk does not take the bytes. The message is for clients. */
   public static final class FullException extends IOException {
@@ -75,26 +98,24 @@ public final class Spool {
     this.freeBytes = freeBytes;
   }
 
+  /** Opens a scope whose files live until it is closed. */
+  public Scope open() {
+    return new Scope(null);
+  }
+
+  /** A scope whose files live as long as a peer has the job. It needs no closing. */
+  public Scope of(JobId job) {
+    return new Scope(job);
+  }
+
   /**
-   * Reads a stream to its end, or up to a limit. The space grows with the bytes that arrive.
+   * Adds a peer that spools here. No file of a job is deleted before the first is added.
    *
-   * @throws FullException if they do not fit
+   * @param hasJob whether the peer may still read bytes of a job; may block for a moment
    */
-  public Bytes read(InputStream in, long most) throws IOException {
-    byte[] piece = in.readNBytes((int) Math.min(most, Bytes.PIECE_MAX));
-    if (piece.length < Bytes.PIECE_MAX || piece.length == most) {
-      return Bytes.wrap(piece);
-    }
-    Writer writer = writer();
-    try {
-      for (int count = piece.length; count > 0; ) {
-        writer.write(piece, 0, count);
-        count = in.readNBytes(piece, 0, (int) Math.min(most - writer.size, piece.length));
-      }
-      return writer.finish();
-    } finally {
-      writer.discard();
-    }
+  public void addPeer(Predicate<JobId> hasJob) {
+    peers.add(hasJob);
+    scheduleSweep();
   }
 
   /**
@@ -106,11 +127,6 @@ public final class Spool {
     if (size > Bytes.PIECE_MAX && (freeBytes.getAsLong() - RESERVE) / 2 < size) {
       throw new FullException(size, null);
     }
-  }
-
-  /** Begins bytes of any size. */
-  public Writer writer() {
-    return new Writer();
   }
 
   /**
@@ -133,41 +149,169 @@ public final class Spool {
     }
   }
 
-  private static Bytes map(FileChannel file, long size) throws IOException {
-    MemorySegment all = file.map(FileChannel.MapMode.READ_ONLY, 0, size, Arena.ofAuto());
-    Bytes.Source source =
-        at -> all.asSlice(at, Math.min(Bytes.PIECE_MAX, size - at)).toArray(ValueLayout.JAVA_BYTE);
-    return holding(Bytes.of(source, size), () -> {});
-  }
-
-  /** Bytes of a source that holds space on the disk. The action frees it when they are garbage. */
-  public static Bytes holding(Bytes bytes, Runnable free) {
-    Bytes.Source held = Objects.requireNonNull(bytes.source());
-    Bytes.Source source =
-        position -> {
-          takeTurn();
-          return held.read(position);
-        };
-    long weight = Math.max(bytes.size(), WEIGHT_MIN);
-    MAPPED.addAndGet(weight);
-    CLEANER.register(source, () -> MAPPED.addAndGet(-weight));
-    CLEANER.register(source, free);
-    collectLater();
-    return Bytes.of(source, bytes.size());
-  }
-
-  private static void collectLater() {
-    if (MAPPED.get() > UNCOLLECTED_MAX && COLLECTING.compareAndSet(false, true)) {
-      CompletableFuture.delayedExecutor(COLLECT_SECONDS, TimeUnit.SECONDS).execute(Spool::collect);
+  /** Sweeps run only while there are files, so a peer with small jobs has none. */
+  private void scheduleSweep() {
+    if (!entries.isEmpty() && !peers.isEmpty() && isSweepScheduled.compareAndSet(false, true)) {
+      CompletableFuture.delayedExecutor(
+              SWEEP_INTERVAL.toMillis(), TimeUnit.MILLISECONDS, Thread::startVirtualThread)
+          .execute(
+              () -> {
+                try {
+                  sweep(job -> peers.stream().anyMatch(hasJob -> hasJob.test(job)));
+                } catch (RuntimeException unknown) {
+                  LOG.debug("Spooled files stay until the next sweep", unknown);
+                } finally {
+                  isSweepScheduled.set(false);
+                  scheduleSweep();
+                }
+              });
     }
   }
 
-  private static void collect() {
-    if (MAPPED.get() > UNCOLLECTED_MAX) {
-      System.gc();
+  /** Deletes the files of jobs that are gone, unless they were read lately. */
+  void sweep(Predicate<JobId> isPresent) {
+    Map<JobId, Boolean> answers = new HashMap<>();
+    for (Entry entry : entries) {
+      JobId job = entry.scope.job;
+      if (job == null || answers.computeIfAbsent(job, isPresent::test)) {
+        entry.idleSweeps.set(0);
+      } else if (entry.idleSweeps.incrementAndGet() >= IDLE_SWEEPS) {
+        entry.delete();
+      }
     }
-    COLLECTING.set(false);
-    collectLater();
+  }
+
+  /** The owner of files: either the code that has opened it, or a job. */
+  public final class Scope implements AutoCloseable {
+    private volatile @Nullable JobId job;
+    private volatile boolean hasFiles;
+
+    private Scope(@Nullable JobId job) {
+      this.job = job;
+    }
+
+    /**
+     * Reads a stream to its end, or up to a limit. The space grows with the bytes that arrive.
+     *
+     * @throws FullException if they do not fit
+     */
+    public Bytes read(InputStream in, long most) throws IOException {
+      byte[] piece = in.readNBytes((int) Math.min(most, Bytes.PIECE_MAX));
+      if (piece.length < Bytes.PIECE_MAX || piece.length == most) {
+        return Bytes.wrap(piece);
+      }
+      Writer writer = writer();
+      try {
+        for (int count = piece.length; count > 0; ) {
+          writer.write(piece, 0, count);
+          count = in.readNBytes(piece, 0, (int) Math.min(most - writer.size, piece.length));
+        }
+        return writer.finish();
+      } finally {
+        writer.discard();
+      }
+    }
+
+    /** Begins bytes of any size. */
+    public Writer writer() {
+      return new Writer(this);
+    }
+
+    /**
+     * Gives the lifetime of this scope to bytes that are in other files.
+     *
+     * @param bytes not on the heap
+     * @param release frees those files; runs once
+     */
+    public Bytes adopt(Bytes bytes, Runnable release) {
+      return add(release).guard(Objects.requireNonNull(bytes.source()), bytes.size());
+    }
+
+    private Entry add(Runnable release) {
+      Entry entry = new Entry(this, release);
+      hasFiles = true;
+      entries.add(entry);
+      scheduleSweep();
+      return entry;
+    }
+
+    /** Lets a job own the files from now on, so that closing leaves them alone. */
+    public void passTo(JobId owner) {
+      job = owner;
+    }
+
+    /** Deletes the files, unless a job owns them. */
+    @Override
+    public void close() {
+      if (hasFiles && job == null) {
+        entries.stream().filter(entry -> entry.scope.equals(this)).forEach(Entry::delete);
+      }
+    }
+  }
+
+  /** A file in a scope. */
+  private final class Entry {
+    private final Scope scope;
+    private final Runnable release;
+    private final AtomicInteger idleSweeps = new AtomicInteger();
+
+    Entry(Scope scope, Runnable release) {
+      this.scope = scope;
+      this.release = release;
+    }
+
+    /** Bytes that keep the file while they are being read, and fail once it is deleted. */
+    Bytes guard(Bytes.Source source, long size) {
+      return Bytes.of(
+          position -> {
+            takeTurn();
+            idleSweeps.set(0);
+            if (!entries.contains(this)) {
+              throw new IOException(DELETED);
+            }
+            return source.read(position);
+          },
+          size);
+    }
+
+    void delete() {
+      if (entries.remove(this)) {
+        release.run();
+      }
+    }
+  }
+
+  /**
+   * The one mapping of a file that may grow. Readers use it and not the channel, because an
+   * interrupt of one reader would close a channel for all.
+   */
+  private static final class Mapping {
+    private @Nullable Arena arena;
+    private MemorySegment content = MemorySegment.NULL;
+
+    @SuppressWarnings("MustBeClosedChecker") // unmap closes the arena
+    synchronized void extend(FileChannel file, long size) throws IOException {
+      Arena next = Arena.ofShared();
+      MemorySegment longer = file.map(FileChannel.MapMode.READ_ONLY, 0, size, next);
+      unmap();
+      arena = next;
+      content = longer;
+    }
+
+    synchronized byte[] read(long position) throws IOException {
+      if (arena == null) {
+        throw new IOException(DELETED);
+      }
+      long length = Math.min(Bytes.PIECE_MAX, content.byteSize() - position);
+      return content.asSlice(position, length).toArray(ValueLayout.JAVA_BYTE);
+    }
+
+    synchronized void unmap() {
+      if (arena != null) {
+        arena.close();
+        arena = null;
+      }
+    }
   }
 
   /**
@@ -176,10 +320,18 @@ public final class Spool {
    */
   public final class Writer extends OutputStream {
     private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+    private final Mapping mapping = new Mapping();
+    private final Scope scope;
     private @Nullable FileChannel file;
+
+    /** Absent until bytes of the file were returned. Before that, the writer alone owns it. */
+    private @Nullable Entry entry;
+
     private long size;
 
-    private Writer() {}
+    private Writer(Scope scope) {
+      this.scope = scope;
+    }
 
     @Override
     public void write(int next) throws IOException {
@@ -217,9 +369,16 @@ public final class Spool {
       }
     }
 
-    /** The bytes that were written so far. Each call for large ones costs a mapping. */
+    /** The bytes that were written so far. */
     public Bytes soFar() throws IOException {
-      return file == null ? Bytes.wrap(buffer.toByteArray()) : map(drain(), size);
+      if (file == null) {
+        return Bytes.wrap(buffer.toByteArray());
+      }
+      mapping.extend(drain(), size);
+      if (entry == null || !entries.contains(entry)) {
+        entry = scope.add(mapping::unmap);
+      }
+      return entry.guard(mapping::read, size);
     }
 
     /** The bytes that were written. Called once, at the end. */
@@ -231,7 +390,7 @@ public final class Spool {
       }
     }
 
-    /** Frees the space at once, unless the bytes are finished. */
+    /** Ends the writing. Frees the space at once, unless bytes were returned. */
     public void discard() {
       try {
         if (file != null) {

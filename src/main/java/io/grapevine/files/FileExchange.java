@@ -50,13 +50,19 @@ public interface FileExchange {
       throws IOException;
 
   /**
-   * Fetches a payload or result, until the first break. Its blocks are pinned until the returned
-   * bytes are garbage. They stay for a minute after a failure. Those of a payload are cached after
-   * that.
+   * A payload or result in the block store.
+   *
+   * @param release unpins its blocks, after which the bytes must not be read
+   */
+  record Fetched(Bytes bytes, Runnable release) {}
+
+  /**
+   * Fetches a payload or result, until the first break. Its blocks are pinned until they are
+   * released. They stay for a minute after a failure. Those of a payload are cached after that.
    *
    * @throws DiskFullException if it does not fit together with a copy of it
    */
-  Bytes fetchContent(Bytes index, long size, PeerId source, boolean isPayload, Listener listener)
+  Fetched fetchContent(Bytes index, long size, PeerId source, boolean isPayload, Listener listener)
       throws IOException, InterruptedException;
 
   /** Ends the shares and pins of an owner. It does not block. */

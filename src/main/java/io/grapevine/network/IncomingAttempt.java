@@ -210,15 +210,14 @@ final class IncomingAttempt {
                 || !payload.mediaType().equals(ShareFormat.MEDIA_TYPE),
             "the share is too large");
         if (payload.inBlocks()) {
-          Bytes index = context.readIndex(channel, payload.size(), takesBlocks);
+          Bytes index = context.readIndex(channel, payload.size(), takesBlocks, spool());
           if (needsPayload) {
             // This thread reads on, so that a cancel or a break ends the fetch.
             fetcher =
                 Thread.ofVirtual().name("grapevine-payload").start(() -> fetch(payload, index));
           }
         } else {
-          Spool spool = context.config().spool();
-          received(payload, channel.readContent(payload.size(), spool, this::payloadArriving));
+          received(payload, channel.readContent(payload.size(), spool(), this::payloadArriving));
         }
         yield true;
       }
@@ -239,10 +238,16 @@ final class IncomingAttempt {
     };
   }
 
+  private Spool.Scope spool() {
+    return context.config().spool().of(assignment.attempt().job());
+  }
+
   private void fetch(WorkMessage.Payload payload, Bytes index) {
     var listener = until(this::isOver, this::payloadArriving);
     try {
-      received(payload, files.fetchContent(index, payload.size(), requester, true, listener));
+      FileExchange.Fetched fetched =
+          files.fetchContent(index, payload.size(), requester, true, listener);
+      received(payload, spool().adopt(fetched.bytes(), fetched.release()));
     } catch (DiskFullException full) {
       String detail = "the worker has no room for the payload. " + full.getMessage();
       reportRequesterLost(); // which frees the slot

@@ -130,7 +130,7 @@ final class LocalChannel implements WorkChannel {
   }
 
   @Override
-  public Bytes readContent(long size, Spool spool, Runnable onArrival) {
+  public Bytes readContent(long size, Spool.Scope spool, Runnable onArrival) {
     return Objects.requireNonNull(content);
   }
 

@@ -2,6 +2,7 @@ package io.grapevine.network;
 
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.NetworkEvents;
+import io.grapevine.coordination.Spool;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Digest;
@@ -32,9 +33,10 @@ record NetworkContext(
   }
 
   /** Reads the index that follows a message, if the content may come in blocks. */
-  Bytes readIndex(WorkChannel channel, long size, boolean isAllowed) throws IOException {
+  Bytes readIndex(WorkChannel channel, long size, boolean isAllowed, Spool.Scope spool)
+      throws IOException {
     WireFields.require(isAllowed && fitsBlocks(size), "blocks are not allowed here");
     long count = Math.ceilDiv(size, BlobId.BLOCK_SIZE);
-    return channel.readContent(count * Digest.SIZE_BYTES, config.spool(), () -> {});
+    return channel.readContent(count * Digest.SIZE_BYTES, spool, () -> {});
   }
 }

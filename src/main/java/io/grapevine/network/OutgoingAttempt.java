@@ -4,6 +4,7 @@ import static io.grapevine.files.FileExchange.Listener.until;
 import static io.grapevine.network.wire.WireFields.require;
 
 import io.grapevine.coordination.LiveJob;
+import io.grapevine.coordination.Spool;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Bytes;
@@ -310,7 +311,7 @@ final class OutgoingAttempt {
 
   private void receiveLines(WorkMessage.Output output) throws IOException {
     if (lines == null) {
-      lines = new ShareOutput(context.config().spool(), ShareFormat.count(job.payload()));
+      lines = new ShareOutput(spool(), ShareFormat.count(job.payload()));
     }
     renewLease(leasePart(), null);
     digest.add(output.piece());
@@ -381,11 +382,17 @@ final class OutgoingAttempt {
   private Bytes read(WorkChannel open, WorkMessage.Result result, Runnable onProgress)
       throws IOException, InterruptedException {
     if (!result.inBlocks()) {
-      return open.readContent(result.size(), context.config().spool(), onProgress);
+      return open.readContent(result.size(), spool(), onProgress);
     }
-    Bytes index = context.readIndex(open, result.size(), takesBlocks);
-    return files.fetchContent(
-        index, result.size(), award.worker(), false, until(this::isOver, onProgress));
+    Bytes index = context.readIndex(open, result.size(), takesBlocks, spool());
+    FileExchange.Fetched fetched =
+        files.fetchContent(
+            index, result.size(), award.worker(), false, until(this::isOver, onProgress));
+    return spool().adopt(fetched.bytes(), fetched.release());
+  }
+
+  private Spool.Scope spool() {
+    return context.config().spool().of(job.id());
   }
 
   /**

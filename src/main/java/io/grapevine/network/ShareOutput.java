@@ -16,7 +16,7 @@ final class ShareOutput {
   /** One for each item, so that a worker cannot flood the scheduler. */
   private int reportsLeft;
 
-  ShareOutput(Spool spool, int items) {
+  ShareOutput(Spool.Scope spool, int items) {
     this.bytes = spool.writer();
     this.reportsLeft = items;
   }

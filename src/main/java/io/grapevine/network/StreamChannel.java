@@ -175,7 +175,7 @@ final class StreamChannel implements WorkChannel {
 
   /** Memory grows with the bytes that arrive, not with the size that was announced. */
   @Override
-  public Bytes readContent(long size, Spool spool, Runnable onArrival) throws IOException {
+  public Bytes readContent(long size, Spool.Scope spool, Runnable onArrival) throws IOException {
     var parts =
         new FilterInputStream(stream.input()) {
           @Override

@@ -64,7 +64,7 @@ interface WorkChannel {
    * @param onArrival runs after each part, since a large content takes longer than a lease on a
    *     slow connection
    */
-  Bytes readContent(long size, Spool spool, Runnable onArrival) throws IOException;
+  Bytes readContent(long size, Spool.Scope spool, Runnable onArrival) throws IOException;
 
   /** Ends the channel in order when there is nothing more to send. */
   void close();

@@ -147,6 +147,10 @@ final class UnacknowledgedResults {
     return results.containsKey(assignment);
   }
 
+  boolean hasAny(Predicate<Assignment> wanted) {
+    return results.keySet().stream().anyMatch(wanted);
+  }
+
   boolean isEmpty() {
     return results.isEmpty();
   }

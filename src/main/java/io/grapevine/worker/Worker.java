@@ -128,6 +128,12 @@ public final class Worker {
         && !results.isAnyAwaited();
   }
 
+  /** Whether the worker has an attempt or an unacknowledged result of this job. */
+  public boolean hasJob(JobId job) {
+    Predicate<Assignment> isOfJob = assignment -> assignment.attempt().job().equals(job);
+    return live.keySet().stream().anyMatch(isOfJob) || results.hasAny(isOfJob);
+  }
+
   private boolean isStored(LiveAttempt attempt) {
     return attempt.isRunning() && context.config.longRunning().contains(attempt.type());
   }

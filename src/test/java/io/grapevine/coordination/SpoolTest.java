@@ -4,12 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.job.Bytes;
+import io.grapevine.testing.JobSamples;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,7 +29,7 @@ class SpoolTest {
   void bytesComeBackAndOnlySmallOnesAreOnTheHeap(int size) throws IOException {
     byte[] sent = random(size);
 
-    Bytes bytes = new Spool(folder).read(new ByteArrayInputStream(sent), Long.MAX_VALUE);
+    Bytes bytes = new Spool(folder).open().read(new ByteArrayInputStream(sent), Long.MAX_VALUE);
 
     assertThat(bytes.stream().readAllBytes()).isEqualTo(sent);
     assertThat(bytes.heapSize()).isEqualTo(size > PIECE ? 0 : size);
@@ -36,14 +40,14 @@ class SpoolTest {
   void readLeavesWhatFollowsTheLimit() throws IOException {
     InputStream in = new ByteArrayInputStream(random(3 * PIECE));
 
-    assertThat(new Spool(folder).read(in, 2 * PIECE + 1).size()).isEqualTo(2 * PIECE + 1);
+    assertThat(new Spool(folder).open().read(in, 2 * PIECE + 1).size()).isEqualTo(2 * PIECE + 1);
     assertThat(in.available()).isEqualTo(PIECE - 1);
   }
 
   @Test
   void sliceIsReadFromAnyPosition() throws IOException {
     byte[] sent = random(3 * PIECE);
-    Bytes bytes = new Spool(folder).read(new ByteArrayInputStream(sent), sent.length);
+    Bytes bytes = new Spool(folder).open().read(new ByteArrayInputStream(sent), sent.length);
 
     InputStream rest = bytes.slice(5, 2 * PIECE + 9).stream();
     rest.skipNBytes(PIECE);
@@ -53,12 +57,72 @@ class SpoolTest {
 
   @Test
   void fullDiskRefusesLargeBytesOnly() throws IOException {
-    Spool full = new Spool(folder, () -> 1 << 20);
+    Spool.Scope full = new Spool(folder, () -> 1 << 20).open();
 
     assertThat(full.read(new ByteArrayInputStream(random(PIECE)), Long.MAX_VALUE).size())
         .isEqualTo(PIECE);
     assertThatThrownBy(() -> full.read(new ByteArrayInputStream(random(PIECE + 1)), Long.MAX_VALUE))
         .isInstanceOf(Spool.FullException.class);
+  }
+
+  @Test
+  void closingAScopeUnmapsItsFilesAtOnceAndNoOthers() throws IOException {
+    Spool spool = new Spool(folder);
+    Bytes other = large(spool.open());
+    long mappedBefore = mappedFiles();
+    Bytes own;
+    try (Spool.Scope scope = spool.open()) {
+      own = large(scope);
+    }
+
+    assertThat(mappedFiles()).isEqualTo(mappedBefore);
+    assertThatThrownBy(() -> own.stream().read()).hasMessageContaining("deleted");
+    assertThat(other.array()).hasSize(2 * PIECE);
+  }
+
+  @Test
+  void fileOfAJobStaysWhileTheJobIsThereOrTheFileIsRead() throws IOException {
+    Spool spool = new Spool(folder);
+    AtomicInteger releases = new AtomicInteger();
+    Bytes bytes;
+    try (Spool.Scope scope = spool.open()) {
+      bytes = scope.adopt(Bytes.of(_ -> new byte[1], 1), releases::incrementAndGet);
+      scope.passTo(JobSamples.job(1));
+    }
+
+    IntStream.range(0, 9).forEach(_ -> spool.sweep(JobSamples.job(1)::equals));
+    for (int sweep = 0; sweep < 9; sweep++) {
+      assertThat(bytes.array()).hasSize(1);
+      spool.sweep(_ -> false);
+    }
+    assertThat(releases).hasValue(0);
+
+    IntStream.range(0, Spool.IDLE_SWEEPS).forEach(_ -> spool.sweep(_ -> false));
+    assertThat(releases).hasValue(1);
+  }
+
+  @Test
+  void bytesOfAGrowingFileStayReadable() throws IOException {
+    byte[] sent = random(2 * PIECE + 1);
+    Spool.Writer writer = new Spool(folder).open().writer();
+    writer.write(sent);
+    Bytes early = writer.soFar();
+    writer.write(sent);
+
+    assertThat(writer.finish().size()).isEqualTo(2L * sent.length);
+    assertThat(early.array()).isEqualTo(sent);
+  }
+
+  private static Bytes large(Spool.Scope scope) throws IOException {
+    return scope.read(new ByteArrayInputStream(random(2 * PIECE)), Long.MAX_VALUE);
+  }
+
+  /** The mappings of this test's files, where Linux shows them; 0 on other systems. */
+  private long mappedFiles() throws IOException {
+    Path maps = Path.of("/proc/self/maps");
+    return Files.exists(maps)
+        ? Files.readAllLines(maps).stream().filter(line -> line.contains(folder.toString())).count()
+        : 0;
   }
 
   private static byte[] random(int size) {

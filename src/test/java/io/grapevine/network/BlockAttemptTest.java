@@ -239,7 +239,7 @@ class BlockAttemptTest extends NoFiles {
   public Bytes shareContent(Object owner, Content content, PeerId reader, Listener listener)
       throws IOException {
     try {
-      return fetchContent(INDEX, 0, reader, false, listener);
+      return fetchContent(INDEX, 0, reader, false, listener).bytes();
     } catch (InterruptedException stopping) {
       throw new IOException(stopping);
     }
@@ -251,14 +251,14 @@ class BlockAttemptTest extends NoFiles {
   }
 
   @Override
-  public Bytes fetchContent(
+  public Fetched fetchContent(
       Bytes index, long size, PeerId source, boolean isPayload, Listener listener)
       throws IOException, InterruptedException {
     try {
       while (!mayEnd.await(10, TimeUnit.MILLISECONDS)) {
         listener.progressed(0, size);
       }
-      return fetched;
+      return new Fetched(fetched, () -> {});
     } finally {
       stopped.complete(true);
     }

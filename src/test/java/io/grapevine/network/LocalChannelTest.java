@@ -30,7 +30,8 @@ class LocalChannelTest {
     requester.sendLater(
         () -> new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, false));
     assertThat(worker.read(LIMIT)).isEqualTo(payload);
-    assertThat(worker.readContent(content.size(), Settings.spool(), () -> {})).isSameAs(content);
+    assertThat(worker.readContent(content.size(), Settings.spool().open(), () -> {}))
+        .isSameAs(content);
     assertThat(worker.read(LIMIT)).isEqualTo(new WorkMessage.Acknowledgement());
   }
 

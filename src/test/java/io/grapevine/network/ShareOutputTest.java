@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ShareOutputTest {
-  private final ShareOutput output = new ShareOutput(Settings.spool(), 2);
+  private final ShareOutput output = new ShareOutput(Settings.spool().open(), 2);
 
   @AfterEach
   void discard() {

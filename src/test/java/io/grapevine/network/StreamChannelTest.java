@@ -82,7 +82,8 @@ class StreamChannelTest {
 
   @Test
   void contentThatIsCutIsRefusedWithoutMemoryForTheRest() {
-    assertThatThrownBy(() -> channel.readContent(Integer.MAX_VALUE, Settings.spool(), () -> {}))
+    assertThatThrownBy(
+            () -> channel.readContent(Integer.MAX_VALUE, Settings.spool().open(), () -> {}))
         .isInstanceOf(MalformedException.class)
         .hasMessageContaining("10 of");
   }

@@ -37,7 +37,7 @@ public class NoFiles implements FileExchange {
   }
 
   @Override
-  public Bytes fetchContent(
+  public Fetched fetchContent(
       Bytes index, long size, PeerId source, boolean isPayload, Listener listener)
       throws IOException, InterruptedException {
     throw new UnsupportedOperationException();

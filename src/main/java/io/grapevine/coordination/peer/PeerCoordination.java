@@ -18,6 +18,7 @@ import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.NetworkSnapshot;
 import io.grapevine.coordination.OtherRequesters;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.coordination.Spool;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.loop.EventLoop;
@@ -58,8 +59,10 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -112,6 +115,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private final Announcer announcer;
   private final AtomicBoolean closing = new AtomicBoolean();
   private volatile boolean isStopping;
+  private volatile boolean hasStopped;
   private volatile OtherRequesters others = OtherRequesters.NONE;
 
   private PeerCoordination(PeerComponents components) {
@@ -323,6 +327,24 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     }
   }
 
+  /**
+   * Whether this peer may still read a payload or result of the job from the {@link Spool}; true if
+   * it is too busy to tell. A requester does so until the outcome is stored, or as long as it
+   * remembers a live job. Waits for the loop thread and for the store.
+   */
+  public boolean usesSpoolFor(JobId id) {
+    if (hasStopped) {
+      return false;
+    }
+    CompletableFuture<Boolean> atWorker = new CompletableFuture<>();
+    loop.post(EventPriority.GOSSIP, () -> atWorker.complete(worker.hasJob(id)));
+    return atWorker.completeOnTimeout(true, STOP_LIMIT.toSeconds(), TimeUnit.SECONDS).join()
+        || journal()
+            .find(id)
+            .filter(job -> job.spec().isLive() || !job.status().isFinal())
+            .isPresent();
+  }
+
   /** The service for batches. */
   public BatchService batches() {
     return batches;
@@ -448,6 +470,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     }
 
     components.runner().close();
+    hasStopped = true;
 
     if (interrupted) {
       Thread.currentThread().interrupt();

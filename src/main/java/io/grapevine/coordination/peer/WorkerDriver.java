@@ -15,6 +15,7 @@ import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
+import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Load;
@@ -211,6 +212,11 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   /** The load after the latest event. Safe for use by many threads. */
   Load load() {
     return latestLoad;
+  }
+
+  /** As {@link Worker#hasJob}. Called on the loop thread. */
+  boolean hasJob(JobId job) {
+    return worker.hasJob(job);
   }
 
   @Override

@@ -104,11 +104,19 @@ final class InferenceController {
   }
 
   void answer(HttpServletRequest request, HttpServletResponse response) throws IOException {
+    try (Spool.Scope files = spool.open()) {
+      answer(request, response, files);
+    }
+  }
+
+  private void answer(HttpServletRequest request, HttpServletResponse response, Spool.Scope files)
+      throws IOException {
     InferenceCall call =
-        InferenceCall.read(request.getServletPath(), body(request), conversationKey);
+        InferenceCall.read(request.getServletPath(), body(request, files), conversationKey);
     String client = submissions.client(request);
     usage.requireTokens(client);
     JobId job = submissions.acceptWithoutPolicy(toJob(call, client)).id();
+    files.passTo(job);
     Answer answer = new Answer(call, client, job, response);
     try {
       responses.send(job, answer, request, response);
@@ -117,14 +125,18 @@ final class InferenceController {
     }
   }
 
-  private Bytes body(HttpServletRequest request) throws IOException {
+  private static Bytes body(HttpServletRequest request, Spool.Scope files) throws IOException {
     if (ModelCall.at(request.getServletPath()).orElseThrow().kind() == ModelCall.Kind.FORM) {
-      Spool.Writer json = spool.writer();
-      FormBody.toJson(request, json);
-      return json.finish();
+      Spool.Writer json = files.writer();
+      try {
+        FormBody.toJson(request, json);
+        return json.finish();
+      } finally {
+        json.discard();
+      }
     }
     // Not through Spring, which changes a body that is declared as a form, as curl does.
-    return spool.read(request.getInputStream(), Long.MAX_VALUE);
+    return files.read(request.getInputStream(), Long.MAX_VALUE);
   }
 
   /** The answer to one call. */

@@ -105,7 +105,7 @@ public final class BlockExchange implements FileExchange {
   }
 
   @Override
-  public Bytes fetchContent(
+  public Fetched fetchContent(
       Bytes index, long size, PeerId source, boolean isPayload, Listener listener)
       throws IOException, InterruptedException {
     BlockStore cache = isPayload ? payloads : results;
@@ -143,7 +143,7 @@ public final class BlockExchange implements FileExchange {
       cache.keepForBreak(blocks, source);
       throw failed;
     }
-    return Spool.holding(stored, () -> cache.unpinBlocks(pin));
+    return new Fetched(stored, () -> cache.unpinBlocks(pin));
   }
 
   @Override

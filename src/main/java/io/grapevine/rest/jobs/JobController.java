@@ -6,6 +6,7 @@ import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.Spool;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -67,9 +68,12 @@ final class JobController {
   ResponseEntity<JobView> submit(HttpServletRequest request) throws IOException {
     String client = submissions.client(request);
     String key = Parameters.idempotencyKey(request);
-    JobRequest job = reader.job(reader.body(request), client, key);
-    return submissions.submit(
-        job, request, this::view, accepted -> JobView.summary(accepted, service.names()));
+    // The store has its own copy of a large payload by the time the job is accepted.
+    try (Spool.Scope files = reader.openFiles()) {
+      JobRequest job = reader.job(reader.body(request, files), client, key);
+      return submissions.submit(
+          job, request, this::view, accepted -> JobView.summary(accepted, service.names()));
+    }
   }
 
   @GetMapping

@@ -1,5 +1,6 @@
 package io.grapevine.rest.jobs;
 
+import io.grapevine.coordination.Spool;
 import io.grapevine.job.JobId;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -23,8 +24,14 @@ final class LiveJobController {
 
   @PostMapping(path = JobController.PATH + "/live", consumes = MediaType.APPLICATION_JSON_VALUE)
   void run(HttpServletRequest request, HttpServletResponse response) throws IOException {
-    JobId job =
-        submissions.accept(reader.liveJob(reader.body(request), submissions.client(request))).id();
+    JobId job;
+    try (Spool.Scope files = reader.openFiles()) {
+      job =
+          submissions
+              .accept(reader.liveJob(reader.body(request, files), submissions.client(request)))
+              .id();
+      files.passTo(job);
+    }
     response.setHeader("Location", request.getContextPath() + JobController.PATH + "/" + job);
     responses.send(job, new LiveResponses.Listener() {}, request, response);
   }

@@ -71,16 +71,21 @@ final class SubmissionReader {
     job("{\"type\":\"echo\",\"payload\":{},\"timeout\":\"PT10S\"}".getBytes(UTF_8), "", null);
   }
 
+  /** Opens the scope for the {@link #body} of one request. */
+  Spool.Scope openFiles() {
+    return spool.open();
+  }
+
   /**
    * Receives the body of a job, which may have any size.
    *
    * @throws Spool.FullException if it does not fit on the disk
    */
-  Bytes body(HttpServletRequest request) throws Spool.FullException {
+  Bytes body(HttpServletRequest request, Spool.Scope files) throws Spool.FullException {
     try {
       long declared = request.getContentLengthLong();
       spool.requireRoom(declared);
-      return spool.read(request.getInputStream(), declared < 0 ? Long.MAX_VALUE : declared);
+      return files.read(request.getInputStream(), declared < 0 ? Long.MAX_VALUE : declared);
     } catch (Spool.FullException full) {
       throw full;
     } catch (IOException broken) {

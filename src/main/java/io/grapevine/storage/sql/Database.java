@@ -219,6 +219,7 @@ public final class Database implements AutoCloseable {
   public void close() {
     writer.close();
     pool.close();
+    contents.close();
     release(held);
   }
 }

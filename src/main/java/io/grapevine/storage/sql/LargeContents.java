@@ -6,6 +6,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -15,6 +16,8 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -58,8 +61,12 @@ public final class LargeContents {
   private final Database database;
   private final Semaphore writes = new Semaphore(WRITES_AT_ONCE, true);
 
-  /** A database in memory leaves the bytes on the disk where they are. */
-  private final Map<String, Bytes.Source> elsewhere = new ConcurrentHashMap<>();
+  /** A database in memory has its large contents in temporary files, by their ids. */
+  private final Map<String, TemporaryFile> files = new ConcurrentHashMap<>();
+
+  private final Spool spool = new Spool(Path.of(System.getProperty("java.io.tmpdir")));
+
+  private record TemporaryFile(Spool.Scope scope, Bytes.Source source) {}
 
   LargeContents(Database database) {
     this.database = database;
@@ -70,10 +77,12 @@ public final class LargeContents {
    *
    * @param isWanted is asked between the parts
    * @return the content as it is read from here, for {@link #attach}; complete at once if it is
-   *     small or is here already; failed with {@link StoreException} if it cannot be written
+   *     small and on the heap, or is here already; failed with {@link StoreException} if it cannot
+   *     be written
    */
   public CompletableFuture<Content> write(Content content, BooleanSupplier isWanted) {
-    if (!content.bytes().isLarge() || parts(content) != null) {
+    if (parts(content) != null
+        || (content.bytes().source() == null && !content.bytes().isLarge())) {
       return CompletableFuture.completedFuture(content);
     }
     return CompletableFuture.supplyAsync(
@@ -88,10 +97,14 @@ public final class LargeContents {
   }
 
   private Bytes copy(Bytes bytes, BooleanSupplier isWanted) throws IOException {
+    if (!bytes.isLarge()) {
+      // A small slice of a spooled file must outlive that file, in the journal's cache.
+      return Bytes.wrap(bytes.stream().readAllBytes());
+    }
     byte[] id = new byte[16];
     RANDOM.nextBytes(id);
-    Bytes.Source source = database.isDurable() ? null : bytes.source();
-    long count = source == null ? Math.ceilDiv(bytes.size(), PART_SIZE) : 0;
+    boolean isInFile = !database.isDurable() && bytes.source() != null;
+    long count = !isInFile ? Math.ceilDiv(bytes.size(), PART_SIZE) : 0;
     InputStream in = bytes.stream();
     long first = 0;
     do {
@@ -111,8 +124,10 @@ public final class LargeContents {
       }
       first += PARTS_PER_WRITE;
     } while (first < count);
-    if (source != null) {
-      elsewhere.put(hex(id), source);
+    if (isInFile) {
+      Spool.Scope scope = spool.open();
+      Bytes copy = scope.read(in, bytes.size());
+      files.put(hex(id), new TemporaryFile(scope, Objects.requireNonNull(copy.source())));
     }
     return Bytes.of(new Parts(this, hex(id)), bytes.size());
   }
@@ -204,8 +219,15 @@ public final class LargeContents {
             0);
       }
       await(batch -> batch.add("DELETE FROM large_contents WHERE id = " + marked, (Object) id), 0);
-      elsewhere.computeIfPresent(content.id(), (_, source) -> exists(id) ? source : null);
+      if (files.containsKey(content.id()) && !exists(id)) {
+        Optional.ofNullable(files.remove(content.id())).ifPresent(file -> file.scope().close());
+      }
     }
+  }
+
+  /** Deletes the temporary files of a database in memory, which ends with this. */
+  void close() {
+    files.values().forEach(file -> file.scope().close());
   }
 
   private boolean exists(byte[] id) {
@@ -239,9 +261,9 @@ public final class LargeContents {
   private record Parts(LargeContents owner, String id) implements Bytes.Source {
     @Override
     public byte[] read(long position) throws IOException {
-      Bytes.Source other = owner.elsewhere.get(id);
-      if (other != null) {
-        return other.read(position);
+      TemporaryFile file = owner.files.get(id);
+      if (file != null) {
+        return file.source().read(position);
       }
       Spool.takeTurn();
       try {

@@ -38,7 +38,7 @@ final class RunContext implements JobContext, AutoCloseable {
 
   private final HandlerRun run;
   private final @Nullable BatchItem item;
-  private final Spool spool;
+  private final Spool.Scope spool;
   private final Queue<HeapBudget.Reserved> memory = new ConcurrentLinkedQueue<>();
   private @Nullable Output output;
   private volatile @Nullable Duration pause;
@@ -49,7 +49,7 @@ final class RunContext implements JobContext, AutoCloseable {
   RunContext(HandlerRun run, @Nullable BatchItem item, Spool spool) {
     this.run = run;
     this.item = item;
-    this.spool = spool;
+    this.spool = spool.of(run.assignment().attempt().job());
   }
 
   /** An item has a job id of its own, which follows from the share and the item's number. */

@@ -176,7 +176,7 @@ final class ShareRunner {
   }
 
   private Bytes joined(List<ItemResult> some) throws IOException {
-    Spool.Writer out = spool.writer();
+    Spool.Writer out = files().writer();
     try {
       for (ItemResult line : some) {
         line.text().stream().transferTo(out);
@@ -186,6 +186,10 @@ final class ShareRunner {
     } finally {
       out.discard();
     }
+  }
+
+  private Spool.Scope files() {
+    return spool.of(run.assignment().attempt().job());
   }
 
   private List<BatchItem> items() throws WorkException {
@@ -221,7 +225,7 @@ final class ShareRunner {
         ItemResult line = ItemResult.succeeded(item.number(), result).withRunTime(runTime);
         Bytes text = line.text();
         if (text.size() <= room) {
-          return new ItemResult(line.item(), line.kind(), spool.read(text.stream(), room));
+          return new ItemResult(line.item(), line.kind(), files().read(text.stream(), room));
         }
       }
     }

@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.DiskFullException;
+import io.grapevine.files.FileExchange;
 import io.grapevine.files.FileExchange.Listener;
 import io.grapevine.files.Manifest;
 import io.grapevine.files.Tree;
@@ -74,6 +75,11 @@ class BlockExchangeTest {
 
     /** A content of one block and ten bytes. */
     Bytes fetch(Bytes index, Peer source, boolean isPayload)
+        throws IOException, InterruptedException {
+      return fetchPinned(index, source, isPayload).bytes();
+    }
+
+    FileExchange.Fetched fetchPinned(Bytes index, Peer source, boolean isPayload)
         throws IOException, InterruptedException {
       PeerId from = source.host.peerId();
       host.connect(from, source.host.addresses(), SOON);
@@ -341,23 +347,20 @@ class BlockExchangeTest {
   }
 
   @Test
-  void blocksOfAResultGoWhenItsBytesAreGarbageAndNoSooner() throws Exception {
+  void blocksOfAResultGoWhenTheyAreReleasedAndNoSooner() throws Exception {
     Peer source = peer();
     Peer requester = peer();
     Content content = Content.of("text/plain", bytes(BLOCK_SIZE + 10));
     Bytes used = requester.fetch(source.share(content, requester), source, false);
     Bytes index = source.share(Content.of("text/plain", bytes(BLOCK_SIZE + 10)), requester);
-    assertThat(requester.fetch(index, source, false).size()).isEqualTo(BLOCK_SIZE + 10);
+    FileExchange.Fetched other = requester.fetchPinned(index, source, false);
+    assertThat(lastBlock(requester, "results", index)).exists();
+
+    other.release().run();
 
     await()
         .atMost(Duration.ofMinutes(1))
-        .pollInterval(Duration.ofSeconds(2))
-        .until(
-            () -> {
-              System.gc();
-              return !Files.exists(lastBlock(requester, "results", index));
-            });
-
+        .until(() -> !Files.exists(lastBlock(requester, "results", index)));
     assertThat(used.array()).isEqualTo(content.bytes().array());
   }
 
