@@ -47,8 +47,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the scheduler on the loop thread, and carries out its effects with the journal, the network
- * and the watches. Reads from the journal have their own threads.
+ * Connects the {@link Scheduler}, which is a pure state machine, with threads, the journal and the
+ * network.
+ *
+ * <p>The scheduler takes an event and the time, and returns effects. This class gives it the events
+ * one at a time on the loop thread, so the scheduler needs no locks, and it carries the effects out
+ * without ever blocking that thread. An effect that takes time is only started here, and its result
+ * returns later as another event. That holds for writes to the journal, and for reads, which get a
+ * virtual thread each.
+ *
+ * <p>For example, a request thread calls {@link #submit}, which posts {@code Submitted} and blocks
+ * on a future. On the loop thread the scheduler answers with a {@code Write} effect, and this class
+ * queues that at the journal. When the journal has committed it, the future is completed, so the
+ * client gets its 202, and the scheduler gets an event that lets it release whatever had to wait
+ * for durability. If the scheduler answers with {@code Rejected} instead, the future gets the
+ * reason.
+ *
+ * <p>The scheduler is not reentrant. An event that arises while effects are being carried out is
+ * queued and handled after the last of them. An exception from an effect of an attempt becomes an
+ * event that fails that one job, so a defect does not stop the peer.
+ *
+ * <p>Methods belong to the loop thread unless they say otherwise. The {@link JobJournal.Ownership}
+ * methods run on the thread of the lease, and reach the scheduler by posting events.
  */
 final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   private static final Logger LOG = LoggerFactory.getLogger(SchedulerDriver.class);
@@ -81,7 +101,10 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
    */
   private final Queue<SchedulerEvent> next = new ArrayDeque<>();
 
-  /** Ends when the jobs that were taken over have their files. For the thread of the journal. */
+  /**
+   * Completes when the files of all jobs taken over so far are fetched. Only the thread of the
+   * lease uses it.
+   */
   private CompletableFuture<?> takeOvers = CompletableFuture.completedFuture(null);
 
   private boolean running;
@@ -147,7 +170,9 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     unfinished.forEach(this::resume);
   }
 
-  /** Continues a job whose files are here. For any thread but the loop's. */
+  /**
+   * Resumes a job whose files are in the local block store. May block, so not for the loop thread.
+   */
   void resume(List<JobEvent> history) {
     files.share(JobEvent.submission(history).spec());
     post(new SchedulerEvent.Recovered(history));

@@ -27,10 +27,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The lease with which this requester owns its unfinished jobs. It is renewed three times per
- * lease, and lets this requester take over the jobs of others whose lease has expired. Another
- * lease counts as expired when two checks in a row found it expired and unchanged. So after an
- * outage of the database no requester takes over the jobs of a living one.
+ * Keeps this requester's claim on its unfinished jobs alive, and takes over the jobs of dead
+ * requesters on the same database.
+ *
+ * <p>Each requester has a row in {@code owners} with an expiry time and an <em>epoch</em>, which is
+ * a fencing token. The requester renews the expiry three times per lease. All times come from the
+ * database's clock, so the clocks of the peers do not matter. But an expired lease does not prove
+ * that its holder is dead: the process may only be paused. Safety therefore rests on the epoch.
+ * Every write of a job {@linkplain #fence checks the epoch} under a row lock in its own
+ * transaction, and a requester that takes over raises the epoch before it claims any job.
+ *
+ * <p>For example, with a lease of 15 seconds, requester A freezes at second 0. B finds A's lease
+ * expired at second 17, and again, unchanged, at second 22. It raises A's epoch and claims A's jobs
+ * one by one with {@code SKIP LOCKED}, so that C can claim others at the same time. At second 40 A
+ * wakes up and tries to record an outcome. The check fails, so nothing is written. A suspends its
+ * jobs, registers with a new epoch, and continues those that no other requester has claimed.
+ *
+ * <p>B waits for a second look because after an outage of the database <em>all</em> leases have
+ * expired. A living requester renews its lease between the two looks, and keeps its jobs.
+ *
+ * <p>One platform thread does the renewals and the take-overs, and calls the {@link Ownership}.
+ * {@link Owners} has the SQL.
  */
 final class Lease implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Lease.class);
@@ -53,7 +70,7 @@ final class Lease implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private final Map<String, Gone> suspects = new HashMap<>();
 
-  /** Jobs that were claimed, probably, and not handed over to this requester yet. */
+  /** Jobs whose claim was written, though perhaps not committed, and that are not resumed yet. */
   private final Set<JobId> candidates = ConcurrentHashMap.newKeySet();
 
   private volatile long epoch;
@@ -79,7 +96,7 @@ final class Lease implements AutoCloseable {
     this.tick = lease.dividedBy(TICKS_PER_LEASE);
   }
 
-  /** Begins a new epoch, also if another process has one. */
+  /** Begins a new epoch, which fences any other process that runs with the same identity. */
   void register() {
     write(batch -> epoch = owners.register(batch, false));
   }
@@ -178,7 +195,7 @@ final class Lease implements AutoCloseable {
    * @return whether there may be more
    */
   private boolean takeOver(Ownership ownership) {
-    handOver(ownership);
+    resumeClaimed(ownership);
     long end = System.nanoTime() + tick.toNanos();
     List<Gone> gone = new ArrayList<>();
     write(
@@ -232,12 +249,12 @@ final class Lease implements AutoCloseable {
           owners.claim(batch, peer).ifPresent(candidates::add);
         });
     boolean isAnyClaimed = !candidates.isEmpty();
-    handOver(ownership);
+    resumeClaimed(ownership);
     return isAnyClaimed;
   }
 
-  /** If the history of a job cannot be read now, the next tick tries again. */
-  private void handOver(Ownership ownership) {
+  /** Passes the claimed jobs to the scheduler. If one cannot be read now, the next tick retries. */
+  private void resumeClaimed(Ownership ownership) {
     for (JobId candidate : List.copyOf(candidates)) {
       try {
         List<JobEvent> history =

@@ -21,15 +21,15 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
  * Deletes finished jobs that are too old or too many, a few in each transaction, so that other
- * writes do not wait long. A batch is deleted with its shares: a share counts as a job, but its
- * result is read through the batch. A job stays as long as its callback is pending. Requesters that
- * share a database each apply their own limits to all jobs.
+ * writes do not wait long. The shares of a batch count as jobs, but are deleted only with their
+ * batch, since its results are read from them. A job stays as long as its callback is pending.
+ * Requesters that share a database each apply their own limits to all jobs.
  */
 final class Retention implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
   private static final Duration INTERVAL = Duration.ofSeconds(30);
 
-  /** Memory is full much sooner than a disk. */
+  /** A store in memory is cleaned more often, since it has much less room than a disk. */
   private static final Duration INTERVAL_IN_MEMORY = Duration.ofSeconds(2);
 
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(60);
@@ -96,7 +96,7 @@ final class Retention implements AutoCloseable {
     do {
       deleted = delete(oldest, Long.MAX_VALUE, JOBS_PER_WRITE);
     } while (deleted.jobs() > 0 && !thread.isShutdown());
-    // The shares of a batch arrive before it, and a hand-over can end between them.
+    // A hand-over sends shares before their batch. If it broke off, they are orphans.
     delete(
         finished(
             "finished_at < ? AND batch IS NOT NULL"

@@ -44,10 +44,36 @@ import org.springframework.jdbc.core.RowMapper;
 import org.springframework.jdbc.core.simple.JdbcClient;
 
 /**
- * The tables of hand-overs. A job that is sent gets its successor as its owner, as in a take-over.
+ * The durable state of hand-overs, in which jobs move between two requesters that share no
+ * database.
+ *
+ * <p>A job must never run at both, and must not be lost, whichever of them crashes. The protocol is
+ * a two-phase commit in which the successor decides:
+ *
+ * <ol>
+ *   <li>The sender prepares with {@link #send}: it records the transfer in {@code outgoing_jobs}
+ *       and makes the successor the owner of its jobs. From then on the journal refuses their
+ *       events, and a restart does not resume them.
+ *   <li>The successor commits with {@link #accept}: it stores the jobs and the verdict "accepted"
+ *       in one transaction.
+ *   <li>The sender learns the verdict, and either deletes its copies with {@link #delivered} or
+ *       resumes them with {@link #takeBack}.
+ * </ol>
+ *
+ * <p>For example, the connection breaks while the jobs are on their way. The sender cannot know
+ * whether they arrived, so it does not guess: it asks, also after a restart. The successor answers
+ * in {@link #settle}. If it has no verdict yet, it stores "refused" at that moment, so the jobs are
+ * rejected should they still arrive. A verdict never changes, and is kept for 90 days. As in any
+ * two-phase commit, the price is that the jobs of an open transfer wait while the successor is
+ * unreachable.
+ *
+ * <p>The class also answers the other queries that requesters have for each other, such as those
+ * for the claims on idempotency keys. All its writes are fenced by the {@link Lease}.
  */
 final class SqlHandOverStore implements HandOverStore {
-  /** Longer than a job lasts by default, so a sender that comes back later runs none again. */
+  /**
+   * A sender that asks even later is told "refused", but by then its jobs have normally expired.
+   */
   private static final Duration VERDICTS_KEPT = Duration.ofDays(90);
 
   private static final String WHOLE = "(batch IS NULL OR batch = id)";
@@ -61,10 +87,12 @@ final class SqlHandOverStore implements HandOverStore {
   private final Lease lease;
   private final InstantSource clock;
 
-  /** Jobs and batches of which the scheduler may still try to write entries or shares. */
+  /** Jobs and batches that are being sent. The journal refuses late events and shares for them. */
   private final Set<JobId> outgoing = ConcurrentHashMap.newKeySet();
 
-  /** The same for batches that a successor has now. */
+  /**
+   * Batches that were handed over. The scheduler may have cut a share that must still be refused.
+   */
   private final Set<JobId> delivered =
       Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(10_000)));
 

@@ -48,14 +48,36 @@ import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
 
 /**
- * The journal in SQL. Unfinished jobs of this requester, and those that finished last, are also in
- * memory, exactly as they are in the database.
+ * The journal in SQL: an append-only history of events for each job, with a write-through cache.
+ *
+ * <p>The events are the truth, and the state of a job is their fold. The table {@code jobs} only
+ * repeats the columns by which jobs are searched. The unfinished jobs of this requester and those
+ * that finished last are also in memory, so most reads need no query.
+ *
+ * <p>Appending never waits for the disk, so an {@link UnfinishedJob} has two states: the one that
+ * is durable, and the one after all queued events. New events are checked against the second, and
+ * readers see only the first. For example, the scheduler appends the end of an attempt and the
+ * outcome in quick succession. Both go into the {@link GroupWriter}'s queue in that order, and
+ * until their commit a client still reads {@code RUNNING}. So a client never sees a state that a
+ * crash could take back.
+ *
+ * <p>A history must not have a gap. If one event cannot be written, the job is marked as
+ * <em>broken</em>, and all its later events fail too, including those that are queued already. The
+ * scheduler then suspends the job and reads it back through {@link #unfinished}. That first waits
+ * until no earlier transaction can still commit, since a write that timed out may succeed after
+ * all, and then rebuilds the job from what the database really has.
+ *
+ * <p>On PostgreSQL several requesters share these tables. Each write of a job is fenced by the
+ * {@link Lease} in the same transaction, so a requester whose jobs were taken over cannot add to
+ * them. Safe for use by many threads.
  */
 public final class SqlJobJournal implements JobJournal {
   private static final Logger LOG = LoggerFactory.getLogger(SqlJobJournal.class);
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
 
-  /** More than most entries take; they are encoded on the writer's thread. */
+  /**
+   * An estimate of an event's size for the queue, since it is encoded only on the writer's thread.
+   */
   private static final int ENTRY_BYTES = 512;
 
   private final Database database;
@@ -69,7 +91,7 @@ public final class SqlJobJournal implements JobJournal {
   private final SqlHandOverStore handOvers;
   private final InstantSource clock;
 
-  /** Also jobs whose submission is not written yet. The limits of admission bound it. */
+  /** Includes jobs whose submission is still queued. Admission control bounds its size. */
   private final Map<JobId, UnfinishedJob> unfinished = new ConcurrentHashMap<>();
 
   private final FinishedJobs finished = new FinishedJobs();
@@ -259,7 +281,7 @@ public final class SqlJobJournal implements JobJournal {
     lease.fence(batch);
   }
 
-  /** This journal as other requesters need it. */
+  /** The part of this journal that hand-overs and idempotency keys across peers use. */
   public HandOverStore handOvers() {
     return handOvers;
   }
@@ -436,8 +458,9 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   /**
-   * Loads an unfinished job into memory. A sound one that is there stays, since more of its entries
-   * may be in the queue. A damaged one is logged and left to an operator, so that the others go on.
+   * Loads an unfinished job into the cache. A cached job is kept unless it is broken, since further
+   * events of it may be queued. A job that is damaged in the database is logged and skipped, so
+   * that it does not block the others.
    *
    * @return the history; empty if the job is damaged or its submission is not written yet
    */

@@ -17,13 +17,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Commits writes in groups: while one group is being committed, the next one gathers. A single
- * write is committed at once. Under load the writer waits a moment, so that a group is large.
+ * The only writer of the database, which makes writes durable by group commit.
  *
- * <p>If one write of a group fails, each write of the group gets its own transaction, so that only
- * that one fails. If the connection breaks, it is unknown whether the group was committed, so the
- * whole group is repeated on a new connection for a while. Futures are completed on the writer's
- * thread, in the order of submission; their callbacks must return quickly.
+ * <p>A commit costs an fsync, and an fsync costs about the same for one row as for hundreds. So one
+ * thread with one connection takes all writes that are waiting, runs them in one transaction, and
+ * completes their futures after the commit. The writes that arrive meanwhile form the next group.
+ * For example, if 100 jobs are submitted within one fsync, the first is committed alone and the
+ * other 99 together: two fsyncs and not 100. A single write on an idle store waits for nothing.
+ * Under load the writer lingers for a millisecond so that groups grow, and a {@linkplain
+ * #submitLazily lazy} write waits a few milliseconds for company.
+ *
+ * <p>Sharing a transaction must not mean sharing its failures. There are two kinds:
+ *
+ * <ul>
+ *   <li>One write is at fault, say because its idempotency key is taken. The group is rolled back
+ *       and each write is repeated in a transaction of its own, so only that one fails.
+ *   <li>The database is at fault. If the connection breaks during a commit, the group may or may
+ *       not have been committed. It is repeated on a new connection, with exponential backoff,
+ *       until the configured patience runs out. After that, each group gets one try until one
+ *       succeeds, so callers learn of an outage at once.
+ * </ul>
+ *
+ * <p>In both cases a {@link Write} runs more than once, so it must be idempotent.
+ *
+ * <p>The queue is bounded, and a write that does not fit fails at once. {@linkplain #submitNew New
+ * jobs} may fill only half of it, so an overloaded store refuses submissions while it can still
+ * record the outcomes of running jobs. Futures are completed on the writer's thread in the order of
+ * submission, so their callbacks must return quickly. Safe for use by many threads.
  */
 public final class GroupWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupWriter.class);
@@ -127,8 +147,8 @@ public final class GroupWriter implements AutoCloseable {
   }
 
   /**
-   * Submits a write that removes a secret. Some seconds later SQLite empties its write-ahead log,
-   * which has the earlier pages.
+   * Submits a write that removes a secret. A few seconds later SQLite truncates its write-ahead
+   * log, which still holds the pages with the secret.
    */
   public CompletableFuture<Void> submitErasure(Write write, long bytes) {
     return submitLazily(write, bytes)
@@ -146,7 +166,8 @@ public final class GroupWriter implements AutoCloseable {
   }
 
   /**
-   * It needs a moment without a transaction. Writes can be repeated, so the early commit is safe.
+   * Truncates SQLite's write-ahead log. A checkpoint cannot run inside a transaction, so this
+   * commits the group early, which is safe because writes are idempotent.
    */
   private static void emptyLog(WriteBatch batch) throws SQLException {
     batch.send();
@@ -205,7 +226,7 @@ public final class GroupWriter implements AutoCloseable {
     }
   }
 
-  /** Repeats a group while its failure may pass and there is time. */
+  /** Commits a group, and retries after transient failures until the patience runs out. */
   private void commitWithRetry(List<Waiting> group) throws SQLException, InterruptedException {
     long end = System.nanoTime() + patience.toNanos();
     long pause = FIRST_PAUSE_MILLIS;
