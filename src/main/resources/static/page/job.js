@@ -170,6 +170,10 @@ function withNames(text, job) {
     (attempt.workerName ? known.replaceAll('…' + attempt.worker.slice(-6), attempt.workerName) : known), text);
 }
 
+function callbackText({ callback, callbackStatus: { state, attempts, lastError } }) {
+  return [h('code', null, callback), ` ${words(state)}`, attempts > 1 ? ` after ${attempts} attempts` : '', lastError ? `. ${lastError}` : ''];
+}
+
 function settings(job) {
   return facts([
     ['Id', h('code', null, job.id)],
@@ -178,6 +182,7 @@ function settings(job) {
     ['Limit for an attempt', job.attemptTimeout && span(milliseconds(job.attemptTimeout))],
     ['Attempts', job.maxAttempts && `${job.attempts?.filter(attempt => attempt.end !== 'NOT_BEGUN').length ?? 0} of at most ${job.maxAttempts}`],
     ['Delivery', job.delivery && words(job.delivery)],
+    ['Callback', job.callbackStatus && callbackText(job)],
     ['Priority', job.priority && job.priority !== 'NORMAL' && words(job.priority)],
     ['Chosen by', job.policy && words(job.policy)],
     ['Only at', job.workers?.length > 0 && job.workers.map(id => [machine(id), ' '])],
