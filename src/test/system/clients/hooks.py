@@ -12,6 +12,7 @@ BEYOND_SCHEMAS = re.compile("|".join([
     r"the grapevine\.jobs\.max-",
     r"names an unknown machine",
     r"is not on this machine",
+    r'"/callback","detail":"cannot be used',
     # They relate two parameters, or a parameter and the body.
     r"since so many start",
     r"must not differ from the type in the body",

@@ -252,6 +252,19 @@ class HandOverIT {
             ",\"requirements\":{\"hard\":[{\"attribute\":\"a\",\"is\":\"EQUALS\",\"value\":\"b\"}]}}");
     String job = id(post("laptop", "jobs", ANN, "waits", waits, ""));
     PeerId laptop = peer("laptop").peerId();
+    String calls =
+        id(
+            post(
+                "laptop",
+                "jobs",
+                ANN,
+                "calls",
+                "{\"callback\":\"http://127.0.0.1:2/\"," + waits.substring(1),
+                ""));
+    String handOver = "jobs/" + calls + "/requester/" + peer("first").peerId();
+    assertThat(send("laptop", "PUT", handOver, ANN).body()).contains("only a replica can sign");
+    assertThat(send("laptop", "POST", "jobs/" + calls + "/cancel", ANN).statusCode())
+        .isEqualTo(202);
 
     assertThat(run("laptop", "leave")).contains("handed over: 1");
 
@@ -330,6 +343,7 @@ class HandOverIT {
             "--grapevine.roles=" + (isReplica ? "requester" : "requester,worker"),
             "--grapevine.jobs.hand-over=" + isReplica,
             "--grapevine.jobs.drain-limit=1s",
+            "--grapevine.callbacks.allowed-networks=127.0.0.1/32:2",
             "--grapevine.network.listen=/ip4/127.0.0.1/tcp/0",
             "--grapevine.network.mdns=false",
             "--grapevine.storage.url=jdbc:sqlite:" + keyFile(name).resolveSibling("store.db")));

@@ -9,8 +9,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.CoordinationListener;
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
+import io.grapevine.coordination.journal.InMemoryJobJournal;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
@@ -24,11 +26,14 @@ import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.testing.CoordinationSamples;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
@@ -150,6 +155,35 @@ class PeerCoordinationRequesterTest {
     assertThat(bench.peer.await(job.id(), Duration.ofMillis(5)).orElseThrow().status())
         .isIn(JobStatus.QUEUED, JobStatus.SOLICITING);
     assertThat(bench.peer.await(job(99), LIMIT)).isEmpty();
+  }
+
+  @Test
+  void awaitNoticesAnOutcomeThatAnotherPeerWroteToTheSameStore() throws Exception {
+    JobJournal shared = new InMemoryJobJournal();
+    bench.close();
+    bench = new PeerFixture(PeerFixture.bounds(1, Duration.ZERO), setup -> setup.journal(shared));
+    shared.admit(CoordinationSamples.submitted(7), null, false).join();
+    FutureTask<Optional<Job>> waiting =
+        new FutureTask<>(() -> bench.peer.await(job(7), Duration.ofHours(1)));
+    Thread thread = Thread.ofPlatform().daemon().start(waiting);
+    await().atMost(LIMIT).until(() -> thread.getState() == Thread.State.TIMED_WAITING);
+
+    shared
+        .append(CoordinationSamples.concluded(CoordinationSamples.refused(job(7), peer(1))), null)
+        .join();
+
+    assertThat(waiting.get(30, TimeUnit.SECONDS).map(Job::status)).contains(JobStatus.REFUSED);
+  }
+
+  @Test
+  void requesterUsesTheSpoolForAJobUntilItsOutcomeIsStored() throws InterruptedException {
+    Job job = bench.submit("hello");
+    assertThat(bench.peer.usesSpoolFor(job.id())).isTrue();
+
+    bench.peer.cancel(job.id(), "enough");
+    bench.peer.await(job.id(), LIMIT);
+
+    assertThat(bench.peer.usesSpoolFor(job.id())).isFalse();
   }
 
   @Test

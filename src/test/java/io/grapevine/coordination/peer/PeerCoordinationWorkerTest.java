@@ -80,6 +80,19 @@ class PeerCoordinationWorkerTest {
   }
 
   @Test
+  void workerUsesTheSpoolForAJobUntilItsResultIsAcknowledged() throws InterruptedException {
+    FakeRunner.Run run = startRun();
+    assertThat(bench.peer.usesSpoolFor(ATTEMPT.job())).isTrue();
+    run.complete(content("done"));
+    bench.network.sent(WorkerEffect.SendResult.class);
+    assertThat(bench.peer.usesSpoolFor(ATTEMPT.job())).isTrue();
+
+    tell(new WorkerEvent.ResultAcknowledged(first));
+
+    await().atMost(Duration.ofSeconds(30)).until(() -> !bench.peer.usesSpoolFor(ATTEMPT.job()));
+  }
+
+  @Test
   void cancelledRunIsStopped() throws InterruptedException {
     startRun();
     tell(new WorkerEvent.CancelReceived(first));
