@@ -18,7 +18,7 @@ export async function show({ element, parameters: { cursor }, signal }) {
     const { items, nextCursor } = await get('batches', { limit: PAGE, cursor }, signal);
     render(element, heading('Batches'),
       items.length ? rows(items) : h('div', { class: 'empty' },
-        h('p', null, 'No batch has been submitted to this peer yet.'),
+        h('p', null, 'No batch has been submitted yet.'),
         h('p', null, 'A batch has many inputs of one work type. Submit one through the ',
           h('a', { href: 'swagger-ui.html' }, 'API'), '.')),
       nextCursor && h('p', null, h('a', { href: link('batches', { cursor: nextCursor }) }, 'Older')));

@@ -194,7 +194,7 @@ function showList(view) {
 /** What to do where there is no job yet. */
 export function emptyJobs(may) {
   return h('div', { class: 'empty' },
-    h('p', null, 'No job has been submitted to this peer yet.'),
+    h('p', null, 'No job has been submitted yet.'),
     may('submit') && h('div', { class: 'actions' },
       action('Run an example', runExample, { class: 'button' }),
       h('a', { class: 'button quiet', href: link('new') }, 'Write your own')));

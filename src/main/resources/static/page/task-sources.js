@@ -1,4 +1,4 @@
-// Reads the jobs that a task stream shows and keeps them up to date: the recent jobs of this peer, or the shares of a batch.
+// Reads the jobs that a task stream shows and keeps them up to date: the recent jobs of all replicas, or the shares of a batch.
 
 import { get, now } from './api.js';
 import { h, render } from './dom.js';

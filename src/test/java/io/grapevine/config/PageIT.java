@@ -232,13 +232,15 @@ class PageIT extends PageFixture {
 
   @Test
   void newPeerOffersAnExample() {
-    browser.open(page("studio"));
-    browser.see("No job has been submitted to this peer yet.");
+    browser.open(page("garage-pc") + "#key=" + KEY);
+    browser.see("No job has been submitted yet.");
 
     browser.click("Run an example");
 
     browser.see("Succeeded after");
     browser.see("\"hello\": \"world\"");
+    browser.click("Log out");
+    browser.see("This peer asks for a key.");
   }
 
   @Test
@@ -307,8 +309,22 @@ class PageIT extends PageFixture {
     await()
         .atMost(PATIENCE)
         .untilAsserted(() -> assertThat(browser.text()).doesNotContain("does not answer"));
-    browser.click("Run an example");
-    browser.see("Succeeded after");
+    JobId job = submit("after-the-restart");
+    browser.see("after-the-restart");
+    var _ = peer("laptop").getBean(Peer.class).coordination().cancel(job, "It was seen.");
+  }
+
+  @Test
+  void pageNamesAReplicaWhileItIsOff() {
+    browser.open(page("laptop"));
+    browser.see("this one");
+
+    int port = port("attic-nas");
+    peer("attic-nas").close();
+    browser.see("may lack the jobs of attic-nas");
+    start("attic-nas", port, "requester,worker");
+
+    browser.seeNo("may lack the jobs of attic-nas");
   }
 
   @Test

@@ -65,12 +65,12 @@ class PageListsIT extends PageFixture {
 
   @Test
   void lastHourHasWhatHappenedBeforeThePageWasOpened() throws Exception {
-    post("studio", "jobs", "{'type':'echo','payload':1}", "Prefer", "wait=20");
-    post("studio", "batches", "{'type':'echo','items':[1,2,3,4]}", "Prefer", "wait=20");
-    post("studio", "jobs", "{'type':'unknown','payload':1,'timeout':'PT10M'}");
-    post("studio", "batches", "{'type':'unknown','items':[1,2,3,4,5,6]}");
+    post("garage-pc", "jobs", "{'type':'echo','payload':1}", "Prefer", "wait=20");
+    post("garage-pc", "batches", "{'type':'echo','items':[1,2,3,4]}", "Prefer", "wait=20");
+    post("garage-pc", "jobs", "{'type':'unknown','payload':1,'timeout':'PT10M'}");
+    post("garage-pc", "batches", "{'type':'unknown','items':[1,2,3,4,5,6]}");
 
-    browser.open(page("studio"));
+    browser.open(page("garage-pc") + "#key=" + KEY);
 
     browser.see("Queue depth at most 7 Throughput 5 in the last hour");
     browser.see("on average");
@@ -88,7 +88,6 @@ class PageListsIT extends PageFixture {
             """);
     browser.open(page("attic-nas"));
     browser.see("2 of 4 2 failed");
-    browser.see("No job has been submitted");
     browser.open(page("attic-nas") + "#/batches/" + batch);
 
     browser.see("4 items: 2 succeeded, 2 failed");
@@ -219,6 +218,7 @@ class PageListsIT extends PageFixture {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create(page(peer) + "api/v1/" + path))
             .header("Content-Type", "application/json")
+            .header("Authorization", "Bearer " + KEY)
             .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')));
     if (headers.length > 0) {
       request.headers(headers);

@@ -21,7 +21,7 @@ class TimelineIT extends PageFixture {
     gate = new CountDownLatch(1);
     awaitMachines();
     browser.open(page("laptop"));
-    browser.see("No job has been submitted to this peer yet.");
+    browser.see("No job has been submitted yet.");
     assertThat(browser.text()).doesNotContain("Timeline");
 
     JobId job = submit("transcribe", "garage-pc");
