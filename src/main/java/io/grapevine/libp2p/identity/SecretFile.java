@@ -12,11 +12,13 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 
 /**
- * Writes files that only their owner can read. A write is atomic, even in a power cut. Missing
- * directories are created for their owner only.
+ * Writes files that only their owner can read. A write is atomic, and durable when it returns.
+ * Missing directories are created for their owner only.
  */
 public final class SecretFile {
   private static final Set<PosixFilePermission> OWNER_ONLY =
@@ -29,6 +31,7 @@ public final class SecretFile {
 
   /** Writes a file unless there is one. Of several processes that do it at once, one wins. */
   public static void createIfAbsent(Path file, byte[] content) throws IOException {
+    List<Path> directories = directoriesToSync(file);
     Path draft = draft(file, content);
     try {
       publish(draft, file);
@@ -37,15 +40,44 @@ public final class SecretFile {
     } finally {
       Files.deleteIfExists(draft);
     }
+    sync(directories);
   }
 
   /** Writes a file in place of the one that is there. */
   public static void replace(Path file, byte[] content) throws IOException {
+    List<Path> directories = directoriesToSync(file);
     Path draft = draft(file, content);
     try {
       Files.move(draft, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(draft);
+    }
+    sync(directories);
+  }
+
+  /** The directories that get a new entry: that of the file, and those above missing ones. */
+  private static List<Path> directoriesToSync(Path file) {
+    List<Path> directories = new ArrayList<>();
+    for (Path at = file.toAbsolutePath().getParent(); at != null; at = at.getParent()) {
+      directories.add(at);
+      if (Files.isDirectory(at)) {
+        break;
+      }
+    }
+    // On Windows, Java cannot open a directory.
+    return isPosix(file) ? directories : List.of();
+  }
+
+  private static void sync(List<Path> directories) throws IOException {
+    for (Path directory : directories) {
+      try (FileChannel channel = FileChannel.open(directory)) {
+        channel.force(true);
+      } catch (IOException failed) {
+        // Some network file systems have no sync of a directory, and answer EINVAL.
+        if (!"Invalid argument".equals(failed.getMessage())) {
+          throw failed;
+        }
+      }
     }
   }
 
@@ -66,6 +98,9 @@ public final class SecretFile {
         channel.write(bytes);
       }
       channel.force(true);
+    } catch (IOException failed) {
+      Files.deleteIfExists(draft);
+      throw failed;
     }
     return draft;
   }

@@ -1,0 +1,148 @@
+package io.grapevine.files;
+
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes files durable, so that they survive a loss of power. A file is durable when its content and
+ * the entry in its directory are.
+ *
+ * <p>A sync that fails throws an exception that names the file. The caller must then treat what it
+ * wrote as lost, and write it again: Linux reports such an error once, and a second sync of the
+ * same data succeeds although nothing was written.
+ */
+public final class Disk {
+  /** Syncs that run at the same time. A file system commits them together. */
+  private static final int PARALLEL_MAX = 32;
+
+  private static final boolean IS_WINDOWS = System.getProperty("os.name", "").startsWith("Windows");
+
+  private Disk() {}
+
+  /** Waits until the content of a file, or the entries of a directory, are on the disk. */
+  public static void sync(Path path) throws IOException {
+    boolean isDirectory = Files.isDirectory(path);
+    if (isDirectory && IS_WINDOWS) {
+      return; // Java cannot open a directory there.
+    }
+    try (FileChannel channel = FileChannel.open(path, IS_WINDOWS ? WRITE : READ)) {
+      channel.force(true);
+    } catch (FileSystemException | ClosedByInterruptException notSynced) {
+      throw notSynced;
+    } catch (IOException failed) {
+      // Some network file systems have no sync of a directory, and answer EINVAL.
+      if (!isDirectory || !"Invalid argument".equals(failed.getMessage())) {
+        throw failure(path, failed.getMessage());
+      }
+    }
+  }
+
+  /**
+   * Syncs files and directories in no certain order, in about the time of one sync.
+   *
+   * <p>Up to 32 are synced in parallel. For more, Linux syncs their file system once. That also
+   * waits for what other programs have written there, which is why a few files do not use it. Other
+   * systems sync 32 at a time.
+   */
+  public static void sync(Collection<Path> paths) throws IOException {
+    Set<Path> distinct = new LinkedHashSet<>(paths);
+    List<Callable<@Nullable Void>> syncs = new ArrayList<>();
+    List<Path> fileSystems =
+        distinct.size() > PARALLEL_MAX ? Syncfs.oneOfEach(distinct) : List.of();
+    for (Path path : fileSystems.isEmpty() ? distinct : fileSystems) {
+      syncs.add(
+          () -> {
+            if (fileSystems.isEmpty()) {
+              sync(path);
+            } else {
+              Syncfs.sync(path);
+            }
+            return null;
+          });
+    }
+    runAll(syncs);
+  }
+
+  /** The caller only waits, so that it can be interrupted while a disk hangs. */
+  private static void runAll(List<Callable<@Nullable Void>> syncs) throws IOException {
+    ExecutorService threads =
+        Executors.newFixedThreadPool(
+            PARALLEL_MAX, Thread.ofPlatform().daemon().name("grapevine-sync").factory());
+    try {
+      for (Future<@Nullable Void> sync : syncs.stream().map(threads::submit).toList()) {
+        sync.get();
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("The wait for the disk was interrupted.");
+    } catch (ExecutionException failed) {
+      throw failed.getCause() instanceof IOException cause ? cause : new IOException(failed);
+    } finally {
+      threads.shutdownNow();
+    }
+  }
+
+  /**
+   * Writes a small file durably. After a loss of power it has its old content or the new one. Its
+   * directory must exist.
+   */
+  public static void replace(Path file, byte[] content) throws IOException {
+    Path draft =
+        file.resolveSibling(
+            ".grapevine-" + Long.toHexString(ThreadLocalRandom.current().nextLong()));
+    try {
+      sync(Files.write(draft, content, CREATE_NEW, WRITE));
+      Files.move(draft, file, ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(draft);
+    }
+    sync(parent(file));
+  }
+
+  /** Creates a directory and its parents durably, if they are missing. It returns the directory. */
+  public static Path createDirectories(Path directory) throws IOException {
+    List<Path> changed = new ArrayList<>();
+    for (Path at = directory.toAbsolutePath();
+        at.getParent() != null && !Files.isDirectory(at);
+        at = parent(at)) {
+      changed.add(parent(at));
+    }
+    if (!changed.isEmpty()) {
+      Files.createDirectories(directory);
+      sync(changed);
+    }
+    return directory;
+  }
+
+  static Path parent(Path path) {
+    Path absolute = path.toAbsolutePath();
+    return Objects.requireNonNullElse(absolute.getParent(), absolute);
+  }
+
+  static IOException failure(Path path, @Nullable String reason) {
+    return new IOException("The disk could not write %s: %s.".formatted(path, reason));
+  }
+}
