@@ -36,6 +36,8 @@
     <maven-failsafe-plugin.version>${maven-surefire-plugin.version}</maven-failsafe-plugin.version>
     <!-- Tests measure the live heap, so a full collection must leave no garbage. -->
     <testJvm>${quickJvm} -XX:ReservedCodeCacheSize=200m -XX:SweeperThreshold=100 -XX:MarkSweepDeadRatio=0 -XX:MetaspaceSize=256m --enable-native-access=ALL-UNNAMED</testJvm>
+    <!-- The library of which the shade plugin keeps only a few classes. -->
+    <trimmedCrypto>org.bouncycastle:bcprov-jdk18on</trimmedCrypto>
     <!-- The quick set, as expressions of JUnit tags: docs/develop/tests.md. The profiles full and rest choose other sets. -->
     <unitTests>quick | !slow</unitTests>
     <integrationTests>quick</integrationTests>
@@ -289,7 +291,7 @@
                 </filter>
                 <filter>
                   <!-- What Ed25519, X25519 and XSalsa20 refer to. The JDK has no XSalsa20, and its Ed25519 is several times slower. -->
-                  <artifact>org.bouncycastle:bcprov-jdk18on</artifact>
+                  <artifact>${trimmedCrypto}</artifact>
                   <includes>
                     <include>META-INF/LICENSE.md</include>
                     <include>%regex[(META-INF/versions/[0-9]+/)?org/bouncycastle/(asn1|asn1/x9|crypto|crypto/(constraints|params)|math|math/(ec|ec/(endo|rfc.*)|field|raw)|util|util/(encoders|io))/[^/]+]</include>
@@ -380,6 +382,8 @@
     <profile>
       <!-- The adapter for upstream jvm-libp2p, which is not on Maven Central: docs/develop/jvm-libp2p.md -->
       <id>jvm-libp2p</id>
+      <!-- The library loads the security provider of Bouncy Castle, which needs all of its classes. -->
+      <properties><trimmedCrypto>none:none</trimmedCrypto></properties>
       <repositories>
         <repository><id>libp2p-jvm-libp2p</id><url>https://dl.cloudsmith.io/public/libp2p/jvm-libp2p/maven/</url></repository>
         <repository><id>jitpack</id><url>https://jitpack.io</url></repository>

@@ -3,6 +3,7 @@ package io.grapevine.packaging;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.testing.PackagedJar;
 import io.grapevine.testing.Programs;
@@ -55,6 +56,7 @@ class PackagedJarIT {
   @Tag("quick")
   void jarHasEveryClassOfBouncyCastleThatOurClassesCanReach() throws IOException {
     try (JarFile jar = new JarFile(PackagedJar.path().toFile())) {
+      assumeTrue(jar.getEntry("io/libp2p/core/Host.class") == null, "jvm-libp2p needs all of it");
       List<JarEntry> unread = new ArrayList<>();
       jar.stream()
           .filter(entry -> entry.getName().matches("io/grapevine/.*\\.class"))

@@ -10,17 +10,12 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** The packaged service on jvm-libp2p, beside two peers on the own stack. */
 @Tag("slow")
-@EnabledIfSystemProperty(
-    named = PackagedPeer.JAR_PROPERTY,
-    matches = ".+",
-    disabledReason = "It runs in the phase integration-test, when the jar exists.")
 class JvmLibp2pServiceIT {
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final String ON_LIBRARY = "--grapevine.network.stack=jvm-libp2p";

@@ -1,6 +1,7 @@
 package io.grapevine.jvmlibp2p;
 
 import io.grapevine.libp2p.identity.KeyFile;
+import io.grapevine.testing.PackagedJar;
 import io.grapevine.testing.Programs;
 import io.grapevine.testing.TcpRelay;
 import java.io.IOException;
@@ -19,8 +20,6 @@ import tools.jackson.databind.JsonNode;
 
 /** A process of the packaged service. A relay gives it an address that outlasts its restarts. */
 final class PackagedPeer implements AutoCloseable {
-  static final String JAR_PROPERTY = "grapevine.test.jar";
-
   private static final Pattern HTTP = Pattern.compile("Open (http://\\S+)/ ");
 
   private final Path folder;
@@ -50,7 +49,7 @@ final class PackagedPeer implements AutoCloseable {
   }
 
   void restart() throws IOException {
-    List<String> command = Programs.java("-Xmx256m", "-jar", System.getProperty(JAR_PROPERTY));
+    List<String> command = Programs.java("-Xmx256m", "-jar", PackagedJar.path().toString());
     command.addAll(
         List.of(
             "--server.port=0",
