@@ -612,8 +612,9 @@ paths:
       summary: Read the results of the items
       description: >-
         One line for each item that is over, in the order in which the items ended: {"item":7,"result":…},
-        {"item":7,"mediaType":"…","base64":"…"} if the result is not JSON, or {"item":7,"failure":{…}}. Items are
-        counted from 1. The line of an item that reached a worker also has worker (its peer id), workerName if that is
+        {"item":7,"mediaType":"…","base64":"…"} if the result is not JSON, or {"item":7,"failure":{…}}. With the
+        code FAILED_RESULT, the members of the result follow the failure. Items are counted from 1.
+        The line of an item that reached a worker also has worker (its peer id), workerName if that is
         known, and runTime (the duration of its last attempt, as the worker states it) unless the worker was lost.
       security: [{key: [read]}]
       parameters:
@@ -1532,7 +1533,7 @@ paths:
       tags: [ledger]
       summary: Sum up the work of each peer
       description: >-
-        Counts the outcomes that succeeded, also those that were dropped. The longest run time comes first. The usage is
+        Counts the outcomes with a result, also those that were dropped. The longest run time comes first. The usage is
         what the requesters state.
       security: [{key: [read]}]
       parameters:
@@ -2036,7 +2037,7 @@ components:
             type: /problems/no-result
             title: No result
             status: 409
-            detail: The job is not over, or it did not succeed.
+            detail: The job is not over, or it ended without a result.
     NotHandedOver:
       description: "Jobs were not handed over: `not-handed-over`, `files-arriving`."
       content:
@@ -2220,8 +2221,8 @@ components:
           anyOf:
             - type: string
               enum:
-                [SUCCEEDED, DIAL_FAILED, DECLINED, CONNECTION_LOST, HEARTBEATS_MISSED, WORK_FAILED, INVALID_RESULT,
-                TIMED_OUT, HANDED_BACK, NOT_BEGUN, CANCELLED, EXPIRED]
+                [SUCCEEDED, FAILED_RESULT, DIAL_FAILED, DECLINED, CONNECTION_LOST, HEARTBEATS_MISSED, WORK_FAILED,
+                INVALID_RESULT, TIMED_OUT, HANDED_BACK, NOT_BEGUN, CANCELLED, EXPIRED]
             - type: "null"
           description: Why it ended.
         detail:
@@ -2245,7 +2246,7 @@ components:
         status:
           type: string
           description: >-
-            RUNNING from the first share on. SUCCEEDED if every item has a result, FAILED if some have none. A crawl has
+            RUNNING from the first share on. SUCCEEDED if every item has succeeded, FAILED if some have not. A crawl has
             SUCCEEDED if any page has a result.
           enum: [QUEUED, SOLICITING, DIALING, RUNNING, SUCCEEDED, REFUSED, FAILED, CANCELLED, EXPIRED]
         labels: {type: object, additionalProperties: {type: string}}
@@ -2562,10 +2563,12 @@ components:
       properties:
         code:
           type: string
-          description: For programs.
+          description: >-
+            For programs. With FAILED_RESULT the work was done, and the job or item has a result that reports the
+            failure, such as the exit code of a command.
           enum:
             [NO_WORKERS, ALL_REFUSED, ATTEMPTS_EXHAUSTED, DEADLINE_EXCEEDED, CANCELLED, INPUT_REJECTED, WORK_FAILED,
-            UNREACHABLE, POSSIBLY_STARTED, WORKER_STOPPING, INTERNAL, THROTTLED, DEFERRED]
+            UNREACHABLE, POSSIBLY_STARTED, WORKER_STOPPING, INTERNAL, THROTTLED, DEFERRED, FAILED_RESULT]
         detail:
           type: string
           description: "For people: what happened and what to do."
@@ -2792,10 +2795,10 @@ components:
           items: {$ref: "#/components/schemas/Refusal"}
         failure:
           anyOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]
-          description: Why there is no result; only with an outcome other than SUCCEEDED.
+          description: Why the job did not succeed; only with an outcome other than SUCCEEDED.
         result:
           anyOf: [{$ref: "#/components/schemas/Result"}, {type: "null"}]
-          description: What the worker delivered; only with SUCCEEDED.
+          description: What the worker delivered; with SUCCEEDED, and with the failure FAILED_RESULT.
         callback:
           type: [string, "null"]
           description: URL that gets a webhook when the job has ended; null for none.
@@ -2893,8 +2896,8 @@ components:
           type: string
           description: Why the attempt ended. Of a fail-over, why the attempt before it did.
           enum:
-            [SUCCEEDED, DIAL_FAILED, DECLINED, CONNECTION_LOST, HEARTBEATS_MISSED, WORK_FAILED, INVALID_RESULT,
-            TIMED_OUT, HANDED_BACK, NOT_BEGUN, CANCELLED, EXPIRED]
+            [SUCCEEDED, FAILED_RESULT, DIAL_FAILED, DECLINED, CONNECTION_LOST, HEARTBEATS_MISSED, WORK_FAILED,
+            INVALID_RESULT, TIMED_OUT, HANDED_BACK, NOT_BEGUN, CANCELLED, EXPIRED]
         detail:
           type: string
           description: For people.
@@ -3528,7 +3531,7 @@ components:
 
     WorkTotal:
       type: object
-      description: Sum over successful outcomes.
+      description: Sum over outcomes with a result.
       properties:
         peerId:
           type: string
@@ -3539,7 +3542,7 @@ components:
         jobs:
           type: integer
           format: int64
-          description: Jobs that succeeded.
+          description: Jobs with a result, also one that reports a failure.
         runTime:
           type: string
           example: PT1H0.5S

@@ -73,7 +73,7 @@ class Run:
 
     @property
     def has_begun(self) -> bool:
-        return self._job["status"] in ("RUNNING", "SUCCEEDED")
+        return self._job["status"] == "RUNNING" or bool(self._job.get("result"))
 
     @property
     def machine(self) -> str:
@@ -112,7 +112,7 @@ class Run:
 
     def collect(self) -> tuple[list[Outcome], GrapevineError | None]:
         """The outcomes of the first calls, and the error of the next one if its process ended."""
-        if self._job["status"] != "SUCCEEDED":
+        if not self._job.get("result"):
             detail = (self._job.get("failure") or {}).get("detail", "")
             raise GrapevineError(f"Job {self._job['id']} is {self._job['status'].lower()}. {detail}")
         result = self._job["result"]["json"]

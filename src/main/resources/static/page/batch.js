@@ -91,7 +91,8 @@ function failures(path, lines) {
       // The last line of a stack trace has its cause.
       h('summary', null, h('strong', null, `${count(all.length)} × `), String(all[0].failure.detail).trim().split('\n').at(-1)),
       h('ul', null, all.slice(0, EXAMPLES_MAX).map(line =>
-        h('li', null, h('span', { class: 'quiet' }, line.url ?? `Item ${line.item}`, line.worker && ` on ${machineOf(line)}`, line.runTime && ` after ${durationOf(line)}`, ': '), errorText(String(line.failure.detail)))),
+        h('li', null, h('span', { class: 'quiet' }, line.url ?? `Item ${line.item}`, line.worker && ` on ${machineOf(line)}`, line.runTime && ` after ${durationOf(line)}`, ': '), errorText(String(line.failure.detail)),
+          line.result !== undefined && h('details', null, h('summary', null, 'Result'), errorText(JSON.stringify(line.result, null, 2).slice(0, 2000))))),
       all.length > EXAMPLES_MAX && h('li', null, `and ${count(all.length - EXAMPLES_MAX)} more`)))),
     reasons.length > REASONS_MAX && h('p', { class: 'quiet' }, `The download has ${plural(reasons.length - REASONS_MAX, 'more reason')}.`),
   ];

@@ -8,7 +8,6 @@
 //   types     by the name of a work type, an object that may have:
 //     showForm(view, earlier)   replaces the form for a new job
 //     name(beginning)           the name of a job, from the first bytes of its payload
-//     statuses                  other keys of STATUS_TEXT for some statuses
 //     panel(id, signal, may)    replaces the stored result; returns {element, update(job)}
 //     input(payload)            replaces the view of the payload
 //     advice(job)               a note below the summary of a job

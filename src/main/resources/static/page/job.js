@@ -7,7 +7,7 @@ import { aboutType } from './features.js';
 import { milliseconds, span, words } from './format.js';
 import { nameOf } from './job-name.js';
 import { every, paced } from './live.js';
-import { action, age, duration, errorText, facts, heading, isOpen, labels, machine, problem, status, STATUS_TEXT, statusKey } from './parts.js';
+import { action, age, duration, errorText, facts, heading, isOpen, labels, machine, problem, status, STATUS_TEXT } from './parts.js';
 import { curlButton, optionsOf, requestBody } from './request.js';
 import { link } from './router.js';
 import { checkedJson } from './schema-form.js';
@@ -68,7 +68,7 @@ export async function show({ element, id, signal, may }) {
       return;
     }
     if (job && job.status !== next.status) {
-      announce(`The job is now: ${STATUS_TEXT[statusKey(next.status, next.type)]}`);
+      announce(`The job is now: ${STATUS_TEXT[next.status]}`);
     }
     job = next;
     about = job.outcomeOnly ? {} : aboutType(job.type);
@@ -150,14 +150,14 @@ async function fillOnce(section, title, read) {
 /** The status, and why the job waits or has failed. */
 function summary(job) {
   return [
-    h('p', { class: 'summary' }, status(job.status, job.type),
+    h('p', { class: 'summary' }, status(job.status),
       job.finishedAt
         ? [' after ', duration(job.submittedAt, job.finishedAt), ', ', age(job.finishedAt)]
         : [' for ', duration(job.submittedAt)],
       labels(job.labels)),
     job.waitsFor && h('p', { class: 'note warn', role: 'status' }, job.waitsFor),
     job.failure && h('div', { class: 'note bad' }, errorText(withNames(job.failure.detail, job)),
-      job.status !== 'CANCELLED' && h('span', { class: 'advice' },
+      job.status !== 'CANCELLED' && !job.result && h('span', { class: 'advice' },
         job.failure.retryable ? 'The same job may succeed later.' : 'The same job would fail again.')),
     job.outcomeOnly && h('p', { class: 'note warn' }, machine(job.requester, job.requesterName),
       ' accepted the job. It cannot be reached, or the job is that of another client. Only its outcome is known here.'),

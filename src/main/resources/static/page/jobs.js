@@ -23,7 +23,7 @@ export function jobRow(job) {
   const worker = peerName(job.workerName, job.worker);
   const tries = job.attempts?.length ?? 0;
   return h('a', { class: 'row job', href: link('jobs/' + job.id) },
-    status(job.status, job.type),
+    status(job.status),
     h('span', { class: 'type' }, jobName(job)),
     h('span', { class: 'where' }, worker, tries > 1 && h('span', { class: 'tries' }, `${tries} attempts`)),
     h('span', { class: 'labels' }, Object.entries(job.labels ?? {}).map(([name, value]) =>

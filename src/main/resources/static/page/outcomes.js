@@ -72,7 +72,7 @@ export function show({ element, parameters: filters, signal }) {
 
 function row(outcome) {
   return h('a', { class: 'row outcome', href: link('jobs/' + outcome.jobId) },
-    status(outcome.status, outcome.type),
+    status(outcome.status),
     h('span', { class: 'type' }, outcome.type),
     h('span', { class: 'where' }, peerName(outcome.workerName, outcome.worker),
       outcome.attempts > 1 && h('span', { class: 'tries' }, `${outcome.attempts} attempts`)),

@@ -2,7 +2,6 @@
 
 import { now } from './api.js';
 import { h } from './dom.js';
-import { aboutType } from './features.js';
 import { ago, clock, peerName, span, words } from './format.js';
 import { link } from './router.js';
 
@@ -19,19 +18,14 @@ export const STATUS_TEXT = {
   DIALING: 'Connecting',
   RUNNING: 'Running',
   SUCCEEDED: 'Succeeded',
-  FINISHED: 'Finished',
   FAILED: 'Failed',
   REFUSED: 'Refused',
   CANCELLED: 'Cancelled',
   EXPIRED: 'Expired',
 };
 
-/** The key of a status in STATUS_TEXT and in the style sheet. A feature may choose another one for its work type. */
-export const statusKey = (name, type) => aboutType(type).statuses?.[name] ?? name;
-
-export function status(name, type) {
-  const key = statusKey(name, type);
-  return h('span', { class: 'status', 'data-status': key }, STATUS_TEXT[key] ?? words(key));
+export function status(name) {
+  return h('span', { class: 'status', 'data-status': name }, STATUS_TEXT[name] ?? words(name));
 }
 
 /** A time as its distance from now, which is kept up to date. */

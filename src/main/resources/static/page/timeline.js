@@ -2,10 +2,11 @@
 
 import { h } from './dom.js';
 import { clock, plural, span, words } from './format.js';
-import { duration, errorText, machine, STATUS_TEXT, statusKey } from './parts.js';
+import { duration, errorText, machine, STATUS_TEXT } from './parts.js';
 
 const END_TEXT = {
   SUCCEEDED: 'delivered the result',
+  FAILED_RESULT: 'delivered a result that reports a failure',
   DIAL_FAILED: 'could not be reached',
   DECLINED: 'declined',
   CONNECTION_LOST: 'was lost: the connection broke',
@@ -197,7 +198,7 @@ function why(job, [chosen, ...others]) {
 
 function outcome(job, event) {
   const isGood = event.status === 'SUCCEEDED';
-  return step(job, event, [h('strong', null, STATUS_TEXT[statusKey(event.status, job.type)]), ' after ', duration(job.submittedAt, event.at)], {
+  return step(job, event, [h('strong', null, STATUS_TEXT[event.status]), ' after ', duration(job.submittedAt, event.at)], {
     tone: isGood ? 'good' : 'bad',
     numbers: null,
     body: event.failure && h('p', { class: 'quiet' }, words(event.failure.code)),

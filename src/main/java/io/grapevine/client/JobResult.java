@@ -6,7 +6,7 @@ import java.io.InputStream;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The result of a job that has succeeded. A large result stays in the store until it is read.
+ * The result of a job. A large result stays in the store until it is read.
  *
  * @param content the bytes with their media type, size and digest
  */

@@ -17,8 +17,8 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
-import io.grapevine.job.JobStatus;
 import io.grapevine.job.Labels;
+import io.grapevine.job.Outcome;
 import io.grapevine.job.WellFormedText;
 import io.grapevine.job.WorkType;
 import java.time.Duration;
@@ -188,11 +188,16 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
   private void completeIfOver(JobId id, CompletableFuture<JobResult> future) {
     try {
       Job job = find(id).orElseThrow(() -> unknown(id));
-      if (job.status() == JobStatus.SUCCEEDED) {
-        Content result = service.get().journal().result(id).orElseThrow(() -> unknown(id));
-        future.complete(new JobResult(id, result));
-      } else if (job.outcome() != null) {
-        throw new JobFailedException(job.outcome());
+      Outcome outcome = job.outcome();
+      if (outcome != null && outcome.hasResult()) {
+        Content content = service.get().journal().result(id).orElseThrow(() -> unknown(id));
+        JobResult result = new JobResult(id, content);
+        if (outcome.failure() != null) {
+          throw new JobFailedException(outcome, result);
+        }
+        future.complete(result);
+      } else if (outcome != null) {
+        throw new JobFailedException(outcome, null);
       } else if (stopped) {
         throw new IllegalStateException(
             "The application stops before job %s has ended.".formatted(id));

@@ -96,8 +96,9 @@ public interface JobRunner extends AutoCloseable {
      * The handler is done.
      *
      * @param result without what was written before
+     * @param failure that the result reports; absent if the work has succeeded
      */
-    void completed(Assignment assignment, Content result, Usage usage);
+    void completed(Assignment assignment, Content result, Usage usage, @Nullable Failure failure);
 
     /** The handler failed or was stopped. */
     void failed(Assignment assignment, Failure failure);

@@ -4,6 +4,8 @@ package io.grapevine.job;
 public enum AttemptEnd {
   /** It delivered the result. */
   SUCCEEDED,
+  /** It delivered a result that reports a failure. */
+  FAILED_RESULT,
   /** The worker could not be reached, or did not answer the award. */
   DIAL_FAILED,
   /** The worker declined the award. */
@@ -25,5 +27,10 @@ public enum AttemptEnd {
   /** The client cancelled the job, or another attempt delivered first. */
   CANCELLED,
   /** The job's deadline passed. */
-  EXPIRED
+  EXPIRED;
+
+  /** Whether the worker did the work and delivered a result, whatever that reports. */
+  public boolean hasResult() {
+    return this == SUCCEEDED || this == FAILED_RESULT;
+  }
 }

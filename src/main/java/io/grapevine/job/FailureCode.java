@@ -27,7 +27,12 @@ public enum FailureCode {
   /** Nothing was done, because a limit holds for all jobs of this kind. It uses up no attempt. */
   THROTTLED,
   /** Likewise, but the limit holds only for this job, or for the group of this item. */
-  DEFERRED;
+  DEFERRED,
+  /**
+   * The work was done, and its result reports a failure, as an exit code other than 0 does. The job
+   * has that result. This is final, and no fault of the worker.
+   */
+  FAILED_RESULT;
 
   /** Whether the work was not begun, and only has to wait. */
   public boolean isLimit() {

@@ -21,7 +21,8 @@ import java.util.regex.Pattern;
  *   <li>{@code {"item":7,"mediaType":"…","base64":"…"}}: any other result;
  *   <li>{@code {"item":7,"failure":{"code":"…","retryable":…,"detail":"…"}}}, with {@code
  *       "retryAfter":"PT30S"} before the detail if the worker says when to try again. With the code
- *       of a {@linkplain FailureCode#isLimit limit} the item counts as deferred;
+ *       of a {@linkplain FailureCode#isLimit limit} the item counts as deferred. If a result
+ *       reports the failure, the members of that result follow;
  *   <li>{@code {"item":7,"deferred":"PT30S"}}: the worker did not start it, and it can start after
  *       this pause; clients never see this.
  * </ul>
@@ -72,26 +73,36 @@ public record ItemResult(int item, Kind kind, Bytes text) {
 
   /** A result. JSON is copied into the line, with spaces instead of line breaks. */
   public static ItemResult succeeded(int item, Content result) {
-    byte[] bytes = result.bytes().array();
-    if (result.isJson() && JsonText.isValue(bytes)) {
-      return of(item, Kind.SUCCEEDED, "\"result\":", JsonText.onOneLine(bytes), "");
-    }
-    String head = "\"mediaType\":" + JsonText.quoted(result.mediaType()) + ",\"base64\":\"";
-    return of(item, Kind.SUCCEEDED, head, Base64.getEncoder().encode(bytes), "\"");
+    return withResult(item, Kind.SUCCEEDED, "", result);
   }
 
-  /** A failure. */
+  /** A result that reports a failure. */
+  public static ItemResult failed(int item, Failure failure, Content result) {
+    return withResult(item, Kind.FAILED, member(failure) + ",", result);
+  }
+
+  /** A failure without a result. */
   public static ItemResult failed(int item, Failure failure) {
+    return of(item, kind(failure.code(), failure.retryable()), member(failure), new byte[0], "");
+  }
+
+  private static ItemResult withResult(int item, Kind kind, String before, Content result) {
+    byte[] bytes = result.bytes().array();
+    if (result.isJson() && JsonText.isValue(bytes)) {
+      return of(item, kind, before + "\"result\":", JsonText.onOneLine(bytes), "");
+    }
+    String head = "\"mediaType\":" + JsonText.quoted(result.mediaType()) + ",\"base64\":\"";
+    return of(item, kind, before + head, Base64.getEncoder().encode(bytes), "\"");
+  }
+
+  private static String member(Failure failure) {
     Duration pause = failure.retryAfter();
-    String text =
-        "{\"code\":\"%s\",\"retryable\":%s,%s\"detail\":%s}"
-            .formatted(
-                failure.code(),
-                failure.retryable(),
-                pause == null ? "" : "\"retryAfter\":%s,".formatted(quoted(pause)),
-                JsonText.quoted(failure.detail()));
-    Kind kind = kind(failure.code(), failure.retryable());
-    return of(item, kind, "\"failure\":", text.getBytes(UTF_8), "");
+    return "\"failure\":{\"code\":\"%s\",\"retryable\":%s,%s\"detail\":%s}"
+        .formatted(
+            failure.code(),
+            failure.retryable(),
+            pause == null ? "" : "\"retryAfter\":%s,".formatted(quoted(pause)),
+            JsonText.quoted(failure.detail()));
   }
 
   /**

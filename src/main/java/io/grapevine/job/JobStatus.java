@@ -10,11 +10,11 @@ public enum JobStatus {
   DIALING,
   /** A worker has the job. */
   RUNNING,
-  /** A worker delivered a result. */
+  /** A worker delivered a result that reports no failure. */
   SUCCEEDED,
   /** No worker accepted it. */
   REFUSED,
-  /** All attempts failed. */
+  /** All attempts failed, or a worker delivered a result that reports a failure. */
   FAILED,
   /** The client cancelled it. */
   CANCELLED,

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param worker that delivered, or whose failure was final; absent if no worker had the job last
  * @param attempts number of awards
  * @param failure absent exactly on success
- * @param receipt signed by the worker; present exactly on success
+ * @param receipt signed by the worker; present on success, and with a result that reports a failure
  */
 public record Outcome(
     JobId job,
@@ -31,9 +31,14 @@ public record Outcome(
       throw new IllegalArgumentException(status + " is not an outcome");
     }
     boolean succeeded = status == JobStatus.SUCCEEDED;
-    if (succeeded != (receipt != null) || succeeded == (failure != null)) {
+    if (succeeded == (failure != null) || (succeeded && receipt == null)) {
       throw new IllegalArgumentException(
-          "an outcome has a receipt exactly on success and a failure exactly otherwise");
+          "a success has a receipt, and any other outcome a failure");
+    }
+    if (failure != null
+        && receipt != null
+        && (status != JobStatus.FAILED || failure.code() != FailureCode.FAILED_RESULT)) {
+      throw new IllegalArgumentException("a failure has a receipt only if a result reports it");
     }
     if (receipt != null
         && !(receipt.attempt().job().equals(job) && Objects.equals(receipt.worker(), worker))) {
@@ -42,5 +47,10 @@ public record Outcome(
     if (attempts < 0) {
       throw new IllegalArgumentException("attempts count from 0");
     }
+  }
+
+  /** Whether a worker delivered a result, which may report a failure. */
+  public boolean hasResult() {
+    return receipt != null;
   }
 }

@@ -5,10 +5,11 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
 
 /**
- * The work of one peer in successful jobs, as the receipts state it. Dropped entries still count.
+ * The work of one peer in jobs with a result, as the receipts state it. Dropped entries still
+ * count.
  *
  * @param peer the worker or the requester
- * @param jobs that succeeded
+ * @param jobs with a result, also one that reports a failure
  * @param runTime of the handlers
  * @param payloadBytes received by workers
  * @param resultBytes returned by workers

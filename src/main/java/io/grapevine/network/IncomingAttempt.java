@@ -14,7 +14,6 @@ import io.grapevine.job.KeyedDigest;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.ShareFormat;
-import io.grapevine.job.Usage;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.ReceiptCodec;
@@ -23,6 +22,7 @@ import io.grapevine.network.wire.WireFields;
 import io.grapevine.network.wire.WorkMessage;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 import java.time.Duration;
@@ -364,28 +364,27 @@ final class IncomingAttempt {
   /**
    * Sends the result, without the pieces that went ahead on this channel. Another thread signs the
    * receipt.
-   *
-   * @param slot as for {@link #sendFailure}
    */
-  void sendResult(Content whole, Usage usage, Duration slot) {
+  void sendResult(WorkerEffect.SendResult done) {
     if (!confirmed) {
       return;
     }
-    slotFor = slot;
+    slotFor = done.slotFor();
+    Content whole = done.result();
     Content result =
         whole.from(whole.bytes().slice(Math.min(digest.size(), whole.size()), whole.size()));
     if (result.bytes().source() == null && !NetworkContext.fitsBlocks(result.size())) {
       channel.sendLater(
           () -> {
             digest.add(result.bytes());
-            return withReceipt(result, usage, slot, null);
+            return withReceipt(result, done, null);
           });
     } else {
-      Thread.ofVirtual().name("grapevine-receipt").start(() -> sendInTurn(result, usage, slot));
+      Thread.ofVirtual().name("grapevine-receipt").start(() -> sendInTurn(result, done));
     }
   }
 
-  private void sendInTurn(Content result, Usage usage, Duration slot) {
+  private void sendInTurn(Content result, WorkerEffect.SendResult done) {
     Semaphore turns = TRANSFERS.get(Math.floorMod(requester.hashCode(), TRANSFERS.size()));
     long pause = Math.clamp(award.lease().toMillis() / LEASE_PARTS, 25, 10_000);
     try {
@@ -396,7 +395,7 @@ final class IncomingAttempt {
         sendHeartbeat(null);
       } while (!turns.tryAcquire(pause, TimeUnit.MILLISECONDS));
       try {
-        sendLarge(result, usage, slot);
+        sendLarge(result, done);
         var _ = ended.await(TURN_MAX.toSeconds(), TimeUnit.SECONDS);
       } finally {
         turns.release();
@@ -410,7 +409,7 @@ final class IncomingAttempt {
   }
 
   /** The digest may take longer than a lease, so heartbeats go on meanwhile. */
-  private void sendLarge(Content result, Usage usage, Duration slot) {
+  private void sendLarge(Content result, WorkerEffect.SendResult done) {
     try {
       Runnable heartbeat = () -> renewLease(() -> sendHeartbeat(null));
       digest.add(result.bytes(), heartbeat);
@@ -418,21 +417,30 @@ final class IncomingAttempt {
           takesBlocks && award.takesBlocks() && NetworkContext.fitsBlocks(result.size())
               ? files.shareContent(this, result, requester, until(this::isOver, heartbeat))
               : null;
-      channel.send(withReceipt(result, usage, slot, index));
+      channel.send(withReceipt(result, done, index));
     } catch (IOException unreadable) {
       String detail = "the worker cannot read the result: " + unreadable.getMessage();
-      sendFailure(Failure.transientFailure(FailureCode.WORK_FAILED, detail), true, slot);
+      sendFailure(Failure.transientFailure(FailureCode.WORK_FAILED, detail), true, done.slotFor());
     }
   }
 
   private WorkChannel.Outbound withReceipt(
-      Content result, Usage usage, Duration slot, @Nullable Bytes index) {
+      Content result, WorkerEffect.SendResult done, @Nullable Bytes index) {
     Receipt receipt =
         ReceiptCodec.seal(
-            context.host().keyPair(), assignment.attempt(), requester, digest.finish(), usage);
+            context.host().keyPair(),
+            assignment.attempt(),
+            requester,
+            digest.finish(),
+            done.usage());
     return new WorkChannel.Outbound(
         new WorkMessage.Result(
-            result.mediaType(), result.size(), receipt.envelope(), slot, index != null),
+            result.mediaType(),
+            result.size(),
+            receipt.envelope(),
+            done.slotFor(),
+            index != null,
+            done.failure()),
         index == null ? result.bytes() : index,
         false);
   }

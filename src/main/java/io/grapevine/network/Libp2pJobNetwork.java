@@ -157,8 +157,8 @@ public final class Libp2pJobNetwork implements JobNetwork {
           incoming.with(to, attempt -> attempt.decline(reason, detail));
       case WorkerEffect.SendHeartbeat(var to, var progress) ->
           incoming.with(to, attempt -> attempt.sendHeartbeat(progress));
-      case WorkerEffect.SendResult(var to, var result, var usage, var slotFor) ->
-          incoming.with(to, attempt -> attempt.sendResult(result, usage, slotFor));
+      case WorkerEffect.SendResult result ->
+          incoming.with(result.assignment(), attempt -> attempt.sendResult(result));
       case WorkerEffect.SendFailure(var to, var failure, var started, var slotFor) ->
           incoming.with(to, attempt -> attempt.sendFailure(failure, started, slotFor));
     }

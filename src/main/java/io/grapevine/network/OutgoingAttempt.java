@@ -356,7 +356,9 @@ final class OutgoingAttempt {
         delivered = true;
       }
       onLast.accept(result.slotFor());
-      report(new AttemptEvent.ResultReceived(award.attempt(), content, receipt, result.slotFor()));
+      report(
+          new AttemptEvent.ResultReceived(
+              award.attempt(), content, receipt, result.slotFor(), result.failure()));
     } catch (MalformedException malformed) {
       context.observer().streamMalformed(Topics.WORK_PROTOCOL);
       reportLast(new AttemptEvent.InvalidResultReceived(award.attempt(), describe(malformed)));

@@ -102,7 +102,7 @@ public final class JobMeters implements CoordinationListener {
     FAILOVERS.declare(
         registry,
         Arrays.stream(AttemptEnd.values())
-            .filter(end -> end != AttemptEnd.SUCCEEDED && end != AttemptEnd.EXPIRED)
+            .filter(end -> !end.hasResult() && end != AttemptEnd.EXPIRED)
             .map(GrapevineMeter::tag)
             .toList());
     REFUSALS.declare(registry, tagsOf(RefusalReason.values()));
@@ -281,7 +281,7 @@ public final class JobMeters implements CoordinationListener {
 
     private void ended(JobEvent.AttemptEnded end) {
       lastEnd = end.end();
-      if (end.end() == AttemptEnd.SUCCEEDED && startedAt != null) {
+      if (end.end().hasResult() && startedAt != null) {
         phase("result", startedAt, end.at());
       }
     }

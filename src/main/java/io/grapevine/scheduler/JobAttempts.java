@@ -512,9 +512,14 @@ final class JobAttempts extends ActiveJob {
     endOthers(attempt, "delivered first");
     attempt.failure = null;
     attempt.slotFor = event.slotFor();
-    end(attempt, AttemptEnd.SUCCEEDED, "");
+    Failure failure = event.failure();
+    if (failure == null) {
+      end(attempt, AttemptEnd.SUCCEEDED, "");
+    } else {
+      end(attempt, AttemptEnd.FAILED_RESULT, failure.detail());
+    }
     // The client of a live job has its output already.
-    end(outcomes.succeeded(attempt, event.receipt()), hasOutput ? null : event.result());
+    end(outcomes.delivered(attempt, event.receipt(), failure), hasOutput ? null : event.result());
     outbox.acknowledge(attempt.id);
   }
 
@@ -612,7 +617,7 @@ final class JobAttempts extends ActiveJob {
         new JobEvent.AttemptEnded(spec.id(), now(), attempt.id, end, detail, attempt.failure));
     switch (end) {
       // The worker has ended the attempt itself, or is about to get the acknowledgement.
-      case SUCCEEDED, DECLINED, WORK_FAILED, HANDED_BACK, NOT_BEGUN -> {}
+      case SUCCEEDED, FAILED_RESULT, DECLINED, WORK_FAILED, HANDED_BACK, NOT_BEGUN -> {}
       case DIAL_FAILED,
           CONNECTION_LOST,
           HEARTBEATS_MISSED,
@@ -656,7 +661,7 @@ final class JobAttempts extends ActiveJob {
         }
         case JobEvent.AttemptStarted start -> attempts.get(start.attempt()).startedAt = start.at();
         // Its worker still keeps the result, since no outcome follows.
-        case JobEvent.AttemptEnded ended when ended.end() == AttemptEnd.SUCCEEDED ->
+        case JobEvent.AttemptEnded ended when ended.end().hasResult() ->
             attempts.get(ended.attempt()).phase = Phase.LOST;
         case JobEvent.AttemptEnded ended -> endedLast = Optional.of(restore(ended));
         default -> {}

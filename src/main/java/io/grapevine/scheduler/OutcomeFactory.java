@@ -113,8 +113,9 @@ final class OutcomeFactory {
         };
   }
 
-  Outcome succeeded(Attempt attempt, Receipt receipt) {
-    return outcome(JobStatus.SUCCEEDED, Optional.of(attempt), null, receipt);
+  /** A worker delivered a result, which may report a failure. */
+  Outcome delivered(Attempt attempt, Receipt receipt, @Nullable Failure failure) {
+    return outcome(status(failure), Optional.of(attempt), failure, receipt);
   }
 
   /** A handler failed, and no other worker may or need try. */

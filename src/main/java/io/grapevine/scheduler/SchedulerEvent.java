@@ -151,9 +151,20 @@ public sealed interface SchedulerEvent {
      * The worker delivered a result; its receipt matches the content and the worker's key.
      *
      * @param slotFor how long the worker holds the slot for the next award; zero if it does not
+     * @param failure that the result reports; absent if the work has succeeded
      */
-    record ResultReceived(AttemptId attempt, Content result, Receipt receipt, Duration slotFor)
-        implements AttemptEvent {}
+    record ResultReceived(
+        AttemptId attempt,
+        Content result,
+        Receipt receipt,
+        Duration slotFor,
+        @Nullable Failure failure)
+        implements AttemptEvent {
+      /** The work has succeeded. */
+      public ResultReceived(AttemptId attempt, Content result, Receipt receipt, Duration slotFor) {
+        this(attempt, result, receipt, slotFor, null);
+      }
+    }
 
     /** The worker delivered a result that does not match its receipt. */
     record InvalidResultReceived(AttemptId attempt, String detail) implements AttemptEvent {}

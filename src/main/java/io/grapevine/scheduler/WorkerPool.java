@@ -102,8 +102,9 @@ final class WorkerPool {
   void ended(JobSpec job, Attempt attempt, Instant now) {
     KnownWorker worker = worker(attempt.worker);
     Stopwatch stopwatch = worker.ended(attempt.id, attempt.slot, attempt.slotFor, now);
-    if (attempt.end == AttemptEnd.SUCCEEDED) {
-      Stopwatch measured = isTelling(job) ? stopwatch : null;
+    if (attempt.end != null && attempt.end.hasResult()) {
+      // Work that fails often ends early, so its time says nothing of the worker.
+      Stopwatch measured = attempt.end == AttemptEnd.SUCCEEDED && isTelling(job) ? stopwatch : null;
       worker.succeeded(measured);
       if (measured != null) {
         learn(worker, measured, now);

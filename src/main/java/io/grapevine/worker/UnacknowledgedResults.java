@@ -4,7 +4,6 @@ import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
-import io.grapevine.job.Usage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -74,10 +73,17 @@ final class UnacknowledgedResults {
    *
    * @param slotFor how long the slot is held for the next award
    */
-  void completed(
-      Assignment assignment, Content result, Usage usage, boolean isConnected, Duration slotFor) {
+  void completed(WorkerEvent.RunCompleted done, boolean isConnected, Duration slotFor) {
+    Assignment assignment = done.assignment();
+    Content result = done.result();
     StoredResult about =
-        new StoredResult(assignment, result.digest(), result.size(), usage, context.now());
+        new StoredResult(
+            assignment,
+            result.digest(),
+            result.size(),
+            done.usage(),
+            context.now(),
+            done.failure());
     Kept kept = new Kept(about, result, isConnected);
     results.put(assignment, kept);
     long room = config.resultsDiskMax();
@@ -89,13 +95,15 @@ final class UnacknowledgedResults {
     }
     makeRoom();
     if (isConnected) {
-      context.emit(new WorkerEffect.SendResult(assignment, result, usage, slotFor));
+      context.emit(
+          new WorkerEffect.SendResult(assignment, result, done.usage(), slotFor, done.failure()));
     }
   }
 
   private void send(StoredResult about, Content result) {
     context.emit(
-        new WorkerEffect.SendResult(about.assignment(), result, about.usage(), Duration.ZERO));
+        new WorkerEffect.SendResult(
+            about.assignment(), result, about.usage(), Duration.ZERO, about.failure()));
   }
 
   /** Answers the award of an attempt that is over; false if it is not known to be. */

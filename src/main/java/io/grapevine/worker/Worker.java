@@ -14,7 +14,6 @@ import io.grapevine.job.Load;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.ShareFormat;
-import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
@@ -153,8 +152,8 @@ public final class Worker {
           find(id).ifPresent(one -> payloadReceived(one, payload));
       case WorkerEvent.ProgressMade(Assignment id, Progress progress) ->
           running(id).ifPresent(one -> progressMade(one, progress));
-      case WorkerEvent.RunCompleted(Assignment id, Content result, Usage usage) ->
-          running(id).ifPresent(one -> runCompleted(one, result, usage));
+      case WorkerEvent.RunCompleted done ->
+          running(done.assignment()).ifPresent(one -> runCompleted(one, done));
       case WorkerEvent.RunFailed(Assignment id, Failure failure) ->
           running(id).ifPresent(one -> runFailed(one, failure));
       case WorkerEvent.CancelReceived(Assignment id) ->
@@ -309,17 +308,19 @@ public final class Worker {
     attempt.heard(context.now());
   }
 
-  private void runCompleted(LiveAttempt attempt, Content result, Usage usage) {
-    // A refusal is quick, and says nothing of the run time.
-    if (!result.mediaType().equals(ShareFormat.RESULT_MEDIA_TYPE)
-        || ItemResult.throttling(result).isEmpty()) {
+  private void runCompleted(LiveAttempt attempt, WorkerEvent.RunCompleted done) {
+    Content result = done.result();
+    // A refusal is quick, as is a failure often. Neither says anything of the run time.
+    if (result.mediaType().equals(ShareFormat.RESULT_MEDIA_TYPE)
+        ? ItemResult.throttling(result).isEmpty()
+        : done.failure() == null) {
       int items = Math.max(1, attempt.items);
       bidder.succeeded(attempt.bid, attempt.startedAt, items);
       stalls.succeeded(attempt.startedAt, items, context.now());
     }
     Duration slotFor = free(attempt);
-    context.report(new WorkerReport.RunEnded(attempt.assignment, true));
-    results.completed(attempt.assignment, result, usage, attempt.isConnected, slotFor);
+    context.report(new WorkerReport.RunEnded(attempt.assignment, done.failure() == null));
+    results.completed(done, attempt.isConnected, slotFor);
   }
 
   private void runFailed(LiveAttempt attempt, Failure failure) {

@@ -59,8 +59,14 @@ public sealed interface WorkerEffect {
    * Sign a receipt, and deliver the result.
    *
    * @param slotFor how long the slot is held for the next award; zero if it is not
+   * @param failure that the result reports; absent if the work has succeeded
    */
-  record SendResult(Assignment assignment, Content result, Usage usage, Duration slotFor)
+  record SendResult(
+      Assignment assignment,
+      Content result,
+      Usage usage,
+      Duration slotFor,
+      @Nullable Failure failure)
       implements ToRequester {}
 
   /**

@@ -61,8 +61,18 @@ public sealed interface WorkerEvent {
   /** The handler reports its progress. */
   record ProgressMade(Assignment assignment, Progress progress) implements WorkerEvent {}
 
-  /** The handler returned a result. */
-  record RunCompleted(Assignment assignment, Content result, Usage usage) implements WorkerEvent {}
+  /**
+   * The handler returned a result.
+   *
+   * @param failure that the result reports; absent if the work has succeeded
+   */
+  record RunCompleted(Assignment assignment, Content result, Usage usage, @Nullable Failure failure)
+      implements WorkerEvent {
+    /** The work has succeeded. */
+    public RunCompleted(Assignment assignment, Content result, Usage usage) {
+      this(assignment, result, usage, null);
+    }
+  }
 
   /** The handler failed, or was stopped. */
   record RunFailed(Assignment assignment, Failure failure) implements WorkerEvent {}

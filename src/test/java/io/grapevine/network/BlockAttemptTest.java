@@ -23,6 +23,7 @@ import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.NoFiles;
 import io.grapevine.testing.Settings;
 import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 import java.time.Duration;
@@ -120,7 +121,9 @@ class BlockAttemptTest extends NoFiles {
     var _ = serve(attempt);
     mayEnd.countDown();
 
-    attempt.sendResult(LARGE, new Usage(LEASE, 0, LARGE.size()), Duration.ZERO);
+    attempt.sendResult(
+        new WorkerEffect.SendResult(
+            ASSIGNMENT, LARGE, new Usage(LEASE, 0, LARGE.size()), Duration.ZERO, null));
 
     assertThat(((WorkMessage.Result) afterHeartbeats(requester)).inBlocks()).isTrue();
     assertThat(released).isNotDone();

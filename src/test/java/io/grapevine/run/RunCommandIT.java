@@ -7,7 +7,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.GrapevineApplication;
 import io.grapevine.config.Peer;
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.job.Failure;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
+import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.network.membership.Membership;
@@ -148,6 +155,10 @@ class RunCommandIT {
             "; new here: new.txt (5 B)\n");
     assertThat(ended.exitCode()).isEqualTo(3);
     assertThat(folder.resolve("new.txt")).hasContent("made");
+    Outcome heard = awaitLatestOutcomeAtTheBox(JobStatus.FAILED);
+    assertThat(heard.failure()).as("strangers get no detail").isEqualTo(Failure.ofResult(""));
+    assertThat(heard.hasResult()).isTrue();
+    assertThat(heard.attempts()).isEqualTo(1);
   }
 
   @Test
@@ -194,6 +205,10 @@ class RunCommandIT {
 
     assertThat(first.errors()).contains("2 items on 1 machine; 1 done, 1 failed; see run-");
     assertThat(first.exitCode()).isEqualTo(1);
+    JobQuery latest = JobQuery.of(new JobQuery.Scope.Batches(), null, 1);
+    assertThat(coordination("laptop").journal().list(latest).jobs())
+        .extracting(Job::status)
+        .containsExactly(JobStatus.FAILED);
     Files.writeString(folder.resolve("a.in"), "bad");
     Files.writeString(folder.resolve("b.in"), "good now");
 
@@ -247,6 +262,19 @@ class RunCommandIT {
     run("retry", name.substring("run-".length()));
 
     assertThat(config).hasContent("mine");
+  }
+
+  private Outcome awaitLatestOutcomeAtTheBox(JobStatus status) {
+    OutcomeQuery query = new OutcomeQuery(Long.MAX_VALUE, 1, status, null, null, null, null);
+    return await()
+        .atMost(PATIENCE)
+        .until(() -> coordination("box").ledger().page(query).outcomes(), all -> !all.isEmpty())
+        .getFirst()
+        .outcome();
+  }
+
+  private CoordinationService coordination(String machine) {
+    return Objects.requireNonNull(peers.get(machine)).getBean(Peer.class).coordination();
   }
 
   private Ended run(String... words) throws Exception {

@@ -12,6 +12,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.Outcome;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -53,6 +54,20 @@ class AttemptRecoveryTest {
     JobFixture fixture = JobFixture.running().result(1, 1).restarted(SOON);
     assertThat(fixture.lines()).containsExactly("record Resumed", "dial #1 worker 1");
     assertThat(fixture.confirmed(1).result(1, 1).outcome().status()).isEqualTo(JobStatus.SUCCEEDED);
+  }
+
+  @Test
+  void failedResultWithoutAnOutcomeIsFetchedAndIsFinal() {
+    Failure failure = Failure.ofResult("exit code 3");
+    JobFixture fixture = JobFixture.running().result(1, 1, failure).restarted(SOON);
+    assertThat(fixture.lines()).containsExactly("record Resumed", "dial #1 worker 1");
+
+    Outcome outcome = fixture.confirmed(1).result(1, 1, failure).outcome();
+
+    assertThat(outcome.status()).isEqualTo(JobStatus.FAILED);
+    assertThat(outcome.failure()).isEqualTo(failure);
+    assertThat(outcome.hasResult()).isTrue();
+    assertThat(fixture.wantsSlot()).isFalse();
   }
 
   @Test

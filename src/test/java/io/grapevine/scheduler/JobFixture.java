@@ -150,10 +150,15 @@ final class JobFixture {
   }
 
   JobFixture result(int attempt, int worker) {
+    return result(attempt, worker, null);
+  }
+
+  JobFixture result(int attempt, int worker, @Nullable Failure failure) {
     Content content = content("result");
     Receipt receipt = receipt(attempt(attempt), peer(requester), peer(worker), content);
     return send(
-        new AttemptEvent.ResultReceived(attempt(attempt), content, receipt, Duration.ofSeconds(3)));
+        new AttemptEvent.ResultReceived(
+            attempt(attempt), content, receipt, Duration.ofSeconds(3), failure));
   }
 
   JobFixture invalidResult(int attempt) {

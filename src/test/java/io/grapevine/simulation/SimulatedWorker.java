@@ -131,7 +131,8 @@ final class SimulatedWorker {
               Assignment assignment,
               Content result,
               Usage _,
-              Duration slotFor) ->
+              Duration slotFor,
+              var _) ->
           deliver(assignment, result, slotFor);
       case WorkerEffect.SendFailure failure ->
           close(

@@ -433,7 +433,8 @@ final class SpreadWorld {
                 Assignment to,
                 Content result,
                 Usage usage,
-                Duration slotFor) ->
+                Duration slotFor,
+                var _) ->
             news(
                 to,
                 new AttemptEvent.ResultReceived(

@@ -266,7 +266,8 @@ class WorkerRunTest {
     /** Adds a result, and returns those that were removed for it. */
     List<Assignment> expiredAfter(int job, Content result) {
       context.begin(START);
-      kept.completed(former(job), result, usage(result), true, Duration.ZERO);
+      kept.completed(
+          new WorkerEvent.RunCompleted(former(job), result, usage(result)), true, Duration.ZERO);
       List<Assignment> expired = new ArrayList<>();
       for (WorkerEffect effect : context.effects()) {
         if (effect instanceof WorkerEffect.Report(WorkerReport.ResultExpired(Assignment removed))) {

@@ -48,13 +48,13 @@ public final class ShareResultReader {
     if (job == null || outcome == null || endedAt == null || payload == null) {
       return Optional.empty();
     }
-    boolean delivered = outcome.failure() == null;
+    boolean delivered = outcome.hasResult();
     return Optional.of(
         new ShareResult(
             share,
             ShareFormat.decode(payload),
             journal.result(share).map(ShareResultReader::results).orElse(List.of()),
-            outcome.failure(),
+            delivered ? null : outcome.failure(),
             delivered ? outcome.worker() : null,
             endOfStarted(job),
             endedAt,

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the trees of files that jobs name. A requester shares those of a payload until the job is
  * over. A worker shares those of a result until it is acknowledged, and the requester fetches them
- * before that. So the files of a job that has succeeded are at its requester, and a transfer that
+ * before that. So the files of a job that has a result are at its requester, and a transfer that
  * breaks is continued as the delivery of any result is. Safe for use by many threads.
  */
 public final class JobFiles {

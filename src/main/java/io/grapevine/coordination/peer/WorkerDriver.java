@@ -249,12 +249,13 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   }
 
   @Override
-  public void completed(Assignment assignment, Content result, Usage usage) {
+  public void completed(
+      Assignment assignment, Content result, Usage usage, @Nullable Failure failure) {
     WorkType type = runs.get(assignment);
     if (type != null) {
       files.offer(assignment, type, result);
     }
-    ended(assignment, new WorkerEvent.RunCompleted(assignment, result, usage));
+    ended(assignment, new WorkerEvent.RunCompleted(assignment, result, usage, failure));
   }
 
   @Override

@@ -76,7 +76,7 @@ public final class OutcomeCodec {
             outcome.worker(),
             outcome.attempts(),
             new Failure(failure.code(), "", failure.retryable(), failure.retryAfter()),
-            null);
+            outcome.receipt());
   }
 
   /**

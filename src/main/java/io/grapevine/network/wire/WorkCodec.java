@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
 import io.grapevine.job.Digest;
+import io.grapevine.job.Failure;
 import io.grapevine.job.Progress;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.TraceParent;
@@ -68,6 +69,8 @@ public final class WorkCodec {
               .setMediaType(result.mediaType())
               .setSize(result.size())
               .setInBlocks(result.inBlocks())
+              .setFailed(result.failure() != null)
+              .setFailureDetail(result.failure() == null ? "" : result.failure().detail())
               .setReceipt(ByteString.copyFrom(result.receipt().array()))
               .setNextAwardMs(WireFields.millis(result.slotFor(), 0));
       case WorkMessage.WorkFailure failed ->
@@ -193,7 +196,8 @@ public final class WorkCodec {
         WireFields.size(result.getSize()),
         Bytes.wrap(result.getReceipt().toByteArray()),
         WireFields.duration(result.getNextAwardMs(), 0),
-        result.getInBlocks());
+        result.getInBlocks(),
+        result.getFailed() ? Failure.ofResult(WireFields.detail(result.getFailureDetail())) : null);
   }
 
   private static String mediaType(String mediaType) throws MalformedException {

@@ -60,9 +60,21 @@ public sealed interface WorkMessage {
    * From the worker, with its signed receipt, before the bytes of the result or its index.
    *
    * @param slotFor how long the slot is held for the next award; zero if it is not
+   * @param failure that the result reports; absent if the work has succeeded
    */
-  record Result(String mediaType, long size, Bytes receipt, Duration slotFor, boolean inBlocks)
-      implements WorkMessage {}
+  record Result(
+      String mediaType,
+      long size,
+      Bytes receipt,
+      Duration slotFor,
+      boolean inBlocks,
+      @Nullable Failure failure)
+      implements WorkMessage {
+    /** The result of work that has succeeded. */
+    public Result(String mediaType, long size, Bytes receipt, Duration slotFor, boolean inBlocks) {
+      this(mediaType, size, receipt, slotFor, inBlocks, null);
+    }
+  }
 
   /**
    * From the worker: the attempt failed.

@@ -147,7 +147,7 @@ final class JobController {
   /** The job with its result, which is read only if there is one. */
   private JobView view(Job job) {
     ResultView result =
-        job.status() == JobStatus.SUCCEEDED
+        job.outcome() != null && job.outcome().hasResult()
             ? service.journal().result(job.id()).map(ResultView::of).orElse(null)
             : null;
     boolean isWaiting = job.status() == JobStatus.QUEUED || job.status() == JobStatus.SOLICITING;

@@ -196,7 +196,7 @@ public record JobView(
     static BidVerdict of(Job.Attempt attempt, ScoredBid bid) {
       if (bid.worker().equals(attempt.worker())) {
         AttemptEnd end = attempt.end();
-        return end == null || end == AttemptEnd.SUCCEEDED ? CHOSEN : FAILED;
+        return end == null || end.hasResult() ? CHOSEN : FAILED;
       }
       return switch (bid.standing()) {
         case SLOT_HELD -> OUTBID;

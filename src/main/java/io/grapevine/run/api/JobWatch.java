@@ -1,11 +1,9 @@
 package io.grapevine.run.api;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
-import io.grapevine.job.JobStatus;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import io.grapevine.run.worker.Lending;
@@ -57,9 +55,13 @@ final class JobWatch implements AutoCloseable {
 
   /** The attempt whose streams are the job's: the one that delivered, or the oldest that runs. */
   static Job.@Nullable Attempt current(Job job) {
-    AttemptEnd end = job.status() == JobStatus.SUCCEEDED ? AttemptEnd.SUCCEEDED : null;
+    boolean hasResult = job.outcome() != null && job.outcome().hasResult();
     return job.attempts().stream()
-        .filter(one -> one.end() == end && (end != null || one.startedAt() != null))
+        .filter(
+            one ->
+                one.end() == null
+                    ? !hasResult && one.startedAt() != null
+                    : hasResult && one.end().hasResult())
         .findFirst()
         .orElse(null);
   }

@@ -131,7 +131,7 @@ final class RunFollower {
 
   private int end() throws IOException {
     if (output != null) {
-      boolean hasResult = watch.job().path("status").asString("").equals("SUCCEEDED");
+      boolean hasResult = watch.job().hasNonNull("result");
       output.await(hasResult ? Integer.MAX_VALUE : LAST_OUTPUT_MILLIS);
       output.endLine();
     }

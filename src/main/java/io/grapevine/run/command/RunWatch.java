@@ -242,7 +242,7 @@ final class RunWatch {
               : code == RunRecord.TIMED_OUT ? " is out of time: " : ": ";
       int failed = code == RunRecord.FAILED ? Command.FAILED : code;
       run.finish(sweep.unfinished().isEmpty() ? 0 : failed, run + end + sweep.report());
-    } else if (outcome.equals("SUCCEEDED")) {
+    } else if (job.hasNonNull("result")) {
       JsonNode result = job.path("result").path("json");
       String report = new JobResult(terminal, peer, run, job, result).bringBack(status);
       run.finish(JobResult.exitCode(result), report);

@@ -359,7 +359,9 @@ final class Execution {
     if (!entries.isEmpty()) {
       result.put("outputs", Tree.of(entries).write(store).toString());
     }
-    return WorkResult.json(result);
+    String end = isOutOfMemory ? "ran out of memory" : "ended with exit code " + status;
+    WorkResult json = WorkResult.json(result);
+    return status == 0 ? json : json.asFailure("The command " + end + ".");
   }
 
   private void endProcesses(Duration grace) {

@@ -45,7 +45,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Runs a command with the requester's files, and returns its exit code, its output and the files
- * that it has changed. A command that fails is a job that succeeds.
+ * that it has changed. With an exit code other than 0, that result reports a failure.
  *
  * <p>Failures and refusals reach all peers, so their texts quote nothing of the command but the
  * name of a missing program.

@@ -6,6 +6,7 @@ import io.grapevine.job.Client;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
+import io.grapevine.job.Failure;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.ReservationId;
@@ -57,20 +58,22 @@ public final class SqlResultStore implements ResultStore {
   @Override
   public CompletableFuture<List<StoredResult>> recall() {
     String sql =
-        "SELECT requester, job, attempt, reservation, finished_at, run_time, payload_size, digest,"
-            + " coalesce((SELECT size FROM large_contents WHERE id = large), length(content)) AS"
-            + " size FROM worker_results WHERE worker = ?";
+        "SELECT requester, job, attempt, reservation, finished_at, run_time, payload_size, failure,"
+            + " digest, coalesce((SELECT size FROM large_contents WHERE id = large),"
+            + " length(content)) AS size FROM worker_results WHERE worker = ?";
     return read(() -> database.reads().sql(sql).param(worker).query((row, _) -> about(row)).list());
   }
 
   private static StoredResult about(ResultSet row) throws SQLException {
     long size = row.getLong("size");
+    String failure = row.getString("failure");
     return new StoredResult(
         assignment(row),
         Digest.ofDigest(row.getBytes("digest")),
         size,
         new Usage(Duration.ofNanos(row.getLong("run_time")), row.getLong("payload_size"), size),
-        Instant.ofEpochSecond(0, row.getLong("finished_at")));
+        Instant.ofEpochSecond(0, row.getLong("finished_at")),
+        failure == null ? null : Failure.ofResult(failure));
   }
 
   @Override
@@ -103,11 +106,13 @@ public final class SqlResultStore implements ResultStore {
         Columns.nanos(about.since()),
         about.usage().runTime().toNanos(),
         about.usage().payloadSize());
+    // PostgreSQL stores no NUL in a text.
+    row.add(about.failure() == null ? null : about.failure().detail().replace('\0', ' '));
     row.addAll(database.contents().attach(batch, result));
     batch.add(
         "INSERT INTO worker_results (worker, requester, job, attempt, reservation, finished_at,"
-            + " run_time, payload_size, media_type, digest, content, large)"
-            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
+            + " run_time, payload_size, failure, media_type, digest, content, large)"
+            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
         row.toArray());
   }
 

@@ -202,8 +202,8 @@ final class HandlerRun {
     }
     try {
       switch (ending) {
-        case RunResult.Completed(var result, var usage) ->
-            listener.completed(assignment, result, usage);
+        case RunResult.Completed(var result, var usage, var failure) ->
+            listener.completed(assignment, result, usage, failure);
         case RunResult.Failed(var failure) -> listener.failed(assignment, failure);
         case RunResult.Suspended() -> {}
       }

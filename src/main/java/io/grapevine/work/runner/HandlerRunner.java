@@ -5,7 +5,6 @@ import io.grapevine.coordination.JobRunner;
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.job.AttemptId;
-import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.Readiness;
@@ -17,6 +16,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.work.WorkException;
 import io.grapevine.work.WorkHandler;
+import io.grapevine.work.WorkResult;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.WorkerEffect.StartRun;
 import java.io.IOException;
@@ -213,6 +213,8 @@ public final class HandlerRunner implements JobRunner, Consoles {
       RunResult ending = work(run, catalog.handler(run.type()).orElseThrow());
       if (ending instanceof RunResult.Failed(Failure failure)) {
         trace.failed(failure);
+      } else if (ending instanceof RunResult.Completed done && done.failure() != null) {
+        trace.failed(done.failure());
       }
       return ending;
     }
@@ -245,7 +247,7 @@ public final class HandlerRunner implements JobRunner, Consoles {
     return guarded(run, () -> share.work(!handler.files().isEmpty()));
   }
 
-  private Content result(RunContext job, WorkHandler handler)
+  private WorkResult result(RunContext job, WorkHandler handler)
       throws WorkException, InterruptedException {
     try (job) {
       List<PayloadError> errors =
@@ -255,18 +257,22 @@ public final class HandlerRunner implements JobRunner, Consoles {
             "the payload does not satisfy the schema of %s: %s"
                 .formatted(handler.type(), JsonSchema.describe(errors)));
       }
-      return job.result(handler.run(job).content());
+      WorkResult returned = handler.run(job);
+      return new WorkResult(job.result(returned.content()), returned.failure());
     } catch (IOException full) {
       throw WorkException.retryable("the worker cannot keep the result: " + full.getMessage());
     }
   }
 
   /** Turns every way in which the work can end into a result. */
-  private RunResult guarded(HandlerRun run, Callable<Content> work) {
+  private RunResult guarded(HandlerRun run, Callable<WorkResult> work) {
     try {
-      Content result = work.call();
-      long size = result.size() + run.sent();
-      return new RunResult.Completed(result, new Usage(run.elapsed(), run.payload().size(), size));
+      WorkResult result = work.call();
+      long size = result.content().size() + run.sent();
+      return new RunResult.Completed(
+          result.content(),
+          new Usage(run.elapsed(), run.payload().size(), size),
+          result.failure() == null ? null : Failure.ofResult(result.failure()));
     } catch (WorkException failure) {
       if (failure.getCause() != null) {
         // The results of a batch have the failure of each item, and there may be thousands.

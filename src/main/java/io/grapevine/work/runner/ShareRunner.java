@@ -11,6 +11,7 @@ import io.grapevine.job.ItemResult;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.work.WorkException;
+import io.grapevine.work.WorkResult;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -52,9 +53,12 @@ final class ShareRunner {
   private final Spool spool;
   private final int roomMax;
   private final Function<RunContext, RunResult> step;
-  private final Consumer<Callable<Content>> stop;
+  private final Consumer<Callable<WorkResult>> stop;
   private final List<ItemResult> lines = new ArrayList<>();
   private long size;
+
+  /** Whether the result of an item reports a failure. Then that of the share does, too. */
+  private volatile boolean hasFailedResult;
 
   /** Whether the result is made. Later lines would be sent ahead, and not be in it. */
   private boolean isClosed;
@@ -70,7 +74,7 @@ final class ShareRunner {
       HandlerRun run,
       RunnerConfig config,
       Function<RunContext, RunResult> step,
-      Consumer<Callable<Content>> stop) {
+      Consumer<Callable<WorkResult>> stop) {
     this.run = run;
     this.spool = config.spool();
     this.roomMax = config.shareSizeMax();
@@ -85,7 +89,7 @@ final class ShareRunner {
    * @throws WorkException if the payload is no share
    * @throws InterruptedException if the run is stopped meanwhile
    */
-  Content work(boolean namesFiles) throws WorkException, InterruptedException, IOException {
+  WorkResult work(boolean namesFiles) throws WorkException, InterruptedException, IOException {
     List<BatchItem> items = items();
     Thread sender = Thread.ofVirtual().name("grapevine-share-lines").unstarted(this::sendAhead);
     if (items.size() > 1) {
@@ -131,16 +135,17 @@ final class ShareRunner {
     return !isClosed && !isThrottled && size <= roomMax / PARTS;
   }
 
-  private synchronized Content overdue(List<BatchItem> items) throws IOException {
+  private synchronized WorkResult overdue(List<BatchItem> items) throws IOException {
     if (lines.size() < items.size()) {
       add(ItemResult.failed(items.get(lines.size()).number(), STOPPED));
     }
     return close();
   }
 
-  private synchronized Content close() throws IOException {
+  private synchronized WorkResult close() throws IOException {
     isClosed = true;
-    return ShareFormat.result(joined(lines));
+    WorkResult result = new WorkResult(ShareFormat.result(joined(lines)));
+    return hasFailedResult ? result.asFailure("The result of an item reports a failure.") : result;
   }
 
   /** Has a thread of its own, since an item may hang and the requester may read slowly. */
@@ -207,7 +212,7 @@ final class ShareRunner {
     Duration runTime = run.elapsed().minus(start);
     Duration pause = context.pause();
     return switch (ending) {
-      case RunResult.Completed done -> result(item, done.result(), runTime);
+      case RunResult.Completed done -> result(item, done, runTime);
       case RunResult.Suspended _ -> ItemResult.deferred(item.number(), Duration.ZERO);
       case RunResult.Failed _ when pause != null -> ItemResult.deferred(item.number(), pause);
       case RunResult.Failed(Failure failure) ->
@@ -216,15 +221,23 @@ final class ShareRunner {
   }
 
   /** A result takes at most the room that is always left. */
-  private ItemResult result(BatchItem item, Content result, Duration runTime)
+  private ItemResult result(BatchItem item, RunResult.Completed done, Duration runTime)
       throws InterruptedException, IOException {
+    Content result = done.result();
+    Failure failure = done.failure();
     int room = roomMax - roomMax / PARTS - ShareFormat.OVERHEAD_MAX;
     if (result.size() <= room) {
       try (var _ =
           HeapBudget.PARSING.await(result.bytes().isLarge() ? COPIES * result.size() : 0)) {
-        ItemResult line = ItemResult.succeeded(item.number(), result).withRunTime(runTime);
-        Bytes text = line.text();
+        ItemResult line =
+            failure == null
+                ? ItemResult.succeeded(item.number(), result)
+                : ItemResult.failed(item.number(), failure, result);
+        Bytes text = line.withRunTime(runTime).text();
         if (text.size() <= room) {
+          if (failure != null) {
+            hasFailedResult = true;
+          }
           return new ItemResult(line.item(), line.kind(), files().read(text.stream(), room));
         }
       }

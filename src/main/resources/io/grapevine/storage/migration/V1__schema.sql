@@ -143,6 +143,7 @@ CREATE TABLE worker_results (
   finished_at  BIGINT   NOT NULL,
   run_time     BIGINT   NOT NULL, -- nanoseconds
   payload_size BIGINT   NOT NULL,
+  failure      TEXT,              -- the detail, if the result reports a failure
   digest       ${bytes} NOT NULL,
   media_type   TEXT     NOT NULL,
   content      ${bytes} NOT NULL, -- empty if it is large

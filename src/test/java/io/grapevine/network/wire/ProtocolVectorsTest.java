@@ -9,6 +9,7 @@ import io.grapevine.job.Bid;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
+import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Load;
@@ -190,6 +191,12 @@ class ProtocolVectorsTest {
         "result",
         new WorkMessage.Result(
             PAYLOAD.mediaType(), PAYLOAD.size(), receipt.envelope(), SLOT_TIME, false),
+        content);
+    Failure failure = Failure.ofResult("The command ended with exit code 3.");
+    work(
+        "failedResult",
+        new WorkMessage.Result(
+            PAYLOAD.mediaType(), PAYLOAD.size(), receipt.envelope(), SLOT_TIME, false, failure),
         content);
     work("acknowledgement", new WorkMessage.Acknowledgement(), new byte[0]);
     vectors.put("receipt", HEX.formatHex(receipt.envelope().array()));

@@ -180,7 +180,8 @@ public final class RandomValues {
               random.nextLong(Long.MAX_VALUE),
               Bytes.wrap(Randomised.bytes(random, 0, 500)),
               zeroOr(duration()),
-              random.nextBoolean());
+              random.nextBoolean(),
+              random.nextBoolean() ? null : Failure.ofResult(text(200)));
       case 6 -> new WorkMessage.WorkFailure(failure(), random.nextBoolean(), zeroOr(duration()));
       case 7 -> new WorkMessage.Acknowledgement();
       case 8 -> new WorkMessage.Output("text/plain", Bytes.wrap(digest().toBytes()));

@@ -13,6 +13,7 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.Client;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.ReservationId;
@@ -57,6 +58,26 @@ class SqlResultStoreTest {
       assertThatThrownBy(results.load(forgotten.assignment())::join)
           .isInstanceOf(CompletionException.class);
       assertThat(new SqlResultStore(database, peer(1)).recall().join()).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("urls")
+  void resultKeepsTheFailureThatItReports(String url) {
+    try (Database database = Database.open(DatabaseConfig.of(url))) {
+      ResultStore results = new SqlResultStore(database, SELF);
+      StoredResult plain = store(results, 1, content("one"));
+      StoredResult failed =
+          new StoredResult(
+              attempt(2, null).assignment(),
+              plain.digest(),
+              plain.size(),
+              plain.usage(),
+              plain.since(),
+              Failure.ofResult("exit code 3"));
+      results.store(failed, content("one")).join();
+
+      assertThat(results.recall().join()).containsExactlyInAnyOrder(plain, failed);
     }
   }
 

@@ -38,6 +38,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -534,7 +535,8 @@ class HandlerRunnerTest {
     }
 
     @Override
-    public void completed(Assignment assignment, Content result, Usage usage) {
+    public void completed(
+        Assignment assignment, Content result, Usage usage, @Nullable Failure failure) {
       throw new IllegalStateException("deaf");
     }
 

@@ -97,6 +97,15 @@ class ShareRunnerTest {
   }
 
   @Test
+  void itemWhoseResultReportsAFailureHasBothInItsLine() throws Exception {
+    start(TestHandler.of(job -> new WorkResult(job.payload()).asFailure("exit code 3")), "[1]");
+    assertThat(lines())
+        .containsExactly(
+            "{\"item\":5,\"failure\":{\"code\":\"FAILED_RESULT\",\"retryable\":false,"
+                + "\"detail\":\"exit code 3\"},\"result\":[1]}");
+  }
+
+  @Test
   void eachItemHasALine() throws Exception {
     start(TestHandler.of(job -> new WorkResult(job.payload())), "{\"a\":1}", "[]", "\"x\"");
     assertThat(lines())

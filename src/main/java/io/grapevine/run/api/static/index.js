@@ -11,8 +11,6 @@ export default {
   types: {
     [RUN]: {
       right: 'run',
-      // A job that has run a command succeeds with any exit code, so it is only called finished.
-      statuses: { SUCCEEDED: 'FINISHED' },
       showForm: showRunForm,
       panel: runResult,
       input: runInput,
