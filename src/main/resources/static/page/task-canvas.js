@@ -90,6 +90,11 @@ function timeOfDay(time, step) {
 /** Colour is not the only sign: a running bar is hollow, a waiting one thin, and a failed one ends in a cross. */
 function paintBar(pen, { bar, x, y, width, height }, { colourOf, labelOf }, colour) {
   const inner = width > 4 ? width - 1 : width;
+  if (bar.outcome === 'failed' && width < height) {
+    // A margin sets a short failure off from the bars around it.
+    pen.fillStyle = colour('--surface');
+    pen.fillRect(x - 2, y, inner + 4, height);
+  }
   pen.fillStyle = pen.strokeStyle = colour(colourOf(bar));
   if (bar.outcome === 'waiting') {
     pen.fillRect(x, y + height / 2 - 3, Math.max(inner, 3), 6);

@@ -116,7 +116,7 @@ export function place(lanes, { from, to }, width, now) {
         bar,
         x: x(bar.start),
         y: top + (height - used) / 2 + bar.row * pitch,
-        width: Math.max(BAR_MIN, x(bar.end === Infinity ? now : bar.end) - x(bar.start)),
+        width: Math.max(bar.outcome === 'failed' ? 2 * BAR_MIN : BAR_MIN, x(bar.end === Infinity ? now : bar.end) - x(bar.start)),
         height: Math.max(1, pitch > 3 ? pitch - 1 : pitch),
       }));
     });

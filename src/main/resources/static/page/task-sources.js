@@ -62,11 +62,14 @@ class JobList {
   async readNewest() {
     const ids = [...this.#jobs.keys()].sort();
     const until = ids.find(id => !this.#jobs.get(id).isOver) ?? ids.at(-1);
+    const open = [...this.#jobs].filter(([, one]) => !one.isOver);
     let page = await this.#read(PAGE_FIRST);
     let pagesLeft = JOBS_MAX / PAGE_FURTHER;
     while (this.#isRead && page.nextCursor && !(page.items.at(-1)?.id <= until) && pagesLeft-- > 0) {
       page = await this.#read(PAGE_FURTHER, page.nextCursor);
     }
+    // An open job that the list no longer has went to another peer, or its replica is off. Its bar must not grow for ever.
+    open.filter(([id, one]) => this.#jobs.get(id) === one).forEach(([id]) => this.#jobs.delete(id));
     this.#cursor = this.#isRead ? this.#cursor : page.nextCursor;
     this.#isRead = true;
   }
@@ -138,8 +141,9 @@ export function showRecentWork(element, period, signal) {
   const isInRange = time => time > (Number(period) > 0 ? from() : startOfLatestActivity(allBars())) - IDLE;
 
   const readJobs = serial(async () => {
+    await jobs.readNewest();
     // A job that still runs may have been submitted long before the range.
-    const [, running] = await Promise.all([jobs.readNewest(), get('jobs', { status: 'RUNNING', limit: PAGE_FURTHER }, signal)]);
+    const running = await get('jobs', { status: 'RUNNING', limit: PAGE_FURTHER }, signal);
     running.items.forEach(job => jobs.put(job));
     draw();
     await jobs.readOlder(isInRange, draw);

@@ -14,7 +14,7 @@ const FRAME_PAUSE = matchMedia('(prefers-reduced-motion)').matches ? 1000 : 200;
 const RANGE_MIN = 10;
 const DRAG_MIN = 8;
 const REACH = { mouse: 5, touch: 16, pen: 8 };
-const HINT = matchMedia('(hover: none)').matches
+const HINT = matchMedia('(pointer: coarse)').matches
   ? 'Tap a bar for details. Drag sideways to zoom.'
   : 'Point at a bar or use the arrow keys for details. Drag to zoom.';
 
@@ -291,7 +291,7 @@ const endOf = bar => (bar.outcome !== 'succeeded' && bar.attempt?.end ? words(ba
 
 function laneName({ id, name, height, boxes }, isOneJob) {
   const number = outcome => boxes.filter(box => box.bar.outcome === outcome).length;
-  const counts = [['done', number('succeeded')], ['failed', number('failed')]].filter(([, amount]) => amount);
+  const counts = [['failed', number('failed')], ['done', number('succeeded')]].filter(([, amount]) => amount);
   return h('li', { 'data-key': id, style: { height: `${height}px` } }, machine(id, name),
     !isOneJob && h('span', { class: 'quiet' }, counts.map(([text, amount]) => `${count(amount)} ${text}`).join(', ')));
 }

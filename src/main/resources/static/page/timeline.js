@@ -47,7 +47,9 @@ export function steps(job, received) {
     } else if (event.kind === 'RESUMED') {
       shown.push(step(job, event, [machine(event.requester, event.requesterName), ' resumed the job']));
     } else if (event.kind === 'OFFER_ANNOUNCED' && event.recipients !== 0) {
-      shown.push(offer(job, event));
+      if (!isRepeatedOffer(event, events[index - 1])) {
+        shown.push(offer(job, event));
+      }
     } else if (isAnswer(event) && !isAnswer(events[index - 1])) {
       const end = events.findIndex((later, place) => place > index && !isAnswer(later));
       shown.push(answers(job, events.slice(index, end < 0 ? undefined : end)));
@@ -104,6 +106,10 @@ function offer(job, event) {
     ? step(job, event, `An earlier offer${to} had won a slot`, { body: h('p', { class: 'quiet' }, 'This job needed no offer of its own.') })
     : step(job, event, `Offered${to}`);
 }
+
+/** An offer that no machine has answered yet is published again. */
+const isRepeatedOffer = (event, before) =>
+  before?.kind === event.kind && before.recipients === event.recipients && before.earlier === event.earlier;
 
 const isAnswer = event => event?.kind === 'BID_RECEIVED' || event?.kind === 'BID_REFUSED';
 

@@ -198,6 +198,18 @@ public abstract class PageFixture {
     }
   }
 
+  /** Lets each machine do a few jobs, so that a picture does not show the times of a cold JVM. */
+  static void warmUpForPictures() {
+    if (Boolean.getBoolean("screenshots.renew")) {
+      awaitMachines();
+      for (String machine : List.of("studio", "garage-pc", "attic-nas")) {
+        browser.open(page("laptop") + "#/jobs/" + submit("summarise", machine));
+        browser.see("Good morning");
+        browser.open("about:blank");
+      }
+    }
+  }
+
   static void photograph(String name, int width, int height) {
     if (Boolean.getBoolean("screenshots.renew")) {
       browser.photograph(Path.of("docs", "images", name + ".png"), width, height, false);

@@ -60,6 +60,7 @@ class PageIT extends PageFixture {
 
   @Test
   void failOverIsShownLive() {
+    warmUpForPictures();
     gate = new CountDownLatch(1);
     browser.open(page("laptop") + "#/new?type=transcribe");
     browser.fill("Payload", "{\"file\": \"episode-12.mp3\"}");
@@ -76,7 +77,7 @@ class PageIT extends PageFixture {
     browser.see("Fail-over.");
     browser.see("Chosen ");
     browser.see("Good morning");
-    photograph("job", 1200, 890);
+    photograph("job", 1200, 980);
     restart(first);
   }
 
@@ -107,7 +108,8 @@ class PageIT extends PageFixture {
     browser.see("4 running jobs");
     browser.see("summarise episode-12.mp3");
     browser.see("on average");
-    photograph("machines", 1200, 680);
+    browser.see("Timeline");
+    photograph("machines", 1200, 725);
     browser.click("summarise episode-12.mp3");
     browser.see("works on it");
     gate.countDown();

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.job.JobId;
+import java.util.Iterator;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -38,20 +41,14 @@ class TimelineIT extends PageFixture {
 
   @Test
   void keyboardFollowsAFailOverAndOpensItsJob() {
-    browser.open(page("studio"));
+    browser.open(page("laptop"));
     String job = post("jobs", "{type: 'echo', payload: {failFirst: 1}, labels: {name: 'flaky'}}");
     browser.see("fail-over");
-    browser.see("1 done");
 
-    focusTimeline();
-    browser.press(Keys.ARROW_DOWN);
-    String upper = browser.textOf(".task-stream .details");
-    browser.press(Keys.ARROW_DOWN);
-    String lower = browser.textOf(".task-stream .details");
+    assertThat(selectLastOfALane("work failed")).contains("flaky on ", "Failed over to");
+    assertThat(selectLastOfALane("It took over from")).contains("flaky on ");
     browser.press(Keys.ENTER);
 
-    assertThat(upper + lower)
-        .contains("flaky on ", "work failed", "Failed over to", "It took over from");
     browser.see("Succeeded after");
     assertThat(browser.address()).endsWith("#/jobs/" + job);
     assertThat(browser.textOf(".legend")).contains("succeeded", "failed", "waiting", "fail-over");
@@ -75,12 +72,10 @@ class TimelineIT extends PageFixture {
 
   @Test
   void batchShowsItsSharesOnItsOwnPageAndAmongAllJobs() {
-    browser.open(page("attic-nas"));
+    browser.open(page("laptop"));
     String batch = post("batches?label=name=thumbnails", "{type: 'echo', items: [1, 2, 3]}");
     browser.see("Timeline");
-    focusTimeline();
-    browser.press(Keys.HOME);
-    browser.see("thumbnails on ");
+    selectLastOfALane("thumbnails on ");
 
     browser.press(Keys.ENTER);
 
@@ -104,6 +99,26 @@ class TimelineIT extends PageFixture {
             """);
 
     assertThat(rows).isEqualTo("0 1 2 0 2");
+  }
+
+  /**
+   * Visits the last bar of each lane by keyboard until its details have a text, and returns them.
+   */
+  private static String selectLastOfALane(String text) {
+    focusTimeline();
+    Iterator<Keys> sweep =
+        Stream.generate(() -> List.of(Keys.UP, Keys.UP, Keys.DOWN, Keys.DOWN))
+            .flatMap(List::stream)
+            .iterator();
+    return await(text)
+        .atMost(PATIENCE)
+        .until(
+            () -> {
+              browser.press(sweep.next());
+              browser.press(Keys.END);
+              return browser.textOf(".task-stream .details");
+            },
+            details -> details.contains(text));
   }
 
   private static void focusTimeline() {
