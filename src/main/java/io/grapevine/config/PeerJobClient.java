@@ -137,10 +137,11 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
               Reason.OVERLOADED, "The queue for this priority is full. Retry later.", pause);
       case Submission.OverQuota(String detail, Duration pause) ->
           throw new JobRejectedException(Reason.OVERLOADED, detail, pause);
-      case Submission.StorageUnavailable(Duration pause) ->
+      case Submission.StorageUnavailable(var trouble, Duration pause) ->
           throw new JobRejectedException(
               Reason.UNAVAILABLE,
-              "The job may not have been stored. Submit it again; with an idempotency key it"
+              trouble.sentence()
+                  + " The job may not have been stored. Submit it again; with an idempotency key it"
                   + " stays one job.",
               pause);
       case Submission.NotAccepting(String detail, Duration pause) ->

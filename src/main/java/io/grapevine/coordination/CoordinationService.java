@@ -33,9 +33,12 @@ public interface CoordinationService {
   Optional<WaitReason> waitReason(JobId id);
 
   /**
-   * Cancels a job. The cancellation may take a moment. It has no effect on a job that is over.
+   * Cancels a job, and waits until its outcome is durable, so that no restart runs it again. It has
+   * no effect on a job that is over, and does not wait for a live job.
    *
-   * @return empty if there is no such job
+   * @return the job as it was before; empty if there is no such job
+   * @throws JournalException if the outcome is not durable after some seconds. Unless this process
+   *     ends, the job is still cancelled as soon as the journal works.
    */
   Optional<Cancellation> cancel(JobId id, String reason);
 

@@ -64,6 +64,9 @@ public interface HandOverStore {
   /** The claims of the stored jobs with this tag; at most 16. */
   List<KeyClaim> claims(Digest tag);
 
+  /** The claim with this tag of a job that is being written. Never waits. */
+  Optional<KeyClaim> unwrittenClaim(Digest tag);
+
   /** The claims of the jobs in a transfer. */
   List<KeyClaim> claims(Transfer transfer);
 

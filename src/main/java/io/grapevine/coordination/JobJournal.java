@@ -13,6 +13,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Port: stores jobs, their histories and results. Safe for use by many threads. Methods that return
  * a future never wait for the disk; the others may.
+ *
+ * <p>A write has no timeout. Its future completes when the store is done with it, and whoever
+ * cannot wait so long stops waiting without completing it. A write that has failed may have been
+ * committed all the same; {@link #unfinished} tells.
  */
 public interface JobJournal extends JournalReader, AutoCloseable {
   /**
@@ -66,8 +70,11 @@ public interface JobJournal extends JournalReader, AutoCloseable {
   }
 
   /**
-   * Histories of some of them. After a job has lost an entry, the journal accepts no further entry
+   * Histories of some of them. It waits until no failed write can be committed any more, so the
+   * histories are certain. After a write of a job has failed, the journal accepts no further entry
    * of it until its history is read here.
+   *
+   * @throws JournalException if the store cannot be written or read now
    */
   List<List<JobEvent>> unfinished(Predicate<JobId> wanted);
 
@@ -117,11 +124,17 @@ public interface JobJournal extends JournalReader, AutoCloseable {
   /**
    * The health of a journal.
    *
-   * @param detail for people: what is wrong and what to do; empty if it works
+   * @param trouble what clients are told; absent if it works
+   * @param detail for an operator: what is wrong and what to do; empty if it works
    */
-  record Health(boolean works, String detail) {
+  record Health(@Nullable StoreTrouble trouble, String detail) {
     /** Nothing is wrong. */
-    public static final Health FINE = new Health(true, "");
+    public static final Health FINE = new Health(null, "");
+
+    /** Whether entries can be stored. */
+    public boolean works() {
+      return trouble == null;
+    }
   }
 
   /**

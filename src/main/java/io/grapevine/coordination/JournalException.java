@@ -1,15 +1,32 @@
 package io.grapevine.coordination;
 
-/** The journal cannot store something now: the disk is full, or the database cannot be reached. */
-public final class JournalException extends RuntimeException {
+import org.jspecify.annotations.Nullable;
 
-  /** With a sentence for people that says what to do. */
-  public JournalException(String message, Throwable cause) {
+/**
+ * The journal cannot be written or read now: the disk is full, or the database cannot be reached.
+ * The message is for an operator, and {@link #trouble} is for clients.
+ */
+public final class JournalException extends RuntimeException {
+  private final StoreTrouble trouble;
+
+  /** With a sentence for an operator that says what to do. */
+  public JournalException(StoreTrouble trouble, String message, @Nullable Throwable cause) {
     super(message, cause);
+    this.trouble = trouble;
+  }
+
+  /** For a failure that is not known to come from the disk. */
+  public JournalException(String message, Throwable cause) {
+    this(StoreTrouble.UNAVAILABLE, message, cause);
   }
 
   /** Without a cause. */
   public JournalException(String message) {
-    super(message);
+    this(StoreTrouble.UNAVAILABLE, message, null);
+  }
+
+  /** What clients are told. */
+  public StoreTrouble trouble() {
+    return trouble;
   }
 }

@@ -2,14 +2,21 @@ package io.grapevine.scheduler;
 
 import io.grapevine.job.Content;
 import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the effects of the current event, and numbers the writes among them. */
 final class Effects {
   private final int writesMax;
+
+  /** The number of writes of each job that the journal has not answered. */
+  private final Map<JobId, Integer> unanswered = new LinkedHashMap<>();
+
   private List<SchedulerEffect> effects = new ArrayList<>();
   private Instant now = Instant.MIN;
   private long latestWrite;
@@ -43,14 +50,21 @@ final class Effects {
   /** Adds the write of an entry; returns its number. */
   long write(JobEvent event, @Nullable Content result) {
     unwritten++;
+    unanswered.merge(event.job(), 1, Integer::sum);
     latestWrite++;
     add(new SchedulerEffect.Write(latestWrite, event, result));
     return latestWrite;
   }
 
-  /** The journal has answered one write. */
-  void answered() {
+  /** The journal has answered one write of this job. */
+  void answered(JobId job) {
     unwritten--;
+    unanswered.computeIfPresent(job, (_, count) -> count == 1 ? null : count - 1);
+  }
+
+  /** Whether a write of this job waits for the journal. */
+  boolean isWriting(JobId job) {
+    return unanswered.containsKey(job);
   }
 
   int unwritten() {

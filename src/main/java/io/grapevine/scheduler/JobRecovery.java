@@ -8,75 +8,107 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
 
 /**
- * Jobs that wait until the scheduler has read their histories from the journal. {@link Reason} says
- * why.
+ * Jobs that wait until the scheduler has read their histories from the journal. This is the only
+ * place where it is unknown what the journal has of a job: a write that failed may have been
+ * committed all the same. A write that is merely slow leaves no such doubt, because it has no
+ * timeout and its job waits for the answer.
+ *
+ * <p>A history must not change after it was read. So a job is read only when all its writes are
+ * answered, there is one read at a time, and a read does not count for a job that was added again
+ * in the meantime.
  */
 final class JobRecovery {
-  /** The pause before a failed read is repeated. */
+  /** The pause before a read, and before a failed one is repeated. */
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
-  /** Most jobs with the reason {@link Reason#UNCERTAIN}. The next start finds the others. */
-  private static final int UNCERTAIN_MAX = 10_000;
+  /** While so many jobs wait here, no new ones are accepted. */
+  private static final int JOBS_MAX = 10_000;
 
-  private final Map<JobId, Wait> jobs = new LinkedHashMap<>();
+  private final Map<JobId, Reason> jobs = new LinkedHashMap<>();
+
+  /** The jobs for which the read that is under way counts. */
+  private final Set<JobId> requested = new LinkedHashSet<>();
+
+  private boolean isReading;
   private Optional<Instant> next = Optional.empty();
 
   /** Why a job waits. */
   enum Reason {
     /** An entry could not be stored, or the job may belong to another requester. */
     SUSPENDED,
-    /** It is unknown whether the journal has the job. */
+    /** Its submission failed, so it is unknown whether the journal has the job. */
     UNCERTAIN,
     /** Its state machine failed because of a defect, and the job has to end. */
     FAULTED
   }
 
-  /**
-   * A job that waits.
-   *
-   * @param cancellation the client's reason, if it cancelled the job meanwhile
-   */
-  record Wait(Reason reason, @Nullable String cancellation) {}
-
   /** Lets a job wait until its history is read. */
   void add(JobId job, Reason reason, Instant now) {
-    if (reason == Reason.UNCERTAIN && (jobs.containsKey(job) || jobs.size() >= UNCERTAIN_MAX)) {
-      return;
-    }
-    jobs.put(job, new Wait(reason, null));
-    // The journal works, so there is no reason to wait.
+    jobs.put(job, reason);
+    requested.remove(job);
+    // After a defect the journal works, so there is no reason to wait.
     Instant at = reason == Reason.FAULTED ? now : now.plus(PAUSE);
     next = Optional.of(next.filter(at::isAfter).orElse(at));
   }
 
-  /** Notes that the client has cancelled a job, if it waits here. */
-  void cancel(JobId job, String reason) {
-    jobs.computeIfPresent(job, (_, wait) -> new Wait(wait.reason(), reason));
+  /** Ends the wait of a job that continues for another reason. */
+  void remove(JobId job) {
+    jobs.remove(job);
+    requested.remove(job);
   }
 
-  /** The jobs whose histories are to be read now. */
-  Set<JobId> due(Instant now) {
-    if (next.isEmpty() || now.isBefore(next.get())) {
+  boolean has(JobId job) {
+    return jobs.containsKey(job);
+  }
+
+  boolean isEmpty() {
+    return jobs.isEmpty();
+  }
+
+  boolean isFull() {
+    return jobs.size() >= JOBS_MAX;
+  }
+
+  /**
+   * Begins a read if one is due.
+   *
+   * @param isReadable whether the history of a job can be read now
+   * @return the jobs to read; empty if no read begins
+   */
+  Set<JobId> beginRead(Instant now, Predicate<JobId> isReadable) {
+    if (nextDeadline().filter(at -> !now.isBefore(at)).isEmpty()) {
       return Set.of();
     }
-    next = Optional.empty();
-    return new LinkedHashSet<>(jobs.keySet());
+    jobs.keySet().stream().filter(isReadable).forEach(requested::add);
+    isReading = !requested.isEmpty();
+    next = isReading ? Optional.empty() : afterPause(now);
+    return new LinkedHashSet<>(requested);
   }
 
-  /** Ends the wait of a job; empty if it does not wait. */
-  Optional<Wait> remove(JobId job) {
-    return Optional.ofNullable(jobs.remove(job));
+  /** The read is answered. Removes and returns the jobs for which it counts, the oldest first. */
+  Map<JobId, Reason> finishRead(Instant now) {
+    Map<JobId, Reason> read = new LinkedHashMap<>(jobs);
+    read.keySet().retainAll(requested);
+    jobs.keySet().removeAll(requested);
+    endRead(now);
+    return read;
   }
 
-  /** Schedules the next read if jobs are left. */
-  void retry(Instant now) {
-    next = jobs.isEmpty() ? Optional.empty() : Optional.of(now.plus(PAUSE));
+  /** The read is over, perhaps without an answer. Schedules the next one if jobs are left. */
+  void endRead(Instant now) {
+    isReading = false;
+    requested.clear();
+    next = afterPause(now);
+  }
+
+  private Optional<Instant> afterPause(Instant now) {
+    return jobs.isEmpty() ? Optional.empty() : Optional.of(now.plus(PAUSE));
   }
 
   Optional<Instant> nextDeadline() {
-    return next;
+    return isReading ? Optional.empty() : next;
   }
 }

@@ -58,10 +58,11 @@ import org.jspecify.annotations.Nullable;
  * <p>The offer and the dial overlap with the fsync, because they do no harm if the job is lost. The
  * payload and the acknowledgement wait for it; {@link Outbox} has these rules.
  *
- * <p>The journal is the truth, and the state in memory is a cache of it. If a write fails, or this
- * peer's lease on a shared store expires, the affected jobs are dropped from memory while their
- * workers continue. {@link JobRecovery} reads their histories again later, and they resume exactly
- * as after a restart. An exception in the state machine of one job fails that job and no other.
+ * <p>The journal is the truth, and the state in memory is a cache of it. A write has no timeout:
+ * its job waits for the answer, however slow the disk is. If a write fails, or this peer's lease on
+ * a shared store expires, the affected jobs are dropped from memory while their workers continue.
+ * {@link JobRecovery} reads their histories again later, and they resume exactly as after a
+ * restart. An exception in the state machine of one job fails that job and no other.
  *
  * <p>Not thread-safe: one thread makes all calls.
  */
@@ -81,6 +82,12 @@ public final class Scheduler {
   private final Map<JobId, Admission> admissions = new LinkedHashMap<>();
 
   private final Map<JobId, ActiveJob> jobs = new LinkedHashMap<>();
+
+  /**
+   * The reasons of cancellations whose outcomes are not durable yet. A job that is suspended in
+   * between is cancelled again when it resumes.
+   */
+  private final Map<JobId, String> cancellations = new LinkedHashMap<>();
 
   /** Actions that run after the current step, like separate events. */
   private final Queue<Runnable> later = new ArrayDeque<>();
@@ -129,11 +136,7 @@ public final class Scheduler {
       case SchedulerEvent.Submitted(var entry, var client) -> submit(entry, client);
       case SchedulerEvent.Stored(var job, var write) -> stored(job, write);
       case SchedulerEvent.StoreFailed(var job, var write) -> storeFailed(job, write);
-      case SchedulerEvent.Duplicate(var job) -> {
-        effects.answered();
-        JobId batch = withdraw(job).map(JobSpec::batch).orElse(null);
-        stepBatch(batch, whole -> whole.sharesRejected(Set.of(job)));
-      }
+      case SchedulerEvent.Duplicate(var job) -> duplicate(job);
       case AttemptEvent news ->
           step(
               news.attempt().job(),
@@ -154,16 +157,11 @@ public final class Scheduler {
       case SchedulerEvent.RefusalReceived(var refusal) -> dispatcher.refusalReceived(refusal, now);
       case SchedulerEvent.Disconnected(var peer) -> dispatcher.disconnected(peer);
       case SchedulerEvent.CancelRequested(var job, var reason) -> cancel(job, reason);
-      case SchedulerEvent.Recovered(var history) -> resume(history);
-      case SchedulerEvent.Found(var job) -> {
-        if (!queue.has(job)) {
-          recovery.add(job, JobRecovery.Reason.UNCERTAIN, now);
-        }
-      }
-      case SchedulerEvent.HistoriesRead(var read, var histories) -> recover(read, histories);
+      case SchedulerEvent.Recovered(var history) -> recovered(history);
+      case SchedulerEvent.HistoriesRead(var _, var histories) -> recover(histories);
       case SchedulerEvent.ReadFailed(SchedulerEffect.ReadShares request) ->
           stepBatch(request.batch(), batch -> batch.readFailed(request));
-      case SchedulerEvent.ReadFailed _ -> recovery.retry(now);
+      case SchedulerEvent.ReadFailed _ -> recovery.endRead(now);
       case SchedulerEvent.SharesRead read ->
           stepBatch(read.request().batch(), batch -> batch.sharesRead(read));
       case SchedulerEvent.EffectFailed(var job, var effect, var fault) -> fault(job, effect, fault);
@@ -237,7 +235,7 @@ public final class Scheduler {
     JobSpec spec = entry.spec();
     if (draining) {
       reject(spec, Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN);
-    } else if (needsStore(spec) && (effects.isBehind() || !owned)) {
+    } else if (needsStore(spec) && (effects.isBehind() || recovery.isFull() || !owned)) {
       reject(spec, Rejection.STORE_UNAVAILABLE, JobQueueLimits.RETRY_AFTER_MIN);
     } else {
       Instant now = effects.now();
@@ -267,7 +265,7 @@ public final class Scheduler {
   private void write(JobEvent.Submitted entry) {
     // A job that is awarded while its submission is being written saves the time of a commit. A
     // client may ask for the results of a batch as soon as it is written.
-    if (entry.spec().isBatch() || (config.durable() && recovery.nextDeadline().isEmpty())) {
+    if (entry.spec().isBatch() || (config.durable() && recovery.isEmpty())) {
       await(add(entry));
     }
     admissions.put(entry.job(), new Admission(entry, effects.write(entry, null)));
@@ -286,14 +284,14 @@ public final class Scheduler {
             dispatcher,
             effects,
             (share, reason) -> later.add(() -> cancel(share, reason)),
-            () -> finish(spec));
+            () -> concluded(spec));
     jobs.put(spec.id(), batch);
     return batch;
   }
 
   private JobAttempts addJob(JobSpec spec, Instant submittedAt) {
     JobAttempts job =
-        new JobAttempts(spec, submittedAt, config, dispatcher, effects, () -> finish(spec));
+        new JobAttempts(spec, submittedAt, config, dispatcher, effects, () -> concluded(spec));
     jobs.put(spec.id(), job);
     return job;
   }
@@ -313,7 +311,7 @@ public final class Scheduler {
   }
 
   private void stored(JobId id, long write) {
-    effects.answered();
+    effects.answered(id);
     Admission admission = admissions.get(id);
     if (admission != null && admission.write() == write) {
       admissions.remove(id);
@@ -332,14 +330,15 @@ public final class Scheduler {
       return;
     }
     if (!jobs.containsKey(id)) {
-      await(add(entry));
+      add(entry);
+      step(id, ActiveJob.class, "its admission", this::cancelAgain);
     }
     stepBatch(entry.spec().batch(), batch -> batch.admitted(id));
     leaveIfDraining(id);
   }
 
   private void storeFailed(JobId id, long write) {
-    effects.answered();
+    effects.answered(id);
     Admission admission = admissions.get(id);
     if (admission != null && admission.write() == write) {
       withdraw(id);
@@ -347,6 +346,20 @@ public final class Scheduler {
     } else if (jobs.containsKey(id)) {
       suspend(job(id).spec);
     }
+  }
+
+  private void duplicate(JobId id) {
+    effects.answered(id);
+    JobId batch = withdraw(id).map(JobSpec::batch).orElse(null);
+    recovery.remove(id);
+    discard(id);
+    stepBatch(batch, whole -> whole.sharesRejected(Set.of(id)));
+  }
+
+  /** The journal does not have this job for this requester, and never will. */
+  private void discard(JobId id) {
+    cancellations.remove(id);
+    effects.add(new SchedulerEffect.Discarded(id));
   }
 
   /** Removes a job whose submission is not in the journal, and frees its slot. */
@@ -366,21 +379,33 @@ public final class Scheduler {
 
   private void cancel(JobId id, String reason) {
     if (jobs.containsKey(id)) {
+      cancellations.putIfAbsent(id, reason);
       step(id, ActiveJob.class, "its cancellation", job -> job.cancel(reason));
-    } else {
-      recovery.cancel(id, reason);
+    } else if (recovery.has(id) || admissions.containsKey(id)) {
+      cancellations.putIfAbsent(id, reason);
+      // The shares of a suspended batch may still be active.
+      jobs.values().stream()
+          .filter(job -> id.equals(job.spec.batch()))
+          .forEach(share -> later.add(() -> cancel(share.spec.id(), reason)));
     }
+  }
+
+  /** Cancels a job that has become active, if it or its batch was cancelled before. */
+  private void cancelAgain(ActiveJob job) {
+    Stream.of(job.spec.id(), job.spec.batch())
+        .map(cancellations::get)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .ifPresent(job::cancel);
   }
 
   private void deadlineReached() {
     for (JobId id : deadlines.due(effects.now())) {
       step(id, ActiveJob.class, "its deadline", ActiveJob::deadlineReached);
     }
-    Set<JobId> unread = recovery.due(effects.now());
-    if (!unread.isEmpty() && owned) {
+    Set<JobId> unread = recovery.beginRead(effects.now(), id -> owned && !effects.isWriting(id));
+    if (!unread.isEmpty()) {
       effects.add(new SchedulerEffect.ReadHistories(unread));
-    } else if (!unread.isEmpty()) {
-      recovery.retry(effects.now());
     }
   }
 
@@ -411,9 +436,13 @@ public final class Scheduler {
   }
 
   private void fault(JobId id, String on, RuntimeException defect) {
-    if (!jobs.containsKey(id)) {
-      return;
+    if (jobs.containsKey(id)) {
+      abort(id, on, defect);
     }
+  }
+
+  /** Removes a job from memory, and ends it when its history has been read. */
+  private void abort(JobId id, String on, RuntimeException defect) {
     remove(id);
     effects.add(new SchedulerEffect.Faulted(id, on, defect));
     if (!admissions.containsKey(id)) {
@@ -477,6 +506,12 @@ public final class Scheduler {
     deadlines.set(id, Optional.empty());
   }
 
+  /** The outcome of a job is durable. */
+  private void concluded(JobSpec spec) {
+    cancellations.remove(spec.id());
+    finish(spec);
+  }
+
   /**
    * Removes a job that is over or is left to the journal. If it is a share, its batch reads the
    * result.
@@ -492,55 +527,98 @@ public final class Scheduler {
     dispatcher.changed();
   }
 
-  private void recover(Set<JobId> read, Map<JobId, List<JobEvent>> histories) {
+  /** Continues the jobs whose histories were read. An exception concerns one job only. */
+  private void recover(Map<JobId, List<JobEvent>> histories) {
     Set<JobId> missing = new LinkedHashSet<>();
-    for (JobId id : read) {
-      JobRecovery.Wait wait = recovery.remove(id).orElse(null);
+    for (Map.Entry<JobId, JobRecovery.Reason> read :
+        recovery.finishRead(effects.now()).entrySet()) {
+      JobId id = read.getKey();
+      JobRecovery.Reason reason = read.getValue();
       List<JobEvent> history = histories.getOrDefault(id, List.of());
-      if (wait == null || jobs.containsKey(id)) {
-        continue;
-      }
       if (history.isEmpty()) {
-        leaveQueue(id);
         missing.add(id);
-      } else if (wait.reason() == JobRecovery.Reason.FAULTED && !isOver(history)) {
-        Job job = Job.of(history);
-        addJob(job.spec(), job.submittedAt()).faulted(job);
+        forget(id, reason);
+      } else if (reason == JobRecovery.Reason.FAULTED && !isOver(history)) {
+        fail(id, history);
       } else {
         leaveQueue(id);
-        resume(history);
-      }
-      if (wait.cancellation() != null) {
-        cancel(id, wait.cancellation());
+        resume(id, history);
       }
     }
     List.copyOf(jobs.keySet()).forEach(id -> stepBatch(id, batch -> batch.sharesRejected(missing)));
-    recovery.retry(effects.now());
+  }
+
+  /** Forgets a job that was never stored, or that belongs to another requester now. */
+  private void forget(JobId id, JobRecovery.Reason reason) {
+    leaveQueue(id);
+    cancellations.remove(id);
+    if (reason == JobRecovery.Reason.UNCERTAIN) {
+      discard(id);
+    }
+  }
+
+  /** Ends a job whose state machine has failed. If even that fails, the job stays as it is. */
+  private void fail(JobId id, List<JobEvent> history) {
+    try {
+      Job job = Job.of(history);
+      addJob(job.spec(), job.submittedAt()).faulted(job);
+    } catch (RuntimeException defect) {
+      remove(id);
+      forget(id, JobRecovery.Reason.FAULTED);
+      effects.add(new SchedulerEffect.Faulted(id, "its history", defect));
+    }
   }
 
   private static boolean isOver(List<JobEvent> history) {
     return history.getLast() instanceof JobEvent.Concluded;
   }
 
-  /** Continues a job from its history, unless it is active already. */
-  private void resume(List<JobEvent> history) {
-    JobEvent.Submitted entry = JobEvent.submission(history);
-    JobSpec spec = entry.spec();
+  /** Continues a job after a start or a take-over, unless it is active already. */
+  private void recovered(List<JobEvent> history) {
+    JobId id = history.getFirst().job();
+    if (queue.has(id)) {
+      return;
+    }
+    if (effects.isWriting(id)) {
+      recovery.add(id, JobRecovery.Reason.SUSPENDED, effects.now());
+    } else {
+      recovery.remove(id);
+      resume(id, history);
+    }
+  }
+
+  /** Continues a job from its history. */
+  private void resume(JobId id, List<JobEvent> history) {
     if (!owned) {
       // Its history may change until this requester has a lease again.
-      recovery.add(spec.id(), JobRecovery.Reason.SUSPENDED, effects.now());
+      recovery.add(id, JobRecovery.Reason.SUSPENDED, effects.now());
       return;
     }
     if (history.getLast() instanceof JobEvent.Concluded over) {
+      cancellations.remove(id);
       republish(over);
-    } else if (!queue.has(spec.id())) {
-      queue.resume(spec);
+      return;
+    }
+    ActiveJob resumed;
+    try {
+      JobEvent.Submitted entry = JobEvent.submission(history);
+      queue.resume(entry.spec());
       effects.add(new SchedulerEffect.Resumed(history));
-      ActiveJob resumed = add(entry);
-      step(spec.id(), ActiveJob.class, "its recovery", job -> job.resume(history));
-      if (resumed.hasWorker()) {
-        queue.start(spec.id());
-      }
+      resumed = add(entry);
+    } catch (RuntimeException defect) {
+      abort(id, "its recovery", defect);
+      return;
+    }
+    step(
+        id,
+        ActiveJob.class,
+        "its recovery",
+        job -> {
+          job.resume(history);
+          cancelAgain(job);
+        });
+    if (resumed.hasWorker()) {
+      queue.start(id);
     }
   }
 

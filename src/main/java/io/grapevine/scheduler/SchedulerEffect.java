@@ -98,6 +98,12 @@ public sealed interface SchedulerEffect {
   /** A submission is not accepted; nothing of it is written. */
   record Rejected(JobId job, Rejection reason, Duration retryAfter) implements SchedulerEffect {}
 
+  /**
+   * The write of a submission did not succeed, and it is certain now that the job will not run
+   * here.
+   */
+  record Discarded(JobId job) implements SchedulerEffect {}
+
   /** An entry was left out of a history, because too many writes wait. */
   record EntryDropped(JobEvent event) implements SchedulerEffect {}
 

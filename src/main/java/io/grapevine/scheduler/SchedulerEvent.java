@@ -64,9 +64,6 @@ public sealed interface SchedulerEvent {
   /** The journal has an unfinished job of this requester, after a start or a take-over. */
   record Recovered(List<JobEvent> history) implements SchedulerEvent {}
 
-  /** The journal has an unfinished job that this scheduler may not know. */
-  record Found(JobId job) implements SchedulerEvent {}
-
   /**
    * The answer to {@link SchedulerEffect.ReadHistories}.
    *

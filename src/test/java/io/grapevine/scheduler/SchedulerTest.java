@@ -384,6 +384,58 @@ class SchedulerTest {
     assertThat(fixture.outcome(1).orElseThrow().status()).isEqualTo(JobStatus.CANCELLED);
   }
 
+  @Test
+  void cancelledJobEndsIfItsOutcomeWasNotStored() {
+    fixture.submit(1);
+    Map<JobId, List<JobEvent>> before = Map.of(job(1), List.copyOf(fixture.journal.get(job(1))));
+    failWrites(new SchedulerEvent.CancelRequested(job(1), "changed my mind"));
+    fixture.handle(new SchedulerEvent.HistoriesRead(historiesToRead(), before));
+    assertThat(fixture.outcome(1).orElseThrow().status()).isEqualTo(JobStatus.CANCELLED);
+  }
+
+  @Test
+  void historyIsNotReadWhileAWriteOfItsJobIsUnanswered() {
+    fixture.submit(1);
+    List<SchedulerEffect> cancelled =
+        fixture.scheduler.handle(new SchedulerEvent.CancelRequested(job(1), ""), fixture.now);
+    fixture.handle(new SchedulerEvent.OwnershipLost());
+    fixture.handle(new SchedulerEvent.OwnershipRegained());
+    assertThat(historiesToRead()).isEmpty();
+    long write = only(cancelled, SchedulerEffect.Write.class).write();
+    fixture.handle(new SchedulerEvent.Stored(job(1), write));
+    assertThat(historiesToRead()).containsExactly(job(1));
+  }
+
+  @Test
+  void jobWithAnImpossibleHistoryHoldsUpNoOtherRecovery() {
+    fixture.submit(1, 2);
+    fixture.handle(new SchedulerEvent.OwnershipLost());
+    fixture.handle(new SchedulerEvent.OwnershipRegained());
+    Map<JobId, List<JobEvent>> histories =
+        Map.of(
+            job(1),
+            List.of(new JobEvent.Resumed(job(1), START, SchedulerFixture.SELF)),
+            job(2),
+            List.copyOf(fixture.journal.get(job(2))));
+    List<SchedulerEffect> effects =
+        fixture.scheduler.handle(
+            new SchedulerEvent.HistoriesRead(historiesToRead(), histories), fixture.now);
+    assertThat(only(effects, SchedulerEffect.Faulted.class).job()).isEqualTo(job(1));
+    assertThat(only(effects, SchedulerEffect.Resumed.class).history())
+        .isEqualTo(histories.get(job(2)));
+  }
+
+  @Test
+  void jobWhoseSubmissionFailedIsDiscardedOnlyWhenTheJournalLacksIt() {
+    JobEvent.Submitted entry =
+        new JobEvent.Submitted(
+            job(1), START, spec(1, 3, Delivery.AT_LEAST_ONCE), SchedulerFixture.SELF);
+    failWrites(new SchedulerEvent.Submitted(entry, "client"));
+    assertThat(fixture.effects).doesNotContain(new SchedulerEffect.Discarded(job(1)));
+    fixture.handle(new SchedulerEvent.HistoriesRead(historiesToRead(), Map.of()));
+    assertThat(fixture.effects).contains(new SchedulerEffect.Discarded(job(1)));
+  }
+
   // Batches
 
   @Test
@@ -416,6 +468,15 @@ class SchedulerTest {
             .mapToLong(spec -> ShareFormat.count(spec.payload()))
             .sum();
     assertThat(items).as("those of the lost share were sent twice").isBetween(61L, 64L);
+  }
+
+  /** Handles an event whose writes all fail. */
+  private void failWrites(SchedulerEvent event) {
+    for (SchedulerEffect effect : fixture.scheduler.handle(event, fixture.now)) {
+      if (effect instanceof SchedulerEffect.Write write) {
+        fixture.handle(new SchedulerEvent.StoreFailed(write.event().job(), write.write()));
+      }
+    }
   }
 
   private Set<JobId> historiesToRead() {

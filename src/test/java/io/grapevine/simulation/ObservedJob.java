@@ -21,7 +21,15 @@ final class ObservedJob {
   final Instant deadline;
   Job job;
   int runs;
-  boolean accepted;
+
+  /** Whether the store has it, whatever the client was told. */
+  boolean stored;
+
+  /** Whether its requester is sure that the store does not have it, and has released its files. */
+  boolean discarded;
+
+  /** The life of its only requester in which it was cancelled; -1 if it was not. */
+  int cancelledIn = -1;
 
   /** Decided in this life of the requester, and perhaps not written yet. */
   boolean concluded;
@@ -58,9 +66,11 @@ final class ObservedJob {
         Job.submitted(new JobEvent.Submitted(spec.id(), requester.clock(), spec, requester.id()));
   }
 
-  /** Whether the client was told that the job is taken in, and the disk is still there. */
+  /**
+   * Whether the job was stored, also against what its client was told, and the disk is still there.
+   */
   boolean isPromised() {
-    return accepted && !lost;
+    return stored && !lost;
   }
 
   /** A requester that was restarted has a little more time, to ask for a result. */

@@ -56,15 +56,12 @@ final class Safety {
 
   private final Map<AttemptId, JobEvent.Awarded> awards = new LinkedHashMap<>();
 
-  /** The client was told that its job is taken in. */
-  void accepted(JobId id) {
-    observed(id).accepted = true;
-  }
-
   /** An entry can be read from now on, whatever happens to the requester. */
   void written(SimulatedPeer requester, JobEvent event) {
     ObservedJob watched = observed(event.job());
     require(watched.outcome == null, "nothing is written after the outcome", event);
+    require(watched.stored || !watched.discarded, "a discarded job is not stored later", event);
+    watched.stored = true;
     if (event instanceof JobEvent.Awarded awarded) {
       watched.awardsWritten.add(awarded.attempt());
     }
@@ -174,6 +171,10 @@ final class Safety {
       slotKept(requester, news);
     } else if (event instanceof SchedulerEvent.BidReceived(Bid bid)) {
       bids.add(new ReceivedBid(requester.id(), requester.life(), bid.worker(), bid.reservation()));
+    } else if (event instanceof SchedulerEvent.CancelRequested(JobId job, String _)
+        && jobs.containsKey(job)
+        && !requester.requester().store().isShared()) {
+      observed(job).cancelledIn = requester.life();
     }
     effects.forEach(effect -> step(requester, effect));
   }
@@ -231,6 +232,14 @@ final class Safety {
               outcome.equals(observed(outcome.job()).outcome),
               "other peers hear of an outcome only when it is durable",
               outcome);
+      case SchedulerEffect.Discarded(JobId job) -> {
+        ObservedJob watched = observed(job);
+        require(
+            !watched.stored || watched.lost || requester.requester().store().isShared(),
+            "a job that is stored keeps its files",
+            job);
+        watched.discarded = true;
+      }
       case SchedulerEffect.Resumed(var history) -> resumed(requester, history);
       default -> {}
     }
@@ -252,6 +261,7 @@ final class Safety {
             dial);
       }
       case SchedulerEffect.SendPayload(AttemptId attempt, var _) -> {
+        require(watched.cancelledIn != requester.life(), "no cancelled job starts", attempt);
         require(
             watched.awardsWritten.contains(attempt),
             "an award is durable before its payload leaves",

@@ -147,6 +147,7 @@ final class SimulatedRequester {
       case SchedulerEffect.Notify _,
           SchedulerEffect.Publish _,
           SchedulerEffect.Rejected _,
+          SchedulerEffect.Discarded _,
           SchedulerEffect.EntryDropped _,
           SchedulerEffect.Resumed _,
           SchedulerEffect.BatchProgressed _,

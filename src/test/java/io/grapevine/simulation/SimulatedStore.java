@@ -19,7 +19,8 @@ import java.util.function.Predicate;
 
 /**
  * The store of one requester, or of several. It keeps entries in order and in groups. It can
- * freeze, fail, and give the jobs of a requester that it takes for dead to another one.
+ * freeze, fail, commit a write after it has failed, and give the jobs of a requester that it takes
+ * for dead to another one.
  */
 final class SimulatedStore {
 
@@ -35,6 +36,10 @@ final class SimulatedStore {
   private final Set<SimulatedPeer> fenced = new LinkedHashSet<>();
 
   private final List<Write> unwritten = new ArrayList<>();
+
+  /** Writes that have failed and are committed all the same, at the latest before a read. */
+  private final List<Write> late = new ArrayList<>();
+
   private JobJournal kept = new InMemoryJobJournal();
   private final Duration clockSkew;
   private boolean committing;
@@ -114,6 +119,7 @@ final class SimulatedStore {
 
   /** Everything is lost. */
   void wipe() {
+    late.clear();
     kept = new InMemoryJobJournal();
     owners.clear();
   }
@@ -145,6 +151,7 @@ final class SimulatedStore {
 
   /** The unfinished jobs of a requester, which may continue them. */
   List<List<JobEvent>> unfinished(SimulatedPeer requester, Predicate<JobId> wanted) {
+    commitLate();
     List<List<JobEvent>> found = new ArrayList<>();
     owners.forEach(
         (job, owner) -> {
@@ -234,6 +241,12 @@ final class SimulatedStore {
     if (isNew && world.chance(world.faults().duplicate() / 10)) {
       return new SchedulerEvent.Duplicate(write.job());
     }
+    if (mayKeep(write) && world.chance(world.faults().storeFailure() / 2)) {
+      incomplete.add(write.job());
+      late.add(write);
+      world.after(world.upTo(3_000), this::commitLate);
+      return new SchedulerEvent.StoreFailed(write.job(), write.entry().write());
+    }
     boolean keeps = mayKeep(write) && !world.chance(world.faults().storeFailure());
     if (keeps) {
       keep(write);
@@ -245,16 +258,14 @@ final class SimulatedStore {
     if (keeps && !heard) {
       incomplete.add(write.job());
     }
-    if (heard && isNew) {
-      safety.accepted(write.job());
-    } else if (keeps && isNew) {
-      // The client submits again, under the same idempotency key.
-      SimulatedRequester requester = write.writer().requester();
-      world.after(world.upTo(2_000), () -> requester.handle(new SchedulerEvent.Found(write.job())));
-    }
     return heard
         ? new SchedulerEvent.Stored(write.job(), write.entry().write())
         : new SchedulerEvent.StoreFailed(write.job(), write.entry().write());
+  }
+
+  private void commitLate() {
+    late.forEach(this::store);
+    late.clear();
   }
 
   private boolean mayKeep(Write write) {
@@ -266,9 +277,12 @@ final class SimulatedStore {
   }
 
   private void keep(Write write) {
-    if (!mayKeep(write)) {
-      return;
+    if (mayKeep(write)) {
+      store(write);
     }
+  }
+
+  private void store(Write write) {
     JobEvent event = write.entry().event();
     if (event instanceof JobEvent.Submitted submitted) {
       kept.admit(submitted, null, false).join();

@@ -45,7 +45,6 @@ import io.grapevine.ledger.RecentWork;
 import io.grapevine.ledger.WorkTotals;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.Comparables;
-import io.grapevine.scheduler.JobQueueLimits;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.SchedulerLoad;
@@ -85,6 +84,9 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
    * the same database ends the job, or when the job is handed over.
    */
   private static final Duration RECHECK_INTERVAL = Duration.ofMillis(500);
+
+  /** Longest wait of a client for the write of a cancelled job's outcome. */
+  private static final Duration CANCEL_LIMIT = Duration.ofSeconds(8);
 
   /** Other peers that are remembered. */
   private static final int DIRECTORY_SIZE = 1_000;
@@ -234,18 +236,16 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
       // Before the time of the job begins, and before a worker waits for the payload.
       try {
         spec = spec.withPayload(components.journal().keep(spec.payload()));
-      } catch (JournalException _) {
-        return new Submission.StorageUnavailable(JobQueueLimits.RETRY_AFTER_MIN);
+      } catch (JournalException unwritable) {
+        return SchedulerDriver.unavailable(unwritable.trouble());
       }
     }
     var entry = new JobEvent.Submitted(id, clock.instant(), spec, components.network().self());
-    components.files().share(spec);
     live.submitted(entry);
     listeners.notifyEach(each -> each.jobSubmitted(entry));
     Submission answer = scheduler.submit(entry, request.client(), key);
     if (!(answer instanceof Submission.Accepted)) {
       live.rejected(id);
-      components.files().release(id);
       listeners.notifyEach(each -> each.jobRejected(id));
     }
     return answer;
@@ -277,7 +277,24 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
             scheduler.handle(new SchedulerEvent.CancelRequested(id, reason));
           });
     }
+    if (job.isPresent() && !job.get().status().isFinal() && !job.get().spec().isLive()) {
+      awaitCancellation(id);
+    }
     return job.map(found -> new Cancellation(found, found.status().isFinal()));
+  }
+
+  /** Until the outcome is durable, a restart would run the job that its client has cancelled. */
+  private void awaitCancellation(JobId id) {
+    try {
+      Duration limit = components.journal().health().works() ? CANCEL_LIMIT : RECHECK_INTERVAL;
+      if (await(id, limit).filter(job -> !job.status().isFinal()).isEmpty()) {
+        return;
+      }
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+    }
+    throw new JournalException(
+        scheduler.trouble(), "the cancellation of job " + id + " is not stored yet", null);
   }
 
   @Override

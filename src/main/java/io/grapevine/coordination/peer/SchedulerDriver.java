@@ -6,13 +6,13 @@ import io.grapevine.coordination.CoordinationListener.Dropped;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobNetwork;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.journal.JournalWriter;
 import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
-import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WaitReason;
@@ -33,6 +33,7 @@ import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
@@ -76,8 +77,8 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
   /** Longest wait of a question for the loop thread. */
   private static final long ANSWER_MILLIS = 1_000;
 
-  private static final Submission UNAVAILABLE =
-      new Submission.StorageUnavailable(JobQueueLimits.RETRY_AFTER_MIN);
+  /** Longest wait of a client for the write of its job. The write itself goes on. */
+  private static final Duration ADMISSION_LIMIT = Duration.ofSeconds(30);
 
   private final Scheduler scheduler;
   private final SchedulerConfig config;
@@ -174,35 +175,63 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
    * Resumes a job whose files are in the local block store. May block, so not for the loop thread.
    */
   void resume(List<JobEvent> history) {
-    files.share(JobEvent.submission(history).spec());
+    try {
+      files.share(JobEvent.submission(history).spec());
+    } catch (RuntimeException unreadable) {
+      LOG.warn("job {} continues without its files", history.getFirst().job(), unreadable);
+    }
     post(new SchedulerEvent.Recovered(history));
   }
 
-  /** Submits a job, and waits until it is in the journal or is rejected. */
+  /**
+   * Submits a job, and waits until it is in the journal or is rejected, or until the client has
+   * waited long enough. Its files are shared until it is over, or certainly not in the journal.
+   */
   Submission submit(JobEvent.Submitted entry, String client, JobJournal.@Nullable Key key) {
     CompletableFuture<Submission> answer = new CompletableFuture<>();
+    files.share(entry.spec());
     submissions.put(entry.job(), new Pending(key, answer));
     if (!post(new SchedulerEvent.Submitted(entry, client))) {
-      submissions.remove(entry.job());
-      answer.complete(
-          rejection(SchedulerEffect.Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN));
+      reject(entry.job(), SchedulerEffect.Rejection.STOPPING, JobQueueLimits.RETRY_AFTER_MIN);
     }
-    return answer.join();
+    return answer
+        .completeOnTimeout(
+            unavailable(StoreTrouble.SLOW), ADMISSION_LIMIT.toSeconds(), TimeUnit.SECONDS)
+        .join();
+  }
+
+  private void reject(JobId job, SchedulerEffect.Rejection reason, Duration retryAfter) {
+    files.release(job);
+    Pending client = submissions.remove(job);
+    if (client != null) {
+      client.answer().complete(rejection(reason, retryAfter));
+    }
+  }
+
+  /** The answer to a submission that the journal has not confirmed. */
+  static Submission unavailable(StoreTrouble trouble) {
+    return new Submission.StorageUnavailable(trouble, JobQueueLimits.RETRY_AFTER_MIN);
+  }
+
+  private static StoreTrouble troubleOf(@Nullable Throwable failure) {
+    return switch (failure) {
+      case null -> StoreTrouble.UNAVAILABLE;
+      case JournalException failed -> failed.trouble();
+      default -> troubleOf(failure.getCause());
+    };
+  }
+
+  /** Why the journal accepts no entry now. */
+  StoreTrouble trouble() {
+    return Objects.requireNonNullElse(journal.health().trouble(), StoreTrouble.UNAVAILABLE);
   }
 
   /** The answer for a key that was used before; empty if it is new. Waits for the journal. */
   Optional<Submission> recall(JobJournal.Key key) {
     try {
-      Optional<Submission> earlier = journal.recall(key);
-      if (earlier.orElse(null) instanceof Submission.Repeated(Job job)
-          && !job.status().isFinal()
-          && job.requester().equals(config.self())) {
-        // A job whose admission seemed to fail may be in the journal after all.
-        post(new SchedulerEvent.Found(job.id()));
-      }
-      return earlier;
-    } catch (JournalException _) {
-      return Optional.of(UNAVAILABLE);
+      return journal.recall(key);
+    } catch (JournalException unreadable) {
+      return Optional.of(unavailable(unreadable.trouble()));
     }
   }
 
@@ -313,12 +342,9 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
       case SchedulerEffect.Write write -> write(write);
       case SchedulerEffect.Notify(JobEvent event) -> notify(event);
       case SchedulerEffect.ToNetwork message -> network.send(message);
-      case SchedulerEffect.Rejected(JobId job, var reason, Duration retryAfter) -> {
-        Pending client = submissions.remove(job);
-        if (client != null) {
-          client.answer().complete(rejection(reason, retryAfter));
-        }
-      }
+      case SchedulerEffect.Rejected(JobId job, var reason, Duration retryAfter) ->
+          reject(job, reason, retryAfter);
+      case SchedulerEffect.Discarded(JobId job) -> files.release(job);
       case SchedulerEffect.EntryDropped _ -> listeners.eventDropped(Dropped.HISTORY);
       case SchedulerEffect.Resumed(var history) ->
           listeners.notifyEach(each -> each.jobResumed(history));
@@ -350,7 +376,10 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     var written =
         writer.admit(write.write(), entry, client == null ? null : client.key(), awarding);
     if (client != null) {
-      var _ = written.exceptionally(_ -> UNAVAILABLE).thenAccept(client.answer()::complete);
+      var _ =
+          written
+              .exceptionally(failure -> unavailable(troubleOf(failure)))
+              .thenAccept(client.answer()::complete);
     }
   }
 
@@ -403,7 +432,7 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
       case STOPPING ->
           new Submission.NotAccepting(
               "This peer is about to stop. Use another peer, or retry later.", retryAfter);
-      case STORE_UNAVAILABLE -> new Submission.StorageUnavailable(retryAfter);
+      case STORE_UNAVAILABLE -> new Submission.StorageUnavailable(trouble(), retryAfter);
       case QUEUE_FULL -> new Submission.QueueFull(retryAfter);
       case CLIENT_HAS_TOO_MANY ->
           new Submission.OverQuota(

@@ -128,6 +128,7 @@ final class KeyClaims {
       remember(stream.remotePeer(), claim);
       // A claim moves from pending to stored. Reading in that order cannot miss one that moves now.
       Optional.ofNullable(pending.get(claim.tag()))
+          .or(() -> context.store().unwrittenClaim(claim.tag()))
           .map(RequesterCodec::encode)
           .ifPresent(message::setPending);
       held(claim.tag()).stream().limit(16).map(RequesterCodec::encode).forEach(message::addHeld);
@@ -187,7 +188,7 @@ final class KeyClaims {
           "Another request with this Idempotency-Key is being accepted. Retry.",
           Duration.ofSeconds(1));
     } catch (JournalException unreadable) {
-      return new Submission.StorageUnavailable(Duration.ofSeconds(1));
+      return new Submission.StorageUnavailable(unreadable.trouble(), Duration.ofSeconds(1));
     } finally {
       permits.release();
     }

@@ -257,7 +257,8 @@ public final class Submissions {
       case Submission.StorageUnavailable storage ->
           throw ProblemException.temporary(
               ProblemType.STORAGE_UNAVAILABLE,
-              "The job may not have been stored. Send the same request again; with an"
+              storage.trouble().sentence()
+                  + " The job may not have been stored. Send the same request again; with an"
                   + " Idempotency-Key it stays one job.",
               storage.retryAfter());
       case Submission.NotAccepting not ->

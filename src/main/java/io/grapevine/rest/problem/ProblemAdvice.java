@@ -66,11 +66,10 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
       case Spool.FullException _ ->
           ProblemException.temporary(
               ProblemType.STORAGE_UNAVAILABLE, detail + " Retry later or use another peer.");
-      // Reads fail with it, and its message is not for clients.
-      case JournalException _ ->
+      // Its message is not for clients.
+      case JournalException failed ->
           ProblemException.temporary(
-              ProblemType.STORAGE_UNAVAILABLE,
-              "The store of this peer cannot be read. Retry later.");
+              ProblemType.STORAGE_UNAVAILABLE, failed.trouble().sentence() + " Retry later.");
       case FilesArrivingException _ -> ProblemException.of(ProblemType.FILES_ARRIVING, detail);
       case HandOverException _ -> ProblemException.of(ProblemType.NOT_HANDED_OVER, detail);
       case MembershipException _ -> ProblemException.of(ProblemType.MEMBERS_FIXED, detail);

@@ -127,6 +127,11 @@ final class SqlHandOverStore implements HandOverStore {
   }
 
   @Override
+  public Optional<KeyClaim> unwrittenClaim(Digest tag) {
+    return journal.unwrittenClaim(tag);
+  }
+
+  @Override
   public List<KeyClaim> claims(Transfer transfer) {
     return claimsWhere(
         "tag IS NOT NULL AND job IN (SELECT job FROM outgoing_jobs WHERE transfer = ?)",

@@ -6,11 +6,14 @@ import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.KeyClaim;
+import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.job.CallbackStatus;
 import io.grapevine.job.Content;
+import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -73,7 +76,9 @@ import org.springframework.dao.DataAccessException;
  */
 public final class SqlJobJournal implements JobJournal {
   private static final Logger LOG = LoggerFactory.getLogger(SqlJobJournal.class);
-  private static final Duration WRITE_LIMIT = Duration.ofSeconds(30);
+
+  /** Longest wait of a reader for the writes before it. */
+  private static final Duration SETTLE_LIMIT = Duration.ofSeconds(30);
 
   /**
    * An estimate of an event's size for the queue, since it is encoded only on the writer's thread.
@@ -102,8 +107,8 @@ public final class SqlJobJournal implements JobJournal {
    */
   private final Map<String, CompletableFuture<Void>> keys = new ConcurrentHashMap<>();
 
-  /** Whether an admission failed since {@link #settle}, so that its job may be in the database. */
-  private volatile boolean inDoubt;
+  /** The claims of those keys by their tags. A write can outlast the request that began it. */
+  private final Map<Digest, KeyClaim> claims = new ConcurrentHashMap<>();
 
   private volatile @Nullable SecretEraser eraser;
 
@@ -157,12 +162,15 @@ public final class SqlJobJournal implements JobJournal {
     }
     CompletableFuture<Void> done = new CompletableFuture<>();
     CompletableFuture<Void> earlier = keys.putIfAbsent(key.value(), done);
+    Optional<KeyClaim> claim = Optional.ofNullable(key.claim()).filter(_ -> earlier == null);
+    claim.ifPresent(own -> claims.put(own.tag(), own));
     CompletableFuture<Submission> admission =
         earlier != null
             ? earlier.thenCompose(_ -> CompletableFuture.failedFuture(new KeyTakenException()))
             : insert(event, encoded, key, isFollowed)
                 .whenComplete(
                     (_, _) -> {
+                      claim.ifPresent(own -> claims.remove(own.tag()));
                       keys.remove(key.value());
                       done.complete(null);
                     });
@@ -173,6 +181,10 @@ public final class SqlJobJournal implements JobJournal {
                 ? CompletableFuture.completedFuture(earlierAdmission(key))
                 : CompletableFuture.failedFuture(failure),
         Thread::startVirtualThread);
+  }
+
+  Optional<KeyClaim> unwrittenClaim(Digest tag) {
+    return Optional.ofNullable(claims.get(tag));
   }
 
   private Submission earlierAdmission(Key key) {
@@ -200,23 +212,15 @@ public final class SqlJobJournal implements JobJournal {
                         tables.insert(batch, event, payload, encoded, key);
                       },
                       encoded.length() + (long) payload.bytes().heapSize(),
-                      !isFollowed))
-          .whenComplete(
+                      !isFollowed),
+              () -> job.written(event))
+          .handle(
               (_, failure) -> {
-                if (failure == null) {
-                  job.written(event);
-                } else {
-                  job.markBroken();
+                if (failure != null) {
                   unfinished.remove(event.job(), job);
+                  throw journalException(failure);
                 }
-              })
-          .orTimeout(WRITE_LIMIT.toSeconds(), TimeUnit.SECONDS)
-          .<Submission>thenApply(_ -> new Submission.Accepted(Job.submitted(event)))
-          .exceptionallyCompose(
-              failure -> {
-                RuntimeException cause = journalException(failure);
-                inDoubt |= cause instanceof JournalException;
-                return CompletableFuture.failedFuture(cause);
+                return new Submission.Accepted(Job.submitted(event));
               });
     }
   }
@@ -241,13 +245,12 @@ public final class SqlJobJournal implements JobJournal {
           result == null
               ? CompletableFuture.completedFuture(Optional.empty())
               : contents.write(result, () -> true).thenApply(Optional::of);
-      return job.inTurn(parts, stored -> submit(job, entry, stored.orElse(null)))
+      return job.inTurn(
+              parts,
+              stored -> submit(job, entry, stored.orElse(null)),
+              () -> written(job, entry, parts.join().orElse(null)))
           .exceptionallyCompose(
-              failure -> {
-                job.markBroken();
-                return CompletableFuture.failedFuture(journalException(failure));
-              })
-          .thenRun(() -> written(job, entry, parts.join().orElse(null)));
+              failure -> CompletableFuture.failedFuture(journalException(failure)));
     }
   }
 
@@ -309,9 +312,14 @@ public final class SqlJobJournal implements JobJournal {
     if (entry.after().status().isFinal()) {
       finished.add(job.withoutPayload(), result);
       unfinished.remove(entry.after().id());
-      Optional.ofNullable(eraser).ifPresent(it -> it.finished(entry.after().spec()));
+      concluded(entry.after());
     }
-    if (entry.triggersCallback()) {
+  }
+
+  /** Starts what follows the commit of an outcome. */
+  private void concluded(Job job) {
+    Optional.ofNullable(eraser).ifPresent(it -> it.finished(job.spec()));
+    if (job.spec().options().callback() != null) {
       callbacks.added();
     }
   }
@@ -326,7 +334,10 @@ public final class SqlJobJournal implements JobJournal {
       case KeyTakenException taken -> taken;
       case JournalException own -> own;
       case IllegalStateException misuse -> misuse;
-      case TimeoutException late -> new JournalException("the store does not answer", late);
+      case TimeoutException late ->
+          new JournalException(StoreTrouble.SLOW, "the store does not answer", late);
+      case StoreException failed ->
+          new JournalException(failed.trouble(), String.valueOf(failed.getMessage()), failed);
       case Throwable other -> new JournalException(String.valueOf(other.getMessage()), other);
     };
   }
@@ -427,10 +438,7 @@ public final class SqlJobJournal implements JobJournal {
     return read(
         () -> {
           List<JobId> ids = tables.unfinished();
-          Set<JobId> ours = new HashSet<>(ids);
-          unfinished
-              .entrySet()
-              .removeIf(e -> e.getValue().isBroken() && !ours.contains(e.getKey()));
+          unloadBroken(new HashSet<>(ids));
           return ids.stream()
               .filter(wanted)
               .map(this::load)
@@ -446,15 +454,25 @@ public final class SqlJobJournal implements JobJournal {
    * @throws JournalException if nothing can be written now
    */
   private void settle() {
-    if (inDoubt || unfinished.values().stream().anyMatch(UnfinishedJob::isBroken)) {
-      inDoubt = false; // Admissions that fail from now on are in doubt again.
-      try {
-        writer.submit(lease::outwait).orTimeout(WRITE_LIMIT.toSeconds(), TimeUnit.SECONDS).join();
-      } catch (CompletionException unwritable) {
-        inDoubt = true;
-        throw journalException(unwritable);
-      }
+    try {
+      writer.submit(lease::outwait).orTimeout(SETTLE_LIMIT.toSeconds(), TimeUnit.SECONDS).join();
+    } catch (CompletionException unwritable) {
+      throw journalException(unwritable);
     }
+  }
+
+  /** Removes the jobs with a failed write that are over or belong to another requester. */
+  private void unloadBroken(Set<JobId> ours) {
+    unfinished.forEach(
+        (id, job) -> {
+          if (job.isBroken() && !ours.contains(id) && unfinished.remove(id, job)) {
+            // The write of its outcome may have failed after its commit.
+            Optional.ofNullable(tables.histories(List.of(id)).get(id))
+                .flatMap(UnfinishedJob::foldIfSound)
+                .filter(stored -> stored.status().isFinal())
+                .ifPresent(this::concluded);
+          }
+        });
   }
 
   /**
@@ -497,16 +515,13 @@ public final class SqlJobJournal implements JobJournal {
 
   @Override
   public Health health() {
-    String trouble = writer.stats().trouble();
-    if (trouble != null) {
-      return new Health(false, trouble);
-    }
-    return lease.isLost()
+    Health health = writer.health();
+    return health.works() && lease.isLost()
         ? new Health(
-            false,
+            StoreTrouble.UNAVAILABLE,
             "this requester has lost its lease: it was silent for too long, or another process"
                 + " runs with its key")
-        : Health.FINE;
+        : health;
   }
 
   @Override

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An unfinished job in memory: as it is in the store, and as it will be when all submitted entries
@@ -91,15 +92,26 @@ final class UnfinishedJob {
    * Submits a write when the parts of its content are stored, and after the earlier writes of this
    * job. Without a large content that is at once.
    *
-   * @return what {@code submit} returns; failed if this content or an earlier one is not stored
+   * @param written runs when the write is durable, before that of any later write
+   * @return complete after that; failed if this write or an earlier one failed, which breaks the
+   *     job
    */
   @SuppressWarnings("FutureReturnValueIgnored") // the next write waits for the outer future only
   synchronized <C> CompletableFuture<Void> inTurn(
-      CompletableFuture<C> content, Function<C, CompletableFuture<Void>> submit) {
+      CompletableFuture<C> content, Function<C, CompletableFuture<Void>> submit, Runnable written) {
+    // The callbacks are attached before the next write is submitted, so they run in order.
     CompletableFuture<CompletableFuture<Void>> submitted =
-        queued.thenCombine(content, (_, stored) -> submit.apply(stored));
+        queued.thenCombine(
+            content,
+            (_, stored) -> submit.apply(stored).thenRun(written).whenComplete(this::breakIfFailed));
     queued = submitted;
-    return submitted.thenCompose(Function.identity());
+    return submitted.whenComplete(this::breakIfFailed).thenCompose(Function.identity());
+  }
+
+  private void breakIfFailed(@Nullable Object ignored, @Nullable Throwable failure) {
+    if (failure != null) {
+      markBroken();
+    }
   }
 
   /** The submission is durable. */

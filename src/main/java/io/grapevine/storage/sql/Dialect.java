@@ -1,5 +1,6 @@
 package io.grapevine.storage.sql;
 
+import io.grapevine.coordination.StoreTrouble;
 import java.sql.SQLException;
 import java.util.Map;
 import org.sqlite.SQLiteErrorCode;
@@ -52,6 +53,15 @@ public enum Dialect {
   }
 
   abstract Trouble trouble(SQLException failure);
+
+  /** What clients are told of a failure. */
+  StoreTrouble forClients(SQLException failure) {
+    return switch (trouble(failure)) {
+      case FULL -> StoreTrouble.FULL;
+      case AWAY -> this == SQLITE ? StoreTrouble.FAILING : StoreTrouble.UNAVAILABLE;
+      case PASSING, REFUSED -> StoreTrouble.UNAVAILABLE;
+    };
+  }
 
   /**
    * What happened, where, and what to do.

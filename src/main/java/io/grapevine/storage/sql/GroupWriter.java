@@ -1,5 +1,7 @@
 package io.grapevine.storage.sql;
 
+import io.grapevine.coordination.JobJournal.Health;
+import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.storage.sql.Dialect.Trouble;
 import io.grapevine.storage.sql.WriteQueue.Waiting;
 import java.sql.Connection;
@@ -49,6 +51,10 @@ public final class GroupWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupWriter.class);
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
   private static final Duration ERASURE_DELAY = Duration.ofSeconds(3);
+
+  /** A group that takes longer makes the store unhealthy. It still waits for its commit. */
+  private static final Duration SLOW_COMMIT = Duration.ofSeconds(5);
+
   private static final long FIRST_PAUSE_MILLIS = 20;
   private static final long LONGEST_PAUSE_MILLIS = 500;
 
@@ -69,7 +75,10 @@ public final class GroupWriter implements AutoCloseable {
   private final LongAdder writes = new LongAdder();
   private final LongAdder commitNanos = new LongAdder();
   private final LongAdder failed = new LongAdder();
-  private final AtomicReference<@Nullable String> trouble = new AtomicReference<>();
+  private final AtomicReference<Health> health = new AtomicReference<>(Health.FINE);
+
+  /** When the current group began, by {@link System#nanoTime}; absent between groups. */
+  private volatile @Nullable Long writingSince;
 
   /** This field and those below belong to the writer's thread. */
   private final WriteFailureLog log;
@@ -100,8 +109,8 @@ public final class GroupWriter implements AutoCloseable {
   /**
    * Submits a write that belongs to running work.
    *
-   * @return done when the write is durable; fails with {@link StoreException} if it is not, or with
-   *     the exception of the write itself
+   * @return done when the write is durable, however long that takes; fails with {@link
+   *     StoreException} if it may not be, or with the exception of the write itself
    */
   public CompletableFuture<Void> submit(Write write) {
     return submit(write, 0);
@@ -138,10 +147,12 @@ public final class GroupWriter implements AutoCloseable {
     if (!queue.offer(new Waiting(write, OVERHEAD_BYTES + bytes, isAwaited, done), share)) {
       failed.increment();
       done.completeExceptionally(
-          new StoreException(
-              queue.isClosed()
-                  ? "the store is closed"
-                  : "the store cannot keep up: too many writes wait for it"));
+          queue.isClosed()
+              ? new StoreException("the store is closed")
+              : new StoreException(
+                  StoreTrouble.SLOW,
+                  "the store cannot keep up: too many writes wait for it",
+                  null));
     }
     return done;
   }
@@ -182,7 +193,19 @@ public final class GroupWriter implements AutoCloseable {
   /** Statistics since the start. */
   public WriterStats stats() {
     return new WriterStats(
-        groups.sum(), writes.sum(), commitNanos.sum(), failed.sum(), queue.size(), trouble.get());
+        groups.sum(), writes.sum(), commitNanos.sum(), failed.sum(), queue.size());
+  }
+
+  /** Whether the latest group was committed, and the current one is not overdue. */
+  public Health health() {
+    Long since = writingSince;
+    Duration waited = Duration.ofNanos(since == null ? 0 : System.nanoTime() - since);
+    return waited.compareTo(SLOW_COMMIT) < 0 || !health.get().works()
+        ? health.get()
+        : new Health(
+            StoreTrouble.SLOW,
+            "the store %s has not finished a write for %d seconds. Check its disk."
+                .formatted(database, waited.toSeconds()));
   }
 
   private void run() {
@@ -201,9 +224,11 @@ public final class GroupWriter implements AutoCloseable {
 
   private void write(List<Waiting> group) throws InterruptedException {
     long begin = System.nanoTime();
+    writingSince = begin;
     try {
       commitWithRetry(group);
     } catch (SQLException | RuntimeException failure) {
+      writingSince = null;
       if (group.size() > 1 && isOfSingleWrite(failure)) {
         for (Waiting waiting : group) {
           write(List.of(waiting));
@@ -213,10 +238,16 @@ public final class GroupWriter implements AutoCloseable {
       }
       return;
     }
+    writingSince = null;
+    Duration took = Duration.ofNanos(System.nanoTime() - begin);
+    if (took.compareTo(SLOW_COMMIT) >= 0) {
+      LOG.warn(
+          "A write to the store {} took {} seconds. Check its disk.", database, took.toSeconds());
+    }
     groups.increment();
-    commitNanos.add(System.nanoTime() - begin);
+    commitNanos.add(took.toNanos());
     writes.add(group.size());
-    trouble.set(null);
+    health.set(Health.FINE);
     String line = log.written(System.nanoTime());
     if (line != null) {
       LOG.info(line);
@@ -241,7 +272,7 @@ public final class GroupWriter implements AutoCloseable {
           disconnect();
         }
         boolean mayPass = kind == Trouble.AWAY || kind == Trouble.PASSING;
-        if (!mayPass || System.nanoTime() - end >= 0 || trouble.get() != null) {
+        if (!mayPass || System.nanoTime() - end >= 0 || !health.get().works()) {
           throw broken;
         }
         TimeUnit.MILLISECONDS.sleep(pause);
@@ -316,13 +347,13 @@ public final class GroupWriter implements AutoCloseable {
     }
     String sentence = dialect.describe(database, broken);
     if (dialect.trouble(broken) != Trouble.REFUSED) {
-      trouble.set(sentence);
+      health.set(new Health(dialect.forClients(broken), sentence));
       String line = log.failed(size, sentence, System.nanoTime());
       if (line != null) {
         LOG.error(line);
       }
     }
-    return new StoreException(sentence, broken);
+    return new StoreException(dialect.forClients(broken), sentence, broken);
   }
 
   /** Completes the writes that wait, up to a time limit, and stops. */

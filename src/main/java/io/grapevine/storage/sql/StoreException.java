@@ -1,17 +1,31 @@
 package io.grapevine.storage.sql;
 
+import io.grapevine.coordination.StoreTrouble;
 import java.net.UnknownHostException;
+import org.jspecify.annotations.Nullable;
 
 /** The store failed. The message is a sentence for an operator. */
 public final class StoreException extends RuntimeException {
   private static final int REASON_MAX = 300;
 
-  public StoreException(String message, Throwable cause) {
+  private final StoreTrouble trouble;
+
+  public StoreException(StoreTrouble trouble, String message, @Nullable Throwable cause) {
     super(message, cause);
+    this.trouble = trouble;
+  }
+
+  public StoreException(String message, Throwable cause) {
+    this(StoreTrouble.UNAVAILABLE, message, cause);
   }
 
   public StoreException(String message) {
-    super(message);
+    this(StoreTrouble.UNAVAILABLE, message, null);
+  }
+
+  /** What clients are told. */
+  public StoreTrouble trouble() {
+    return trouble;
   }
 
   /** The innermost cause as one sentence in one line, since outer ones repeat statements. */

@@ -124,9 +124,7 @@ class DurabilityTest {
     journal.holding(JobEvent.Awarded.class);
     Job job = bench.submit("hello");
     bench.awardTo(peer(1), job);
-    bench.peer.cancel(job.id(), "");
-    journal.awaitHeld(JobEvent.Concluded.class);
-    journal.release();
+    cancelAndRelease(job);
     bench.network.sent(SchedulerEffect.AbandonAttempt.class);
     bench.network.sent(Outcome.class);
     assertThat(bench.network.all()).noneMatch(SchedulerEffect.SendPayload.class::isInstance);
@@ -196,9 +194,7 @@ class DurabilityTest {
     journal.holding(JobEvent.Awarded.class);
     Job job = bench.submit("hello");
     confirmInVain(bench.awardTo(peer(1), job));
-    bench.peer.cancel(job.id(), "");
-    journal.awaitHeld(JobEvent.Concluded.class);
-    journal.release();
+    cancelAndRelease(job);
     assertThat(bench.peer.await(job.id(), LIMIT).orElseThrow().status())
         .isEqualTo(JobStatus.CANCELLED);
     bench.network.sent(Outcome.class);
@@ -241,5 +237,16 @@ class DurabilityTest {
 
   private static boolean isRefused(PeerFixture bench) {
     return bench.peer.submit(request("x")) instanceof Submission.StorageUnavailable;
+  }
+
+  /** The cancellation is answered only when its outcome is durable. */
+  private void cancelAndRelease(Job job) {
+    var answer =
+        CompletableFuture.runAsync(
+            () -> bench.peer.cancel(job.id(), ""), Thread::startVirtualThread);
+    journal.awaitHeld(JobEvent.Concluded.class);
+    assertThat(answer).isNotDone();
+    journal.release();
+    answer.join();
   }
 }

@@ -5,9 +5,12 @@ import static io.grapevine.testing.CoordinationSamples.peer;
 import static io.grapevine.testing.CoordinationSamples.request;
 import static io.grapevine.testing.JobSamples.reservation;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
@@ -121,14 +124,17 @@ class JobRecoveryTest {
   @Test
   void jobIsSuspendedUntilTheJournalWorksAgain() throws InterruptedException {
     PeerFixture bench = start();
-    journal.feel(new JobJournal.Health(false, "the disk is full"));
+    journal.feel(new JobJournal.Health(StoreTrouble.FULL, "the disk is full"));
     journal.holding(JobEvent.Awarded.class);
     Job job = bench.submit("hello");
     bench.bidFrom(peer(1));
     journal.awaitHeld(JobEvent.Awarded.class);
     journal.fail();
     bench.network.sent(SchedulerEffect.Detach.class);
-    bench.peer.cancel(job.id(), "it takes too long");
+    assertThatThrownBy(() -> bench.peer.cancel(job.id(), "it takes too long"))
+        .isInstanceOfSatisfying(
+            JournalException.class,
+            unstored -> assertThat(unstored.trouble()).isEqualTo(StoreTrouble.FULL));
     assertThat(bench.network.all()).noneMatch(SchedulerEffect.SendPayload.class::isInstance);
     assertThat(bench.peer.journal().find(job.id()).orElseThrow().status().isFinal()).isFalse();
     journal.feel(JobJournal.Health.FINE);

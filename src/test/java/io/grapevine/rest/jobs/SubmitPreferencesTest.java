@@ -3,6 +3,7 @@ package io.grapevine.rest.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Job;
@@ -164,7 +165,7 @@ class SubmitPreferencesTest extends RestTest {
 
   @Test
   void unavailableStoreAnswersWithRetryAfter() throws Exception {
-    service.answerNext(new Submission.StorageUnavailable(Duration.ofSeconds(3)));
+    service.answerNext(new Submission.StorageUnavailable(StoreTrouble.FULL, Duration.ofSeconds(3)));
 
     HttpResponse<String> response = submit(ECHO);
 
