@@ -9,6 +9,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.grapevine.cli.commands.Command;
 import io.grapevine.testing.Features;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -296,6 +297,8 @@ class PackageArrows {
         all.stream()
             .filter(type -> type.isInterface() && !type.reflect().isSealed())
             .filter(type -> !type.isAnnotatedWith(FunctionalInterface.class))
+            // Listeners are callbacks of one class, and features implement commands.
+            .filter(type -> type.isTopLevelClass() && !type.isEquivalentTo(Command.class))
             .filter(type -> type.getAllSubclasses().size() == 1)
             .filter(type -> type.getPackage().getClasses().containsAll(type.getAllSubclasses()))
             .map(JavaClass::getSimpleName)

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.testing.Browser;
+import io.grapevine.testing.Features;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +43,7 @@ class SwaggerUiIT {
 
   @BeforeAll
   static void startBrowser() {
+    Features.assumeAllAreBuilt();
     browser = Browser.start();
   }
 
