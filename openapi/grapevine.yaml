@@ -164,6 +164,49 @@ paths:
         "429": {$ref: "#/components/responses/QuotaExceeded"}
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
+      # Not under the top-level key webhooks, for which the TypeScript generator writes code that does not compile.
+      callbacks:
+        jobEnded:
+          "{$request.body#/callback}":
+            post:
+              summary: A job, batch or crawl has ended
+              description: >-
+                The peer posts this to the callback URL of the submission, at least once, by the Standard Webhooks
+                specification. Verify it with the secret from /api/v1/session/callback-secret, and answer within 15
+                seconds. After a failure the peer tries again with growing pauses, 30 times in about three days.
+              security: []
+              parameters:
+                - name: webhook-id
+                  in: header
+                  required: true
+                  description: The id of the job. It is the same in every attempt, so use it to drop duplicates.
+                  schema: {type: string, format: uuid}
+                - name: webhook-timestamp
+                  in: header
+                  required: true
+                  description: Time of this attempt, in seconds since 1970.
+                  schema: {type: integer, format: int64}
+                - name: webhook-signature
+                  in: header
+                  required: true
+                  description: "v1, a comma, and the HMAC-SHA256 of id.timestamp.body in Base64."
+                  schema: {type: string}
+              requestBody:
+                required: true
+                content:
+                  application/json:
+                    schema: {$ref: "#/components/schemas/CallbackMessage"}
+              responses:
+                2XX:
+                  description: The callback is delivered.
+                "410":
+                  description: The peer gives this callback up.
+                default:
+                  description: The peer tries again. It follows no redirect.
+                  headers:
+                    Retry-After:
+                      description: The shortest pause before the next attempt; at most a day is granted.
+                      schema: {type: string}
 
   /api/v1/jobs/events:
     get:
@@ -1713,50 +1756,6 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
-webhooks:
-  jobEnded:
-    post:
-      operationId: jobEnded
-      tags: [jobs]
-      summary: A job, batch or crawl has ended
-      description: >-
-        The peer posts this to the callback URL of the submission, at least once, by the Standard Webhooks
-        specification. Verify it with the secret from /api/v1/session/callback-secret, and answer within 15 seconds.
-        After a failure the peer tries again with growing pauses, 30 times in about three days.
-      security: []
-      parameters:
-        - name: webhook-id
-          in: header
-          required: true
-          description: The id of the job. It is the same in every attempt, so use it to drop duplicates.
-          schema: {type: string, format: uuid}
-        - name: webhook-timestamp
-          in: header
-          required: true
-          description: Time of this attempt, in seconds since 1970.
-          schema: {type: integer, format: int64}
-        - name: webhook-signature
-          in: header
-          required: true
-          description: "v1, a comma, and the HMAC-SHA256 of id.timestamp.body in Base64."
-          schema: {type: string}
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema: {$ref: "#/components/schemas/CallbackMessage"}
-      responses:
-        2XX:
-          description: The callback is delivered.
-        "410":
-          description: The peer gives this callback up.
-        default:
-          description: The peer tries again. It follows no redirect.
-          headers:
-            Retry-After:
-              description: The shortest pause before the next attempt; at most a day is granted.
-              schema: {type: string}
-
 components:
   securitySchemes:
     key:
@@ -1796,7 +1795,7 @@ components:
     BatchCallback:
       name: callback
       in: query
-      description: URL that gets one webhook when the whole batch has ended, as for a job.
+      description: URL that gets one webhook when the whole batch has ended; see the callback jobEnded of submitJob.
       schema: {type: string, maxLength: 2048, pattern: "^https?://"}
     BatchRequirements:
       name: requirements
@@ -3057,7 +3056,7 @@ components:
         callback:
           type: [string, "null"]
           description: >-
-            URL that gets the webhook jobEnded, whatever the outcome. Its address must be public, or in the peer's
+            URL that gets the callback jobEnded, whatever the outcome. Its address must be public, or in the peer's
             grapevine.callbacks.allowed-networks. Not for live jobs. Default: none.
           maxLength: 2048
           pattern: ^https?://

@@ -18,7 +18,7 @@ class Submit {
             new JobSubmission().type("echo").payload(Map.of("n", 7)).workers(List.of()),
             null,
             "wait=30");
-    Job job = jobs.getJob(submitted.getId());
+    Job job = jobs.getJob(submitted.getId(), null);
     Batch batch =
         new BatchesApi(client)
             .submitBatch(
@@ -28,6 +28,7 @@ class Submit {
                 null,
                 null,
                 "wait=30",
+                null,
                 null,
                 null,
                 null,

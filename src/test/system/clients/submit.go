@@ -22,7 +22,7 @@ func main() {
 	if err != nil || submitted.JSON200 == nil {
 		log.Fatalf("no finished job: %v %s", err, submitted.Body)
 	}
-	job, err := client.GetJobWithResponse(context.Background(), submitted.JSON200.Id)
+	job, err := client.GetJobWithResponse(context.Background(), submitted.JSON200.Id, nil)
 	if err != nil || job.JSON200 == nil {
 		log.Fatalf("no job: %v", err)
 	}
