@@ -155,7 +155,11 @@ public final class BatchController {
   }
 
   private BatchView view(
-      Job batch, BatchProgress progress, @Nullable String waitsFor, List<Refusal> refusals, @Nullable CallbackStatus callback) {
+      Job batch,
+      BatchProgress progress,
+      @Nullable String waitsFor,
+      List<Refusal> refusals,
+      @Nullable CallbackStatus callback) {
     Optional<BatchKind> kind = kinds.of(batch.spec().payload());
     List<LeftOutView> leftOut =
         progress.leftOut().stream()
@@ -165,6 +169,7 @@ public final class BatchController {
                         part, kind.flatMap(it -> it.explain(part.reason())).orElse(null)))
             .toList();
     String name = kind.map(BatchKind::name).orElse("batch");
-    return BatchView.of(batch, name, progress, leftOut, waitsFor, refusals, callback, service.names());
+    return BatchView.of(
+        batch, name, progress, leftOut, waitsFor, refusals, callback, service.names());
   }
 }
