@@ -57,6 +57,10 @@ import org.jspecify.annotations.Nullable;
  * go out in new shares. An item that fails is retried after a pause, preferably at another worker,
  * and {@link ItemTally} isolates an item that may be what kills workers.
  *
+ * <p>An item of a long-running type is too costly for that, and is treated like a single job. It
+ * has a share for itself, with the attempts that the item has left. So its worker keeps it through
+ * a gap in the network or a restart, until another worker has begun it.
+ *
  * <p>The batch itself stores only its submission and its outcome. After a restart it rebuilds its
  * state by replaying its shares from the journal. A batch may also grow while it runs, when its
  * {@link BatchPlan} finds further items in the results; the {@link Frontier} keeps those.
@@ -70,7 +74,7 @@ final class ActiveBatch extends ActiveJob {
 
   private final Instant deadline;
   private final PeerId self;
-
+  private final boolean isLongRunning;
   private final BiConsumer<JobId, String> cancelShare;
 
   private final BatchPlan plan;
@@ -114,7 +118,7 @@ final class ActiveBatch extends ActiveJob {
   ActiveBatch(
       JobEvent.Submitted entry,
       BatchPlan plan,
-      PeerId self,
+      SchedulerConfig config,
       Dispatcher dispatcher,
       Effects effects,
       BiConsumer<JobId, String> cancelShare,
@@ -122,8 +126,8 @@ final class ActiveBatch extends ActiveJob {
     super(entry.spec(), dispatcher, effects, finished);
     this.deadline = entry.at().plus(spec.timeout());
     this.plan = plan;
-    this.self = self;
-
+    this.self = config.self();
+    this.isLongRunning = config.isLongRunning(spec);
     this.cancelShare = cancelShare;
 
     this.frontier = new Frontier(plan, ShareFormat.items(spec.payload()));
@@ -204,7 +208,8 @@ final class ActiveBatch extends ActiveJob {
    */
   JobSpec cut(JobId shareId, PeerId worker, int slots, int itemsMax) {
     Instant now = effects.now();
-    List<BatchItem> items = queue.cut(slots, itemsMax, item -> hasFailedAt(item, worker));
+    List<BatchItem> items =
+        queue.cut(slots, isLongRunning ? 1 : itemsMax, item -> hasFailedAt(item, worker));
     items.forEach(item -> failedAt.remove(item.number()));
     JobSpec share =
         new JobSpec(
@@ -213,7 +218,7 @@ final class ActiveBatch extends ActiveJob {
             ShareFormat.encode(items),
             spec.options().toBuilder()
                 .timeout(Duration.between(now, deadline))
-                .maxAttempts(1)
+                .maxAttempts(isLongRunning ? tally.attemptsLeft(items.getFirst().number()) : 1)
                 .callback(null) // Only the end of the whole batch is reported.
                 .build(),
             spec.id(),
@@ -320,8 +325,13 @@ final class ActiveBatch extends ActiveJob {
   @Override
   void cancel(String reason) {
     end(Failure.permanent(FailureCode.CANCELLED, reason));
-    open.keySet().forEach(share -> cancelShare.accept(share, reason));
+    cancelShares(reason);
     start();
+  }
+
+  /** Cancels the shares that are not over. */
+  void cancelShares(String reason) {
+    open.keySet().forEach(share -> cancelShare.accept(share, reason));
   }
 
   @Override

@@ -21,6 +21,7 @@ import io.grapevine.job.WaitReason.Cause;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.BoundedMap;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -66,6 +67,12 @@ final class Dispatcher {
 
   /** Answers are accepted for this many of the latest offers. */
   private static final int OFFERS_MAX = 10_000;
+
+  /**
+   * After a time in which offers reached nobody, no worker is replaced for this long. It may have
+   * been this requester that was cut off, and its workers are not all found at the same moment.
+   */
+  private static final Duration REJOIN_GRACE = Duration.ofSeconds(12);
 
   private final PeerId self;
   private final ToIntFunction<WorkType> capable;
@@ -244,7 +251,8 @@ final class Dispatcher {
     }
     for (JobId job : List.copyOf(replacing)) {
       Kind kind = Kind.of(jobs.apply(job).spec());
-      if (fairQueue.size(kind) == 0 && !award(job, kind, 1, now)) {
+      boolean isRejoining = now.isBefore(pool(kind).offers().unheardAt().plus(REJOIN_GRACE));
+      if (fairQueue.size(kind) == 0 && (isRejoining || !award(job, kind, 1, now))) {
         unserved.putIfAbsent(kind, job);
       }
     }

@@ -124,8 +124,8 @@ final class JobAttempts extends ActiveJob {
   }
 
   /**
-   * Marks the job as a share of this batch. A share has one attempt, since the batch retries items
-   * itself, so the batch's options decide whether the work may run twice.
+   * Marks the job as a share of this batch. The batch retries items itself, so its options decide
+   * whether the work may run twice.
    */
   void shareOf(JobSpec batch) {
     mayRunTwice = mayRunTwice(batch);

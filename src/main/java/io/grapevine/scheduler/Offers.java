@@ -44,6 +44,7 @@ final class Offers {
   private final Map<PeerId, Refusal> refusals = new LinkedHashMap<>();
   private Instant askedAt = Instant.EPOCH;
   private Instant firstAskedAt = Instant.MAX;
+  private Instant unheardAt = Instant.EPOCH;
   private Backoff pause = PAUSE;
   private int jobs;
   private int rate;
@@ -86,6 +87,7 @@ final class Offers {
   /** Gossip has sent an offer, as {@link SchedulerEvent.OfferPublished} says. */
   void published(int reached, int subscribers) {
     recipients = reached;
+    unheardAt = reached == 0 ? askedAt : unheardAt;
     expected = Math.max(1, Sampling.expected(subscribers, rate));
   }
 
@@ -115,6 +117,11 @@ final class Offers {
   /** How many peers got the latest offer at once; -1 before gossip has sent one. */
   int recipients() {
     return recipients;
+  }
+
+  /** When an offer last reached nobody; the far past if none has. */
+  Instant unheardAt() {
+    return unheardAt;
   }
 
   /** From when the missing answers to an offer can be expected; the far past if none is missing. */

@@ -67,6 +67,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe: one thread makes all calls.
  */
 public final class Scheduler {
+  private static final String BATCH_FAULTED = "The batch failed because of a defect of Grapevine.";
+
   private final SchedulerConfig config;
   private final Supplier<JobId> ids;
   private final Function<JobSpec, BatchPlan> plans;
@@ -280,7 +282,7 @@ public final class Scheduler {
         new ActiveBatch(
             entry,
             plans.apply(spec),
-            config.self(),
+            config,
             dispatcher,
             effects,
             (share, reason) -> later.add(() -> cancel(share, reason)),
@@ -441,12 +443,20 @@ public final class Scheduler {
     }
   }
 
-  /** Removes a job from memory, and ends it when its history has been read. */
+  /**
+   * Removes a job from memory, and ends it when its history has been read. The shares of a batch
+   * are cancelled at once.
+   */
   private void abort(JobId id, String on, RuntimeException defect) {
+    if (jobs.get(id) instanceof ActiveBatch batch) {
+      batch.cancelShares(BATCH_FAULTED);
+    }
     remove(id);
     effects.add(new SchedulerEffect.Faulted(id, on, defect));
     if (!admissions.containsKey(id)) {
       recovery.add(id, JobRecovery.Reason.FAULTED, effects.now());
+      // This reaches the shares that a batch has not read yet after a restart.
+      cancel(id, BATCH_FAULTED);
     }
   }
 
@@ -637,19 +647,21 @@ public final class Scheduler {
 
   private void award(JobId id, KnownWorker worker, List<ScoredBid> bids, int waiting) {
     queue.start(id);
-    JobId awarded = job(id) instanceof ActiveBatch batch ? startShare(batch, worker) : id;
-    step(awarded, JobAttempts.class, "its award", job -> job.award(worker, bids, waiting));
+    Consumer<JobId> award =
+        awarded ->
+            step(awarded, JobAttempts.class, "its award", job -> job.award(worker, bids, waiting));
+    if (job(id) instanceof ActiveBatch) {
+      stepBatch(id, batch -> award.accept(startShare(batch, worker)));
+    } else {
+      award.accept(id);
+    }
   }
 
   /** Cuts a share of a batch for a slot. It is written together with its award. */
   private JobId startShare(ActiveBatch batch, KnownWorker worker) {
     WorkerPool pool = dispatcher.pool(Kind.of(batch.spec()));
-    int itemsMax =
-        config.longRunning().contains(batch.spec().type())
-            ? 1
-            : pool.throttle().itemsMax(worker.id(), effects.now());
+    int itemsMax = pool.throttle().itemsMax(worker.id(), effects.now());
     JobSpec share = batch.cut(ids.get(), worker.id(), pool.slots(effects.now()), itemsMax);
-    await(batch);
     JobEvent.Submitted entry =
         new JobEvent.Submitted(share.id(), effects.now(), share, config.self());
     queue.addShare(share);

@@ -281,7 +281,7 @@ class ActiveBatchTest {
     return new ActiveBatch(
         new JobEvent.Submitted(BATCH, START, batch, peer(100)),
         plan,
-        peer(100),
+        config,
         JobFixture.dispatcher(config, new JobQueue(config.queue()), effects),
         effects,
         (share, _) -> cancelled.add(share),

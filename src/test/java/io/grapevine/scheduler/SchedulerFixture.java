@@ -31,6 +31,7 @@ import io.grapevine.job.Outcome;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
@@ -44,12 +45,14 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -74,6 +77,9 @@ final class SchedulerFixture {
 
   /** Each award, such as "7 at 2" for job 7 at worker 2. */
   final List<String> awards = new ArrayList<>();
+
+  /** The attempts that workers have begun. */
+  final Set<AttemptId> started = new LinkedHashSet<>();
 
   Instant now = START;
   String client = "client";
@@ -176,6 +182,19 @@ final class SchedulerFixture {
     handle(new SchedulerEvent.Disconnected(peer(machine.number)));
   }
 
+  /** The worker is out of reach, and goes on with its jobs. */
+  void disconnect(Machine machine) {
+    machines.remove(peer(machine.number));
+    List.copyOf(running.keySet()).stream()
+        .filter(attempt -> running.get(attempt) == machine)
+        .forEach(attempt -> news(new AttemptEvent.ConnectionLost(attempt, "reset")));
+    handle(new SchedulerEvent.Disconnected(peer(machine.number)));
+  }
+
+  void reconnect(Machine machine) {
+    machines.put(peer(machine.number), machine);
+  }
+
   /** The worker lives, and its jobs do not end. */
   void stall(int number) {
     Objects.requireNonNull(machines.get(peer(number))).isStalled = true;
@@ -193,14 +212,24 @@ final class SchedulerFixture {
   }
 
   void submitBatch(int number, int items) {
+    submitBatch(number, items, spec(number, 3, Delivery.AT_LEAST_ONCE).type(), null);
+  }
+
+  /**
+   * @param timeout absent for the usual one
+   */
+  void submitBatch(int number, int items, WorkType type, @Nullable Duration timeout) {
     byte[] lines = "1\n".repeat(items).getBytes(StandardCharsets.UTF_8);
     JobSpec plain = spec(number, 3, Delivery.AT_LEAST_ONCE);
     submit(
         new JobSpec(
             plain.id(),
-            plain.type(),
+            type,
             Content.of(ShareFormat.ITEMS_MEDIA_TYPE, lines),
-            plain.options().toBuilder().maxAttempts(3).build(),
+            plain.options().toBuilder()
+                .maxAttempts(3)
+                .timeout(Objects.requireNonNullElse(timeout, plain.timeout()))
+                .build(),
             plain.id(),
             client));
   }
@@ -288,6 +317,8 @@ final class SchedulerFixture {
     Machine machine = machines.get(dial.worker());
     if (machine == null) {
       later(LATENCY, () -> news(new AttemptEvent.DialFailed(dial.attempt(), "refused")));
+    } else if (running.containsKey(dial.attempt())) {
+      later(LATENCY, () -> news(new AttemptEvent.AwardConfirmed(dial.attempt())));
     } else if (machine.refusedClient != null && machine.refusedClient.equals(dial.job().client())) {
       later(
           LATENCY,
@@ -308,7 +339,7 @@ final class SchedulerFixture {
 
   private void work(AttemptId attempt) {
     Machine machine = running.get(attempt);
-    if (machine == null) {
+    if (machine == null || !started.add(attempt)) {
       return;
     }
     Failure failure = machine.failure.get();
@@ -374,7 +405,12 @@ final class SchedulerFixture {
                 ? Job.of(history).attempts().getLast().end()
                 : null,
             end.at(),
-            outcome.failure() == null ? Duration.between(history.getFirst().at(), end.at()) : null);
+            outcome.failure() == null ? Duration.between(history.getFirst().at(), end.at()) : null,
+            (int)
+                Math.max(
+                    0,
+                    history.stream().filter(JobEvent.AttemptStarted.class::isInstance).count()
+                        - 1));
     handle(
         new SchedulerEvent.SharesRead(
             request, List.of(result), List.of(), new FoundItems(request.plan())));

@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** Reads the results of the shares of batches from the journal. Waits for the journal. */
 public final class ShareResultReader {
@@ -49,6 +48,7 @@ public final class ShareResultReader {
       return Optional.empty();
     }
     boolean delivered = outcome.hasResult();
+    List<AttemptEnd> starts = endsOfStarted(job);
     return Optional.of(
         new ShareResult(
             share,
@@ -56,9 +56,10 @@ public final class ShareResultReader {
             journal.result(share).map(ShareResultReader::results).orElse(List.of()),
             delivered ? null : outcome.failure(),
             delivered ? outcome.worker() : null,
-            endOfStarted(job),
+            starts.isEmpty() ? null : starts.getLast(),
             endedAt,
-            outcome.receipt() == null ? null : outcome.receipt().usage().runTime()));
+            outcome.receipt() == null ? null : outcome.receipt().usage().runTime(),
+            Math.max(0, starts.size() - 1)));
   }
 
   /** The answer to {@link SchedulerEffect.ReadShares}. */
@@ -101,12 +102,11 @@ public final class ShareResultReader {
     return journal.payload(share).flatMap(items -> spec.map(bare -> bare.withPayload(items)));
   }
 
-  private static @Nullable AttemptEnd endOfStarted(Job job) {
+  private static List<AttemptEnd> endsOfStarted(Job job) {
     return job.attempts().stream()
         .filter(attempt -> attempt.startedAt() != null && attempt.end() != AttemptEnd.NOT_BEGUN)
-        .findFirst()
         .map(attempt -> Objects.requireNonNullElse(attempt.end(), AttemptEnd.CONNECTION_LOST))
-        .orElse(null);
+        .toList();
   }
 
   /** A worker's result that is malformed counts as if it had no line. */

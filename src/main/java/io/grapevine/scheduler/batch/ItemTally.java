@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * the first item of each share without a line, which was running. After its first loss an item has
  * a share for itself. After the second it is a suspect, and runs while no other item of its batch
  * does. Only then can a loss end it.
+ *
+ * <p>The share of a long-running item replaces lost workers itself. Each of its starts uses up an
+ * attempt, as with a single job.
  */
 public final class ItemTally {
   private static final Failure LEFT_OUT =
@@ -47,6 +50,11 @@ public final class ItemTally {
    * last lines may have been lost with the worker, so any of these may have ended it.
    */
   private final BitSet isolated = new BitSet();
+
+  /**
+   * Items whose share has replaced a worker itself. For them a loss is a failure like any other.
+   */
+  private final BitSet restarted = new BitSet();
 
   private int[] losses = new int[0];
   private int[] attempts = new int[0];
@@ -133,7 +141,7 @@ public final class ItemTally {
     for (int number : rest) {
       if (!failure.retryable()) {
         conclude(ItemResult.failed(number, failure), last);
-      } else if (isOwn) {
+      } else if (isOwn || (end != null && restarted.get(number))) {
         settle(ItemResult.failed(number, end == AttemptEnd.TIMED_OUT ? TIMED_OUT : failure), last);
       } else if (end != null && number != rest.getFirst()) {
         isolated.set(number);
@@ -173,6 +181,17 @@ public final class ItemTally {
   /** The number of the next attempt. */
   public int nextAttempt(int item) {
     return attempts[item] + losses[item] + 1;
+  }
+
+  /** The most starts that the next share of an item may have; at least 1. */
+  public int attemptsLeft(int item) {
+    return Math.max(1, attemptsMax - attempts[item] - losses[item]);
+  }
+
+  /** The share of this item was started so many times before the start whose end is counted. */
+  void restarted(int item, int times) {
+    attempts[item] += times;
+    restarted.set(item);
   }
 
   /** Whether the item needs a share for itself. */

@@ -22,8 +22,10 @@ import org.jspecify.annotations.Nullable;
  *     cannot be read
  * @param failure why the share failed; absent if a worker delivered
  * @param worker who delivered, absent if none did
- * @param end of the attempt in which a worker may have begun the share; absent if there was none
+ * @param end of the last attempt in which a worker may have begun the share; absent if there was
+ *     none
  * @param runTime how long the handler ran; absent if it is not known
+ * @param restarts how often it was started again, which only the share of a long-running item is
  */
 public record ShareResult(
     JobId share,
@@ -33,7 +35,21 @@ public record ShareResult(
     @Nullable PeerId worker,
     @Nullable AttemptEnd end,
     Instant endedAt,
-    @Nullable Duration runTime) {
+    @Nullable Duration runTime,
+    int restarts) {
+
+  /** A share that was started once at most. */
+  public ShareResult(
+      JobId share,
+      List<BatchItem> items,
+      List<ItemResult> results,
+      @Nullable Failure failure,
+      @Nullable PeerId worker,
+      @Nullable AttemptEnd end,
+      Instant endedAt,
+      @Nullable Duration runTime) {
+    this(share, items, results, failure, worker, end, endedAt, runTime, 0);
+  }
 
   /** The lines that count: the first one of each of its own items. */
   public static Map<Integer, ItemResult> byItem(List<BatchItem> share, List<ItemResult> lines) {
@@ -45,6 +61,9 @@ public record ShareResult(
 
   /** Counts this share's results, and returns those that are final. */
   public List<ItemResult> settle(ItemTally tally) {
+    if (restarts > 0) {
+      items.forEach(item -> tally.restarted(item.number(), restarts));
+    }
     return failure == null
         ? tally.delivered(items, results)
         : tally.failed(items, results, failure, end);
@@ -53,7 +72,7 @@ public record ShareResult(
   /** The same without the contents of the results, which may be large. */
   public ShareResult withoutContents() {
     List<ItemResult> bare = results.stream().map(ItemResult::withoutContent).toList();
-    return new ShareResult(share, items, bare, failure, worker, end, endedAt, runTime);
+    return new ShareResult(share, items, bare, failure, worker, end, endedAt, runTime, restarts);
   }
 
   /** How many items the worker had time for. */
