@@ -32,6 +32,8 @@ class SizeTest {
   /** Long files, each with its reason. */
   private static final Map<String, String> LONG_FILES =
       Map.of(
+          "PeerCoordination.java",
+          "the facade of a peer: it connects the parts, and each method only delegates to them",
           "Bidder.java",
           "one decision: which requester gets which slot",
           "JobAttempts.java",
