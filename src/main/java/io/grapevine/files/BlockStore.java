@@ -9,16 +9,13 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.File;
-import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.DigestInputStream;
@@ -26,21 +23,32 @@ import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Blocks in a folder, one file each. A block is checked, written, and then visible. Safe for use by
  * many threads of one process.
+ *
+ * <p>A block survives a loss of power once its tree has been {@linkplain #sync synced} or kept.
+ * Others may be missing afterwards, but do not count as present if they are damaged. A read checks
+ * its block, and removes a damaged one so that it is fetched again. A failure of the disk is a
+ * {@link DiskException}.
  *
  * <p>The store is a cache. Above its size, or when the disk runs low, the blocks that were used
  * least recently go. A block stays while a tree with it is pinned or kept, and for an hour after
@@ -69,7 +77,11 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   /** Most blocks that a trim has on the heap. */
   private static final int SCAN_MAX = 20_000;
 
+  /** Begins the line of a tree's mark that names its source. The other lines name readers. */
+  private static final String SOURCE = "from ";
+
   private final Path folder;
+  private final BlockFiles files;
   private final long sizeMax;
   private final LongSupplier freeBytes;
   private final InstantSource clock;
@@ -95,6 +107,7 @@ public final class BlockStore implements Blocks, Blocks.Sink {
    */
   public BlockStore(Path folder, long sizeMax, LongSupplier freeBytes, InstantSource clock) {
     this.folder = folder;
+    this.files = new BlockFiles(folder, clock);
     this.sizeMax = sizeMax;
     this.freeBytes = freeBytes;
     this.clock = clock;
@@ -108,24 +121,37 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     return cache;
   }
 
-  /** Whether a block is here. Asking counts as a use. */
+  /** Whether a block is here and intact. It reads the block. */
   public boolean has(Digest digest) {
-    // A power failure can leave an empty file.
-    return use(digest) && (file(digest).length() > 0 || digest.equals(Digest.of(new byte[0])));
-  }
-
-  /** Whether all blocks of a tree and its files are here. Asking counts as a use. */
-  public boolean hasTree(BlobId tree) {
     try {
-      return Manifest.of(this, tree).blocks().allMatch(this::has);
-    } catch (IOException incomplete) {
+      var _ = read(digest);
+      return true;
+    } catch (IOException absent) {
       return false;
     }
   }
 
-  /** Whether a block is here with this size. Asking counts as a use. */
+  /** Whether all blocks of a tree and its files are here. Asking counts as a use. */
+  public boolean hasTree(BlobId tree) {
+    Manifest manifest = Manifest.known(this, tree);
+    return manifest.isWhole() && manifest.blocks().allMatch(this::has);
+  }
+
+  /** Whether a block is here with this size, in general without reading it. It counts as a use. */
   public boolean has(BlobId block) {
-    return use(block.digest()) && file(block.digest()).length() == block.size();
+    return files.has(block);
+  }
+
+  /** Whether a block is here and has its digest. A damaged one is removed. */
+  public boolean isIntact(BlobId block) {
+    return files.isIntact(block);
+  }
+
+  /** Reads all blocks of a tree, removes the damaged ones, and returns whether it is whole. */
+  public boolean check(BlobId tree) {
+    Manifest manifest = Manifest.known(this, tree);
+    return manifest.blocks().filter(this::isIntact).count() == manifest.count()
+        && manifest.isWhole();
   }
 
   /** As above, if a peer has shown that it has the block, by sending it. */
@@ -135,42 +161,45 @@ public final class BlockStore implements Blocks, Blocks.Sink {
 
   /** Notes that a peer has sent a stored block. The note goes as an unused block does. */
   public void noteOrigin(Digest digest, PeerId peer) throws IOException {
-    var _ = origin(digest, peer).createNewFile();
+    try {
+      var _ = origin(digest, peer).createNewFile();
+    } catch (IOException failed) {
+      throw DiskException.of(folder, failed);
+    }
   }
 
   private File origin(Digest digest, PeerId peer) {
-    return new File(file(digest) + "." + peer);
+    return new File(files.synced(digest) + "." + peer);
   }
 
   /** Checks the block. A damaged one is removed, so that it is fetched again. */
   @Override
   public byte[] read(Digest digest) throws IOException {
-    byte[] block;
-    try (InputStream in = open(digest)) {
-      block = in.readAllBytes();
-    }
-    if (!Digest.of(block).equals(digest)) {
-      Files.deleteIfExists(file(digest).toPath());
-      throw new NoSuchFileException(digest.hex(), null, "the block was damaged on the disk");
-    }
-    return block;
+    return files.read(digest);
   }
 
-  /** Checks a block, and returns whether it is gone. */
-  public boolean removeIfDamaged(Digest digest) throws IOException {
-    try {
-      var _ = read(digest);
-      return false;
-    } catch (NoSuchFileException removed) {
-      return true;
-    }
-  }
-
-  /** The bytes of a blob, which are read without a check and with no block on the heap. */
-  public Bytes bytes(List<BlobId> blocks) {
+  /**
+   * The bytes of a blob, which are read with no block on the heap. Each block is checked before its
+   * first byte is given.
+   *
+   * @param repair tries to bring back the blocks that are damaged or missing
+   */
+  public Bytes bytes(List<BlobId> blocks, Runnable repair) {
+    BitSet checked = new BitSet();
     return Bytes.of(
         at -> {
-          try (InputStream in = open(blocks.get((int) (at / BlobId.BLOCK_SIZE)).digest())) {
+          int number = (int) (at / BlobId.BLOCK_SIZE);
+          BlobId block = blocks.get(number);
+          synchronized (checked) {
+            if (!checked.get(number) && !isIntact(block)) {
+              repair.run();
+              if (!isIntact(block)) {
+                throw new NoSuchFileException(block.toString(), null, "damaged or missing");
+              }
+            }
+            checked.set(number);
+          }
+          try (InputStream in = open(block.digest())) {
             in.skipNBytes(at % BlobId.BLOCK_SIZE);
             byte[] piece = in.readNBytes(Bytes.PIECE_MAX);
             if (piece.length == 0) {
@@ -183,21 +212,18 @@ public final class BlockStore implements Blocks, Blocks.Sink {
   }
 
   /**
-   * Reads a block without a check, for a reader that checks it.
+   * Opens a block for a caller that has just found it {@linkplain #isIntact intact}.
    *
    * @throws NoSuchFileException if the block is not here
    */
   public InputStream open(Digest digest) throws IOException {
-    if (!use(digest)) {
-      throw new NoSuchFileException(digest.hex(), null, "this peer does not have the block");
-    }
-    return new FileInputStream(file(digest));
+    return files.open(digest);
   }
 
   @Override
   public Digest write(byte[] block) throws IOException {
     Digest digest = Digest.of(block);
-    if (!has(new BlobId(digest, block.length))) {
+    if (!isIntact(new BlobId(digest, block.length))) {
       store(digest, block.length, new ByteArrayInputStream(block), () -> true);
     }
     return digest;
@@ -225,26 +251,42 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     makeRoom(length);
     File part = newPart();
     try {
-      try (OutputStream out = new FileOutputStream(part)) {
+      try (OutputStream out = onDisk(() -> new FileOutputStream(part))) {
         byte[] buffer = new byte[Math.min(length, 64 << 10)];
         for (int left = length; left > 0; left -= buffer.length) {
           int count = Math.min(left, buffer.length);
           if (in.readNBytes(buffer, 0, count) < count) {
             throw new EOFException("a block ends early");
           }
-          out.write(buffer, 0, count);
+          try {
+            out.write(buffer, 0, count);
+          } catch (IOException failed) {
+            throw DiskException.of(folder, failed);
+          }
         }
       }
       if (!isRight.getAsBoolean()) {
         return false;
       }
-      File target = file(digest);
-      var _ = target.getParentFile().mkdir();
-      Files.move(part.toPath(), target.toPath(), ATOMIC_MOVE);
-      size.addAndGet(Math.max(length, PAGE));
-      return use(digest);
+      if (onDisk(() -> files.add(new BlobId(digest, length), part, isCache))) {
+        size.addAndGet(Math.max(length, PAGE));
+      }
+      return true;
     } finally {
       var _ = part.delete();
+    }
+  }
+
+  private interface DiskCall<T> {
+    T call() throws IOException;
+  }
+
+  /** Keeps the errors of the disk apart from those of the stream that a block comes from. */
+  private <T> T onDisk(DiskCall<T> call) throws DiskException {
+    try {
+      return call.call();
+    } catch (IOException failed) {
+      throw DiskException.of(folder, failed);
     }
   }
 
@@ -277,8 +319,7 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     long until = clock.millis() + BREAK_MAX.toMillis();
     for (BlobId block : blocks) {
       var _ =
-          origin(block.digest(), from).setLastModified(until)
-              && file(block.digest()).setLastModified(until);
+          origin(block.digest(), from).setLastModified(until) && files.touch(block.digest(), until);
     }
     trimAfter(BREAK_MAX);
   }
@@ -306,43 +347,103 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     pins.remove(owner);
   }
 
-  /**
-   * Keeps the blocks of a tree until a time, also across restarts. The last call for a tree counts.
-   *
-   * @param readers ids of the peers that may fetch it meanwhile
-   */
+  /** Does {@link #keep(Collection, Instant, List, PeerId)} for one tree without a source. */
   public void keep(BlobId tree, Instant until, List<String> readers) throws IOException {
+    keep(List.of(tree), until, readers, null);
+  }
+
+  /**
+   * Syncs trees, and keeps their blocks until a time, also across a loss of power. The last call
+   * for a tree counts.
+   *
+   * @param until if it has passed, the trees are released, and nothing is synced
+   * @param readers ids of the peers that may fetch the trees for as long as they are here
+   * @param source the peer from which damaged blocks can be fetched again
+   */
+  public void keep(
+      Collection<BlobId> trees, Instant until, List<String> readers, @Nullable PeerId source)
+      throws IOException {
     prepare();
-    Path mark = folder.resolve("kept").resolve(tree.toString());
+    boolean isKept = until.isAfter(clock.instant());
+    List<String> lines = new ArrayList<>(readers);
+    if (source != null) {
+      lines.add(SOURCE + source);
+    }
+    List<Path> marks = new ArrayList<>(List.of(folder.resolve("kept")));
+    for (BlobId tree : trees) {
+      marks.add(onDisk(() -> writeMark(tree, until, lines, isKept && isKept(tree))));
+    }
+    if (isKept) {
+      files.sync(blocks(trees), marks);
+    }
+  }
+
+  /**
+   * @param isReplacing whether an earlier mark must not be lost
+   */
+  private Path writeMark(BlobId tree, Instant until, List<String> lines, boolean isReplacing)
+      throws IOException {
     // A trim must not see the mark before it has its time.
-    Path part = Files.write(newPart().toPath(), readers);
-    Files.move(Files.setLastModifiedTime(part, FileTime.from(until)), mark, ATOMIC_MOVE);
+    Path part = Files.write(newPart().toPath(), lines);
+    Files.setLastModifiedTime(part, FileTime.from(until));
+    if (isReplacing) {
+      Disk.sync(part);
+    }
+    return Files.move(part, mark(tree), ATOMIC_MOVE);
+  }
+
+  private Path mark(BlobId tree) {
+    return folder.resolve("kept").resolve(tree.toString());
+  }
+
+  private List<String> linesOfMark(BlobId tree) {
+    try {
+      return Files.readAllLines(mark(tree));
+    } catch (IOException removed) {
+      return List.of();
+    }
   }
 
   /** Whether a tree is kept. */
   public boolean isKept(BlobId tree) {
-    return folder.resolve("kept").resolve(tree.toString()).toFile().lastModified()
-        >= clock.millis();
+    return mark(tree).toFile().lastModified() >= clock.millis();
   }
 
   /** Whether a tree is kept for the peer with this id. */
   public boolean isKeptFor(BlobId tree, String reader) {
-    Path mark = folder.resolve("kept").resolve(tree.toString());
-    try {
-      return isKept(tree) && Files.readAllLines(mark).contains(reader);
-    } catch (IOException removed) {
-      return false;
-    }
+    return isKept(tree) && mayRead(tree, reader);
   }
 
-  /** Waits until the blocks of a tree would survive a power failure. */
-  public void force(BlobId tree) throws IOException {
-    for (BlobId block : Manifest.of(this, tree).blocks().toList()) {
-      try (FileChannel channel =
-          FileChannel.open(file(block.digest()).toPath(), StandardOpenOption.WRITE)) {
-        channel.force(true);
-      }
-    }
+  /** Whether a tree is or was kept for the peer with this id. */
+  public boolean mayRead(BlobId tree, String reader) {
+    return linesOfMark(tree).contains(reader);
+  }
+
+  /** The peer from which a kept tree has come. */
+  public Optional<PeerId> source(BlobId tree) {
+    return linesOfMark(tree).stream()
+        .filter(line -> line.startsWith(SOURCE) && isKept(tree))
+        .findFirst()
+        .flatMap(line -> PeerId.ofText(line.substring(SOURCE.length())));
+  }
+
+  /**
+   * Waits until the blocks that are here of these trees would survive a loss of power. It syncs
+   * once, and not at all if no block is new.
+   *
+   * @throws DiskException if the disk fails; the new blocks are gone then
+   */
+  public void sync(Collection<BlobId> trees) throws IOException {
+    files.sync(blocks(trees), List.of());
+  }
+
+  /** Does {@link #sync(Collection)} for a tree whose blocks are known. */
+  public void sync(Manifest tree) throws IOException {
+    files.sync(tree.blocks(), List.of());
+  }
+
+  private Stream<BlobId> blocks(Collection<BlobId> trees) {
+    return trees.stream().flatMap(tree -> Manifest.known(this, tree).blocks());
   }
 
   /**
@@ -381,7 +482,9 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     // Blocks that are held count as used, so no list of them is needed.
     blockPins.forEach(Runnable::run);
     for (BlobId tree : held()) {
-      Manifest.known(this, tree).blocks().forEach(block -> use(block.digest()));
+      Manifest.known(this, tree)
+          .blocks()
+          .forEach(block -> files.touch(block.digest(), clock.millis()));
     }
     while (true) {
       for (Stored stored : unused) {
@@ -423,48 +526,46 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     return oldest.stream().sorted(byUse).toList();
   }
 
-  /** What is pinned or kept. Marks whose time has passed are removed. */
+  /** What is pinned or kept. A mark whose time has passed goes after its tree. */
   private Set<BlobId> held() throws IOException {
     Set<BlobId> trees = new HashSet<>();
     pins.values().forEach(trees::addAll);
     for (File mark : list(folder.resolve("kept"))) {
-      if (mark.lastModified() < clock.millis()) {
+      BlobId tree = BlobId.ofText(mark.getName()).orElse(null);
+      if (tree != null && mark.lastModified() >= clock.millis()) {
+        trees.add(tree);
+      } else if (tree == null || !files.synced(tree.digest()).exists()) {
         Files.deleteIfExists(mark.toPath());
-      } else {
-        trees.add(BlobId.parse(mark.getName()));
       }
     }
     return trees;
   }
 
-  private void prepare() throws IOException {
-    if (prepared) {
+  /** Creates the folders, also if they have been deleted while the peer runs. */
+  private void prepare() throws DiskException {
+    Path drafts = folder.resolve("parts");
+    if (prepared && Files.isDirectory(drafts) && Files.isDirectory(folder.resolve("kept"))) {
       return;
     }
     synchronized (this) {
-      if (!prepared) {
+      try {
         Files.createDirectories(folder.resolve("kept"));
         if (folder.getFileSystem().supportedFileAttributeViews().contains("posix")) {
           Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
         }
-        for (File part : list(Files.createDirectories(folder.resolve("parts")))) {
+        Files.createDirectories(drafts);
+        for (File part : prepared ? new File[0] : list(drafts)) {
           Files.delete(part.toPath());
         }
         prepared = true;
+      } catch (IOException failed) {
+        throw DiskException.of(folder, failed);
       }
     }
   }
 
   private File newPart() {
     return folder.resolve("parts").resolve(Long.toString(parts.incrementAndGet())).toFile();
-  }
-
-  private boolean use(Digest digest) {
-    return file(digest).setLastModified(clock.millis());
-  }
-
-  private File file(Digest digest) {
-    return new File(new File(folder.toFile(), digest.hex().substring(0, 2)), digest.hex());
   }
 
   private static File[] list(Path folder) {

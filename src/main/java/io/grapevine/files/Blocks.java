@@ -3,6 +3,7 @@ package io.grapevine.files;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 
 /** Blocks of at most {@link BlobId#BLOCK_SIZE} bytes, each named by its SHA-256. */
 @FunctionalInterface
@@ -11,9 +12,21 @@ public interface Blocks {
   /**
    * The bytes of a block. The caller must not change them.
    *
-   * @throws java.nio.file.NoSuchFileException if the block is not here
+   * @throws NoSuchFileException if the block is not here
    */
   byte[] read(Digest digest) throws IOException;
+
+  /** These blocks, with a second try for one that is damaged or missing, after a repair. */
+  default Blocks repairedBy(IoAction repair) {
+    return digest -> {
+      try {
+        return read(digest);
+      } catch (NoSuchFileException lost) {
+        repair.run();
+        return read(digest);
+      }
+    };
+  }
 
   /** A destination of blocks. {@code Digest::of} is one that only names them. */
   @FunctionalInterface

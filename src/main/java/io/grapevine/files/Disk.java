@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  * Makes files durable, so that they survive a loss of power. A file is durable when its content and
  * the entry in its directory are.
  *
- * <p>A sync that fails throws an exception that names the file. The caller must then treat what it
- * wrote as lost, and write it again: Linux reports such an error once, and a second sync of the
- * same data succeeds although nothing was written.
+ * <p>A sync that fails throws a {@link DiskException}. The caller must then treat what it wrote as
+ * lost, and write it again: Linux reports such an error once, and a second sync of the same data
+ * succeeds although nothing was written.
  */
 public final class Disk {
   /** Syncs that run at the same time. A file system commits them together. */
@@ -55,7 +55,7 @@ public final class Disk {
     } catch (IOException failed) {
       // Some network file systems have no sync of a directory, and answer EINVAL.
       if (!isDirectory || !"Invalid argument".equals(failed.getMessage())) {
-        throw failure(path, failed.getMessage());
+        throw DiskException.of(path, failed);
       }
     }
   }
@@ -140,9 +140,5 @@ public final class Disk {
   static Path parent(Path path) {
     Path absolute = path.toAbsolutePath();
     return Objects.requireNonNullElse(absolute.getParent(), absolute);
-  }
-
-  static IOException failure(Path path, @Nullable String reason) {
-    return new IOException("The disk could not write %s: %s.".formatted(path, reason));
   }
 }

@@ -1,11 +1,14 @@
 package io.grapevine.files;
 
-import java.io.IOException;
 import java.nio.file.Path;
 
-/** A block was not stored, since it would leave too little room for the peer's database. */
-public final class DiskFullException extends IOException {
+/** Bytes were not stored, since they do not fit, or leave too little room for the database. */
+public final class DiskFullException extends DiskException {
   private static final long serialVersionUID = 1L;
+
+  DiskFullException(Path path) {
+    super("The disk of %s is full. Make room there.".formatted(path));
+  }
 
   public DiskFullException(Path folder, long neededBytes, long freeBytes) {
     super(

@@ -6,7 +6,14 @@ import io.grapevine.job.Content;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Port: moves trees, and large payloads and results, between peers. Safe for use by many threads.
@@ -24,22 +31,50 @@ public interface FileExchange {
   void shareTree(Object owner, BlobId tree);
 
   /**
-   * Brings all blocks of a tree into the store, and blocks until they are there. It continues after
-   * a break. Calls for the same tree run one after the other, so only the first moves bytes. The
-   * tree stays pinned after a failure, too.
+   * Brings all blocks of a tree into the store, and blocks until they are durable. It continues
+   * after a break. Calls for the same tree run one after the other, so only the first moves bytes.
+   * The tree stays pinned after a failure, too.
    *
    * <p>A tree can name any block. So one that is here is spared only if it has come from these
    * sources before: the author of a tree must not get what it knows by its digest alone.
    *
-   * @param sources peers that share the tree. With none, with this peer among them, or if the store
-   *     keeps the tree, it is trusted, and each block that is here is spared
+   * @param sources peers that share the tree; the source of a kept tree is asked, too. With none,
+   *     with this peer among them, or if the store keeps the tree, it is trusted, and each block
+   *     that is here is spared
    * @return the bytes that came over the network
-   * @throws DiskFullException if the tree does not fit
+   * @throws DiskException if the tree does not fit, or the disk fails
    * @throws java.nio.file.NoSuchFileException if all sources answer that they do not share it
    * @throws IOException if the tree is malformed, or if no block has come for two minutes
    */
   long fetch(Object owner, BlobId tree, List<PeerId> sources, Listener listener)
       throws IOException, InterruptedException;
+
+  /**
+   * Does {@link #fetch}, and checks the blocks that were here already. It is for a caller that lets
+   * the sources give up their copies afterwards.
+   */
+  default void fetchChecked(Object owner, BlobId tree, List<PeerId> sources, Listener listener)
+      throws IOException, InterruptedException {
+    AtomicLong size = new AtomicLong();
+    Listener measuring =
+        (present, total) -> {
+          size.set(total);
+          listener.progressed(present, total);
+        };
+    if (fetch(owner, tree, sources, measuring) < size.get()) {
+      AtomicBoolean isWhole = new AtomicBoolean();
+      listener.during(size.get(), () -> isWhole.set(store().check(tree)));
+      if (!isWhole.get()) {
+        fetch(owner, tree, sources, listener);
+      }
+    }
+  }
+
+  /**
+   * Removes the damaged blocks of a tree, and fetches what is missing if the tree is kept and has a
+   * source. It waits for a few seconds; a repair that takes longer goes on.
+   */
+  void repair(BlobId tree);
 
   /**
    * Serves a payload or result to one peer, without a copy.
@@ -91,5 +126,26 @@ public interface FileExchange {
      * @throws IOException to end the fetch, for example because the tree is too large
      */
     void progressed(long presentBytes, long totalBytes) throws IOException;
+
+    /** Waits for work on the disk and reports meanwhile, so that a slow disk loses no lease. */
+    default void during(long totalBytes, IoAction work) throws IOException, InterruptedException {
+      FutureTask<@Nullable Void> task =
+          new FutureTask<>(
+              () -> {
+                work.run();
+                return null;
+              });
+      Thread.ofPlatform().daemon().name("grapevine-disk").start(task);
+      while (true) {
+        try {
+          task.get(250, TimeUnit.MILLISECONDS);
+          return;
+        } catch (TimeoutException slow) {
+          progressed(totalBytes, totalBytes);
+        } catch (ExecutionException failed) {
+          throw failed.getCause() instanceof IOException cause ? cause : new IOException(failed);
+        }
+      }
+    }
   }
 }

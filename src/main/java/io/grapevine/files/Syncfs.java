@@ -100,7 +100,7 @@ final class Syncfs {
       throw new IOException("The function syncfs cannot be called.", notLinked);
     }
     if (!isSynced) {
-      throw Disk.failure(directory, "its file system is full or has failed");
+      throw new DiskException(directory, "it is full, or could not write a file");
     }
   }
 }

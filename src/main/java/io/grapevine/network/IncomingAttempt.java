@@ -3,7 +3,7 @@ package io.grapevine.network;
 import static io.grapevine.files.FileExchange.Listener.until;
 
 import io.grapevine.coordination.Spool;
-import io.grapevine.files.DiskFullException;
+import io.grapevine.files.DiskException;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
@@ -248,8 +248,8 @@ final class IncomingAttempt {
       FileExchange.Fetched fetched =
           files.fetchContent(index, payload.size(), requester, true, listener);
       received(payload, spool().adopt(fetched.bytes(), fetched.release()));
-    } catch (DiskFullException full) {
-      String detail = "the worker has no room for the payload. " + full.getMessage();
+    } catch (DiskException failed) {
+      String detail = "the worker cannot store the payload. " + failed.getMessage();
       reportRequesterLost(); // which frees the slot
       sendFailure(Failure.transientFailure(FailureCode.WORK_FAILED, detail), false, Duration.ZERO);
     } catch (IOException | InterruptedException broken) {

@@ -95,7 +95,7 @@ public final class CheckpointExchange implements Checkpoints, AutoCloseable {
       return Optional.empty();
     }
     BlobId tree = tree(answer);
-    files.fetch(owner, tree, List.of(requester), FileExchange.Listener.NONE);
+    files.fetchChecked(owner, tree, List.of(requester), FileExchange.Listener.NONE);
     return Optional.of(tree);
   }
 
@@ -137,8 +137,7 @@ public final class CheckpointExchange implements Checkpoints, AutoCloseable {
     if (words.length == 2) {
       Kept next = new Kept(tree(words[1]), new Object());
       try {
-        files.fetch(next, next.tree(), List.of(worker), FileExchange.Listener.NONE);
-        files.store().force(next.tree());
+        files.fetchChecked(next, next.tree(), List.of(worker), FileExchange.Listener.NONE);
         // The job may have gone to another worker meanwhile.
         SecretFile.replace(folder.resolve(nameOf(words[0], worker)), words[1].getBytes(UTF_8));
         keep(name, next);

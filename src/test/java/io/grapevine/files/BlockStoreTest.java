@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
+import io.grapevine.testing.Damage;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
@@ -17,12 +18,18 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.util.FileSystemUtils;
 
 class BlockStoreTest {
   @TempDir Path folder;
@@ -71,10 +78,81 @@ class BlockStoreTest {
   void damagedBlockIsRemovedWhenItIsRead() throws IOException {
     BlockStore store = store(1000);
     Digest digest = store.write(bytes(100, 1));
-    Files.write(folder.resolve(digest.hex().substring(0, 2), digest.hex()), bytes(100, 2));
+    assertThat(Damage.flip(folder, bytes(100, 1))).isOne();
 
     assertThatThrownBy(() -> store.read(digest)).isInstanceOf(NoSuchFileException.class);
     assertThat(store.has(digest)).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 50, 100})
+  void blockThatWasNeverSyncedIsAbsentIfAPowerLossCutOrZeroedIt(int size) throws IOException {
+    BlobId tree = tree(store(1000));
+    Damage.replace(folder, bytes(100, 1), new byte[size]);
+
+    assertThat(store(1000).hasTree(tree)).isFalse();
+  }
+
+  @Test
+  void blockThatWasNeverSyncedSurvivesARestartIfItIsIntact() throws IOException {
+    BlobId tree = tree(store(1000));
+
+    assertThat(store(1000).hasTree(tree)).isTrue();
+  }
+
+  @Test
+  void writeReplacesADamagedCopy() throws IOException {
+    BlockStore store = store(1000);
+    BlobId tree = tree(store);
+    store.sync(List.of(tree));
+    Damage.flip(folder, bytes(100, 1));
+
+    store.write(bytes(100, 1));
+
+    assertThat(store.check(tree)).isTrue();
+  }
+
+  @Test
+  void bytesEndBeforeADamagedBlock() throws IOException {
+    BlockStore store = store(1000);
+    BlobId block = new BlobId(store.write(bytes(100, 1)), 100);
+    Damage.flip(folder, bytes(100, 1));
+
+    assertThatThrownBy(() -> store.bytes(List.of(block), () -> {}).stream().read())
+        .hasMessageContaining("damaged");
+  }
+
+  @Test
+  void threadsWriteAndSyncTheSameTreeAtOnce() throws Exception {
+    BlockStore store = store(1000);
+    Callable<Boolean> upload =
+        () -> {
+          BlobId tree = tree(store);
+          store.sync(List.of(tree));
+          return store.check(tree);
+        };
+
+    try (ExecutorService threads = Executors.newCachedThreadPool()) {
+      for (Future<Boolean> isWhole : threads.invokeAll(Collections.nCopies(8, upload))) {
+        assertThat(isWhole.get()).isTrue();
+      }
+    }
+  }
+
+  @Test
+  void deletedFolderIsMadeAgainAndAnotherErrorIsNamed() throws IOException {
+    Path blocks = folder.resolve("blocks");
+    BlockStore store = new BlockStore(blocks);
+    tree(store);
+
+    FileSystemUtils.deleteRecursively(blocks);
+    assertThat(store.hasTree(tree(store))).isTrue();
+
+    FileSystemUtils.deleteRecursively(blocks);
+    Files.createFile(blocks);
+    assertThatThrownBy(() -> tree(store))
+        .isExactlyInstanceOf(DiskException.class)
+        .hasMessageContaining(blocks.toString());
   }
 
   @Test

@@ -49,7 +49,7 @@ class DiskTest {
   @EnabledOnOs(OS.LINUX)
   void syncThatTheSystemRefusesIsAnErrorThatNamesTheFile() {
     assertThatThrownBy(() -> Disk.sync(List.of(folder, Path.of("/dev/null"))))
-        .hasMessageStartingWith("The disk could not write /dev/null: ");
+        .hasMessageStartingWith("The disk of /dev/null has failed: ");
   }
 
   @ParameterizedTest

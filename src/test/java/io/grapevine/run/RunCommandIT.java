@@ -23,6 +23,7 @@ import io.grapevine.network.membership.Newcomer;
 import io.grapevine.run.folder.Folder;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.Lendings;
+import io.grapevine.testing.Damage;
 import io.grapevine.testing.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -48,6 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.util.FileSystemUtils;
 
 /** The real command, as a process, with two whole peers: a laptop, and a box that is lent to it. */
 @EnabledOnOs(OS.LINUX)
@@ -159,6 +161,33 @@ class RunCommandIT {
     assertThat(heard.failure()).as("strangers get no detail").isEqualTo(Failure.ofResult(""));
     assertThat(heard.hasResult()).isTrue();
     assertThat(heard.attempts()).isEqualTo(1);
+  }
+
+  @Test
+  void damagedAndDeletedBlocksAreFetchedAgain() throws Exception {
+    byte[] input = "an input".getBytes(UTF_8);
+    byte[] output = "AN INPUT".getBytes(UTF_8);
+    Path blocks = data("laptop").resolve("blocks");
+    Files.write(folder.resolve("in"), input);
+    String number = run("run", "-d", "sh", "-c", "tr a-z A-Z <in >out").out().strip();
+    assertThat(run("fetch", number).exitCode()).isZero();
+
+    assertThat(Damage.flip(blocks, output)).isOne();
+    assertThatFetchBringsBack(number, output);
+
+    FileSystemUtils.deleteRecursively(blocks);
+    assertThatFetchBringsBack(number, output);
+
+    assertThat(Damage.flip(data("box").resolve("blocks"), input)).isOne();
+    Files.move(folder.resolve("in"), folder.resolve("renamed"));
+    Ended next = run("run", "cat", "renamed");
+    assertThat(next.out()).as(next.errors()).isEqualTo("an input");
+  }
+
+  private void assertThatFetchBringsBack(String run, byte[] out) throws Exception {
+    Files.delete(folder.resolve("out"));
+    Ended fetched = run("fetch", run);
+    assertThat(folder.resolve("out")).as(fetched.errors()).hasBinaryContent(out);
   }
 
   @Test

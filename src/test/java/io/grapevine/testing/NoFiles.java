@@ -28,6 +28,9 @@ public class NoFiles implements FileExchange {
   }
 
   @Override
+  public void repair(BlobId tree) {}
+
+  @Override
   public void release(Object owner) {}
 
   @Override

@@ -7,6 +7,7 @@ import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
+import io.grapevine.files.DiskException;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Client;
@@ -32,7 +33,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,6 +48,7 @@ public final class JobFiles {
   /** After this time the files of a result are removed when the store needs their space. */
   private static final Duration KEPT_MAX = Duration.ofDays(7);
 
+  private static final Duration DISK_RETRY = Duration.ofSeconds(5);
   private static final int ERRORS_MAX = 20;
   private static final int ARRIVING_MAX = 64;
   private static final long HAND_OVER_WAIT_SECONDS = 2;
@@ -82,10 +83,21 @@ public final class JobFiles {
 
   // The requester
 
-  /** Refuses a request that names trees which this peer lacks. Waits for the disk. */
+  /** Syncs the trees that a request names, and refuses it if this peer lacks one. */
   Optional<Submission> refusal(JobRequest request) {
+    Map<BlobId, String> trees = trees(request.type(), request.payload());
+    if (trees.isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      exchange.store().sync(trees.keySet());
+    } catch (IOException failed) {
+      LOG.warn("a job is refused, since its files cannot be stored. {}", failed.getMessage());
+      return Optional.of(
+          new Submission.NotAccepting(String.valueOf(failed.getMessage()), DISK_RETRY));
+    }
     List<PayloadError> errors =
-        trees(request.type(), request.payload()).entrySet().stream()
+        trees.entrySet().stream()
             .filter(tree -> !exchange.store().hasTree(tree.getKey()))
             .limit(ERRORS_MAX)
             .map(
@@ -163,7 +175,7 @@ public final class JobFiles {
     try {
       for (JobSpec job : jobs) {
         for (BlobId tree : trees(job.type(), job.payload()).keySet()) {
-          exchange.fetch(owner, tree, sources, FileExchange.Listener.NONE);
+          exchange.fetchChecked(owner, tree, sources, FileExchange.Listener.NONE);
         }
       }
       return Optional.empty();
@@ -181,7 +193,7 @@ public final class JobFiles {
     }
   }
 
-  /** Fetches the trees of a result, and keeps them as long as their job. */
+  /** Fetches the trees of a result, syncs them, and keeps them as long as their job. */
   void fetch(JobSpec job, Content result, PeerId worker, FileExchange.Listener listener)
       throws IOException, InterruptedException {
     if (!mayHaveTrees(job.type())) {
@@ -195,10 +207,17 @@ public final class JobFiles {
             .toList();
     Object owner = new Object();
     try {
-      for (BlobId tree : trees(job.type(), result).keySet()) {
-        exchange.fetch(owner, tree, List.of(worker), listener);
-        exchange.store().keep(tree, Instant.now().plus(keptFor), readers);
+      Set<BlobId> trees = trees(job.type(), result).keySet();
+      for (BlobId tree : trees) {
+        exchange.fetchChecked(owner, tree, List.of(worker), listener);
       }
+      if (!trees.isEmpty()) {
+        Instant until = Instant.now().plus(keptFor);
+        listener.during(0, () -> exchange.store().keep(trees, until, readers, worker));
+      }
+    } catch (DiskException failed) {
+      LOG.warn("the result of job {} stays at its worker. {}", job.id(), failed.getMessage());
+      throw failed;
     } finally {
       exchange.release(owner);
     }
@@ -207,30 +226,50 @@ public final class JobFiles {
   // The worker
 
   /**
-   * Shares the trees of a result until {@link #release(Assignment)}, and keeps them through a
-   * restart. Waits for the disk.
+   * Syncs the trees of a new result, keeps them through a restart, and shares them until {@link
+   * #release(Assignment)}.
    *
-   * @param type absent for a result that was read from the disk
+   * @throws IOException if the disk fails; the result must not be delivered then
    */
-  void offer(Assignment attempt, @Nullable WorkType type, Content result) {
+  void offer(Assignment attempt, WorkType type, Content result) throws IOException {
+    Set<BlobId> trees = trees(type, result).keySet();
+    if (trees.isEmpty()) {
+      return;
+    }
+    share(attempt, trees);
+    // A handler may have left its thread interrupted.
+    boolean isInterrupted = Thread.interrupted();
+    try {
+      exchange.store().keep(trees, Instant.now().plus(KEPT_MAX), List.of(), null);
+    } catch (IOException failed) {
+      release(attempt);
+      throw failed;
+    } finally {
+      if (isInterrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /** Shares the trees of a result that was read from the disk, whose type is not known. */
+  void offerAgain(Assignment attempt, Content result) {
     Set<String> members =
-        type != null
-            ? catalog.files(type)
-            : catalog.all().stream()
-                .flatMap(each -> catalog.files(each.type()).stream())
-                .collect(Collectors.toSet());
+        catalog.all().stream()
+            .flatMap(each -> catalog.files(each.type()).stream())
+            .collect(Collectors.toSet());
     // A result of another type can name any tree. Those were never kept.
     Set<BlobId> trees =
         TreeNames.in(result, members).keySet().stream()
-            .filter(tree -> type != null || exchange.store().isKept(tree))
+            .filter(tree -> exchange.store().isKept(tree))
             .collect(Collectors.toSet());
     if (!trees.isEmpty()) {
-      results.put(attempt, trees);
-      trees.forEach(tree -> exchange.shareTree(attempt, tree));
-      if (type != null) {
-        keep(trees, Instant.now().plus(KEPT_MAX));
-      }
+      share(attempt, trees);
     }
+  }
+
+  private void share(Assignment attempt, Set<BlobId> trees) {
+    results.put(attempt, trees);
+    trees.forEach(tree -> exchange.shareTree(attempt, tree));
   }
 
   /** The requester has the result, or will not ask for it. Never waits. */
@@ -240,16 +279,15 @@ public final class JobFiles {
       exchange.release(attempt);
       // As its own requester, this peer keeps them.
       if (!attempt.requester().equals(self)) {
-        Thread.startVirtualThread(() -> keep(trees, Instant.now()));
+        Thread.startVirtualThread(() -> leaveFor(attempt.requester(), trees));
       }
     }
   }
 
-  private void keep(Set<BlobId> trees, Instant until) {
+  /** Until the store needs their space, the requester can repair its copy from this one. */
+  private void leaveFor(PeerId requester, Set<BlobId> trees) {
     try {
-      for (BlobId tree : trees) {
-        exchange.store().keep(tree, until, List.of());
-      }
+      exchange.store().keep(trees, Instant.EPOCH, List.of(requester.toString()), null);
     } catch (IOException unwritable) {
       LOG.warn("the files of a result cannot be marked: {}", unwritable.toString());
     }

@@ -253,7 +253,13 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
       Assignment assignment, Content result, Usage usage, @Nullable Failure failure) {
     WorkType type = runs.get(assignment);
     if (type != null) {
-      files.offer(assignment, type, result);
+      try {
+        files.offer(assignment, type, result);
+      } catch (IOException lost) {
+        String detail = "the worker cannot store the files of the result. " + lost.getMessage();
+        failed(assignment, Failure.transientFailure(FailureCode.WORK_FAILED, detail));
+        return;
+      }
     }
     ended(assignment, new WorkerEvent.RunCompleted(assignment, result, usage, failure));
   }
@@ -330,7 +336,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
   private WorkerEvent loaded(
       Assignment assignment, @Nullable Content result, @Nullable Throwable fault) {
     if (result != null) {
-      files.offer(assignment, null, result);
+      files.offerAgain(assignment, result);
       return new WorkerEvent.ResultLoaded(assignment, result);
     }
     LOG.warn("the result of {} cannot be read", assignment, fault);

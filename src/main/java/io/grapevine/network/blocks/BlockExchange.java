@@ -25,9 +25,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Shares and fetches trees, payloads and results over libp2p. It ends with its host. */
 public final class BlockExchange implements FileExchange {
+  private static final Logger LOG = LoggerFactory.getLogger(BlockExchange.class);
+
   /** Time without a block after which a failure of a tree's source is final. */
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -40,6 +45,11 @@ public final class BlockExchange implements FileExchange {
    */
   private static final int ROUNDS_PER_PEER = 3;
 
+  /** Less than the time after which a peer or a client stops waiting for an answer. */
+  private static final Duration REPAIR_WAIT = Duration.ofSeconds(5);
+
+  private static final int REPAIRS_MAX = 8;
+
   private final Swarm host;
   private final BlockStore store;
 
@@ -47,6 +57,7 @@ public final class BlockExchange implements FileExchange {
   private final BlockStore payloads;
   private final BlockStore results;
   private final Map<Object, ServedTree.OfContent> contents = new ConcurrentHashMap<>();
+  private final Map<BlobId, Thread> repairs = new ConcurrentHashMap<>();
 
   // All guarded by this.
   private final Map<BlobId, ServedTree> trees = new HashMap<>();
@@ -61,7 +72,7 @@ public final class BlockExchange implements FileExchange {
     this.store = store;
     this.payloads = store.cache("payloads", Long.MAX_VALUE);
     this.results = store.cache("results", 0);
-    host.register(new BlockServer(store, this::find, observer).binding());
+    host.register(new BlockServer(store, this::find, this::repair, observer).binding());
   }
 
   @Override
@@ -78,13 +89,47 @@ public final class BlockExchange implements FileExchange {
   public long fetch(Object owner, BlobId id, List<PeerId> sources, Listener listener)
       throws IOException, InterruptedException {
     ServedTree tree = own(owner, id, false);
-    List<PeerId> others = sources.stream().filter(it -> !it.equals(host.peerId())).toList();
+    List<PeerId> others =
+        Stream.concat(sources.stream(), store.source(id).stream())
+            .filter(it -> !it.equals(host.peerId()))
+            .toList();
     List<PeerId> doubted = sources.contains(host.peerId()) || store.isKept(id) ? List.of() : others;
     tree.fetching.lockInterruptibly();
     try {
       return new Download(host, store, tree, doubted, this::rounds, PATIENCE).run(others, listener);
     } finally {
       tree.fetching.unlock();
+    }
+  }
+
+  @Override
+  public void repair(BlobId tree) {
+    if (repairs.size() >= REPAIRS_MAX && !repairs.containsKey(tree)) {
+      return;
+    }
+    Thread repair =
+        repairs.computeIfAbsent(
+            tree,
+            _ -> Thread.ofPlatform().daemon().name("blocks-repair").start(() -> restore(tree)));
+    try {
+      var _ = repair.join(REPAIR_WAIT);
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void restore(BlobId tree) {
+    Object owner = new Object();
+    try {
+      if (!store.check(tree) && store.source(tree).isPresent()) {
+        fetch(owner, tree, List.of(), Listener.NONE);
+      }
+    } catch (IOException | InterruptedException failed) {
+      LOG.warn("The damaged files of {} cannot be fetched again: {}", tree, failed.getMessage());
+    } finally {
+      release(owner);
+      // It waits for computeIfAbsent, which a plain remove may not.
+      repairs.compute(tree, (_, _) -> null);
     }
   }
 
@@ -113,7 +158,7 @@ public final class BlockExchange implements FileExchange {
     cache.makeRoom(index.isLarge() ? size : 0);
     BlobId id = new BlobId(Digest.of(index.array()), size);
     List<BlobId> blocks = Blobs.blocks(_ -> index.array(), id);
-    Bytes stored = cache.bytes(blocks);
+    Bytes stored = cache.bytes(blocks, () -> {});
     ServedTree wanted = new ServedTree.OfContent(cache, id, blocks, stored, source);
     Runnable pin = () -> blocks.forEach(block -> cache.has(block, source));
     cache.pinBlocks(pin);
@@ -128,7 +173,7 @@ public final class BlockExchange implements FileExchange {
         for (BlobId block :
             blocks.stream().distinct().filter(it -> cache.has(it, source)).toList()) {
           // A block that a power failure has damaged would spoil each job with this content.
-          present += cache.removeIfDamaged(block.digest()) ? 0 : block.size();
+          present += cache.isIntact(block) ? block.size() : 0;
           listener.progressed(present, size);
           Spool.takeTurn();
         }
@@ -176,7 +221,7 @@ public final class BlockExchange implements FileExchange {
         return Optional.of(content);
       }
     }
-    return store.isKeptFor(id, asker.toString()) ? Optional.of(kept(id)) : find(id);
+    return store.mayRead(id, asker.toString()) ? Optional.of(kept(id)) : find(id);
   }
 
   private synchronized ServedTree kept(BlobId id) {

@@ -28,8 +28,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 
-/** Answers requests for blocks. A stream holds one frame and one buffer on the heap. */
+/**
+ * Answers requests for blocks, and checks each stored block before it is sent. A stream holds one
+ * frame and one buffer on the heap.
+ */
 final class BlockServer {
   /** Longest request or answer, in bytes. */
   static final int FRAME_MAX = 128 << 10;
@@ -40,15 +44,18 @@ final class BlockServer {
 
   private final BlockStore store;
   private final BiFunction<BlobId, PeerId, Optional<ServedTree>> trees;
+  private final Consumer<BlobId> repair;
   private final NetworkObserver observer;
   private final Semaphore threads = new Semaphore(THREADS_MAX);
 
   BlockServer(
       BlockStore store,
       BiFunction<BlobId, PeerId, Optional<ServedTree>> trees,
+      Consumer<BlobId> repair,
       NetworkObserver observer) {
     this.store = store;
     this.trees = trees;
+    this.repair = repair;
     this.observer = observer;
   }
 
@@ -114,17 +121,24 @@ final class BlockServer {
     } else if (!request.getRecord().isEmpty()) {
       answer.addAllPartners(tree.introduce(stream.remotePeer(), request.getRecord()));
     }
-    Manifest manifest = tree.manifest(wanted.length());
-    wanted = wanted.get(0, manifest.count());
-    if (request.hasDamaged() && request.getDamaged() >= 0 && wanted.get(request.getDamaged())) {
-      store.removeIfDamaged(manifest.block(request.getDamaged()).digest());
+    Manifest known = tree.manifest(wanted.length());
+    if (isSource && !known.isWhole()) {
+      repair.accept(tree.id());
     }
+    Manifest manifest = known.isWhole() ? known : tree.manifest(wanted.length());
+    wanted = wanted.get(0, manifest.count());
     long bytesMax = Integer.toUnsignedLong(request.getBytesMax());
     List<Integer> chosen =
         isSource
             ? tree.leastSent(manifest, wanted, bytesMax)
             : ServedTree.some(manifest, wanted, bytesMax);
-    chosen.removeIf(it -> !(tree instanceof ServedTree.OfContent || store.has(manifest.block(it))));
+    if (!(tree instanceof ServedTree.OfContent)
+        && !chosen.stream().map(manifest::block).allMatch(store::isIntact)) {
+      if (isSource) {
+        repair.accept(tree.id());
+      }
+      chosen.removeIf(number -> !store.isIntact(manifest.block(number)));
+    }
     WireFields.send(stream.output(), answer.addAllBlocks(chosen));
     byte[] buffer = new byte[chosen.isEmpty() ? 0 : 64 << 10];
     for (int number : chosen) {

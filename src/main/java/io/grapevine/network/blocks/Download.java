@@ -4,7 +4,7 @@ import static io.grapevine.network.wire.WireFields.require;
 
 import com.google.protobuf.ByteString;
 import io.grapevine.files.BlockStore;
-import io.grapevine.files.DiskFullException;
+import io.grapevine.files.DiskException;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.Manifest;
 import io.grapevine.job.BlobId;
@@ -57,7 +57,7 @@ import org.slf4j.LoggerFactory;
  * endgame.
  *
  * <p>A source whose stream breaks is dialled again, until no block has come for the time of {@code
- * patience}. The download fails when the last source has failed, or when the disk is full.
+ * patience}. The download fails when the last source has failed, or when the disk is full or fails.
  */
 final class Download {
   private static final Logger LOG = LoggerFactory.getLogger(Download.class);
@@ -134,8 +134,8 @@ final class Download {
   /** See {@link FileExchange#fetch}. Call it once. */
   long run(List<PeerId> sources, FileExchange.Listener listener)
       throws IOException, InterruptedException {
+    Manifest level;
     try {
-      Manifest level;
       do {
         level = tree.manifest(Integer.MAX_VALUE);
         fetch(level, sources, listener);
@@ -145,6 +145,10 @@ final class Download {
         isOver = true;
         links.values().forEach(Thread::interrupt);
       }
+    }
+    if (!(tree instanceof ServedTree.OfContent)) {
+      Manifest whole = level;
+      listener.during(whole.blocks().mapToLong(BlobId::size).sum(), () -> store.sync(whole));
     }
     synchronized (this) {
       return receivedBytes;
@@ -288,7 +292,7 @@ final class Download {
     } else if (cause != null) {
       failedPartners.add(link.peer);
     }
-    if (failure == null && (cause instanceof DiskFullException || sourcesLeft == 0)) {
+    if (failure == null && (cause instanceof DiskException || sourcesLeft == 0)) {
       failure = cause == null ? new IOException("The transfer of the files broke.") : cause;
       notifyAll();
     }
@@ -305,7 +309,6 @@ final class Download {
     private ByteString record = ByteString.EMPTY;
     private BitSet available = new BitSet();
     private int bytesMax = ANSWER_BYTES_MIN;
-    private int damaged = -1;
     private boolean wasBroken;
 
     Link(PeerId peer, boolean isSource) {
@@ -339,7 +342,7 @@ final class Download {
       while (true) {
         try {
           converse();
-        } catch (DiskFullException | NoSuchFileException lasting) {
+        } catch (DiskException | NoSuchFileException lasting) {
           throw lasting;
         } catch (IOException broken) {
           if (!isPatient()) {
@@ -422,10 +425,6 @@ final class Download {
       if (isSource && wantsPartners()) {
         request.setRecord(ownRecord());
       }
-      if (damaged >= 0) {
-        request.setDamaged(damaged);
-        damaged = -1;
-      }
       WireFields.send(stream.output(), request);
       BlockAnswer answer =
           WireFields.read(stream.input(), BlockAnswer.parser(), BlockServer.FRAME_MAX);
@@ -466,7 +465,6 @@ final class Download {
       for (int number : numbers) {
         BlobId block = block(number);
         if (!store.write(block.digest(), (int) block.size(), stream.input())) {
-          damaged = number;
           throw new MalformedException("it sent a block with the wrong content");
         }
         for (PeerId source : doubted) {

@@ -63,7 +63,7 @@ final class BlockController {
   @PostMapping(path = "/read", consumes = TEXT_PLAIN_VALUE)
   void read(@RequestBody byte[] body, HttpServletResponse response) throws IOException {
     List<BlobId> ids = ids(body);
-    if (!ids.stream().allMatch(store::has)) {
+    if (ids.stream().filter(store::isIntact).count() < ids.size()) {
       throw Trees.notFound();
     }
     ResponseHeaders.sandbox(response);

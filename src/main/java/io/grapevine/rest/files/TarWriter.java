@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
+import io.grapevine.job.BlobId;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -17,10 +18,15 @@ final class TarWriter {
   private static final byte[] LONG_NAME = "././@LongLink".getBytes(US_ASCII);
 
   private final Trees trees;
+  private final BlobId id;
   private final OutputStream out;
 
-  TarWriter(Trees trees, OutputStream out) {
+  /**
+   * @param id of the stored tree that has the files
+   */
+  TarWriter(Trees trees, BlobId id, OutputStream out) {
     this.trees = trees;
+    this.id = id;
     this.out = out;
   }
 
@@ -39,7 +45,7 @@ final class TarWriter {
       int mode = entry.type() == Tree.Type.FILE ? 0644 : 0755;
       writeHeader(type, path, mode, entry.size(), seconds(entry), target);
       if (entry.content() != null) {
-        trees.bytes(entry.content()).stream().transferTo(out);
+        trees.bytes(id, entry.content()).stream().transferTo(out);
         out.write(new byte[Math.floorMod(-entry.size(), RECORD)]);
       }
     }

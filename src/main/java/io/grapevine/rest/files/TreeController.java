@@ -88,7 +88,9 @@ final class TreeController {
       Tree.Type type = executable ? Tree.Type.EXECUTABLE : Tree.Type.FILE;
       Tree.Entry file = new Tree.Entry(name, type, System.currentTimeMillis(), content, null);
       Tree tree = before.plus(Tree.of(List.of(file)));
-      return new Stored(tree.write(store).toString(), tree.size());
+      BlobId stored = tree.write(store);
+      store.sync(List.of(stored));
+      return new Stored(stored.toString(), tree.size());
     } catch (IllegalArgumentException wrong) {
       throw Parameters.wrong(
           "path", "must be a relative path that fits the tree, such as src/a.py");
@@ -137,12 +139,12 @@ final class TreeController {
       throws IOException {
     String name = Objects.requireNonNullElse(path, "");
     BlobId file = tree(id).find(name).map(Tree.Entry::content).orElseThrow(() -> noEntry("file"));
-    if (!trees.has(file)) {
+    if (!trees.has(BlobId.parse(id), file)) {
       throw Trees.notFound();
     }
     attach(response, APPLICATION_OCTET_STREAM_VALUE, name.substring(name.lastIndexOf('/') + 1));
     var answer = ResponseEntity.ok().contentType(MediaType.APPLICATION_OCTET_STREAM);
-    return new ContentResource(trees.bytes(file)).send(answer, request);
+    return new ContentResource(trees.bytes(BlobId.parse(id), file)).send(answer, request);
   }
 
   @GetMapping("/{id}/archive")
@@ -160,12 +162,13 @@ final class TreeController {
         }
         tree = tree.subtree(path);
       }
-      if (!tree.blobs().stream().allMatch(trees::has)) {
+      BlobId whole = BlobId.parse(id);
+      if (!tree.blobs().stream().allMatch(file -> trees.has(whole, file))) {
         throw Trees.notFound();
       }
       attach(response, "application/x-tar", "files.tar");
       if (request.getMethod().equals("GET")) {
-        new TarWriter(trees, response.getOutputStream()).write(tree);
+        new TarWriter(trees, whole, response.getOutputStream()).write(tree);
       }
     }
   }

@@ -2,6 +2,7 @@ package io.grapevine.rest.files;
 
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
+import io.grapevine.files.DiskException;
 import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.Tree;
@@ -48,11 +49,22 @@ public final class Trees {
     this.store = exchange.store();
   }
 
-  /**
-   * One at a time, since a tree can be large. Empty also for a blob that is no tree, so that a
-   * client cannot test whether a file is here.
-   */
-  public synchronized Optional<Tree> find(BlobId id) {
+  /** Empty also for a blob that is no tree, so that a client cannot test whether a file is here. */
+  public Optional<Tree> find(BlobId id) {
+    return read(id).or(() -> repair(id) ? read(id) : Optional.empty());
+  }
+
+  /** Returns false if there is no peer to fetch the tree from. */
+  private boolean repair(BlobId tree) {
+    boolean hasSource = store.source(tree).isPresent();
+    if (hasSource) {
+      exchange.repair(tree);
+    }
+    return hasSource;
+  }
+
+  /** One at a time, since a tree can be large. */
+  private synchronized Optional<Tree> read(BlobId id) {
     Map.Entry<BlobId, Tree> known = last.get();
     try {
       if (known == null || !known.getKey().equals(id)) {
@@ -76,18 +88,26 @@ public final class Trees {
         .orElse(true);
   }
 
-  /** Whether all blocks of a file are here. */
-  public boolean has(BlobId file) {
+  /**
+   * Whether all blocks of a file are here, after a repair if one is needed. The first block is
+   * checked, so that a small file that is damaged gets an error and not a broken response.
+   */
+  public boolean has(BlobId tree, BlobId file) {
+    return has(file) || (repair(tree) && has(file));
+  }
+
+  private boolean has(BlobId file) {
     try {
-      return Blobs.blocks(store, file).stream().allMatch(store::has);
+      List<BlobId> blocks = Blobs.blocks(store, file);
+      return blocks.stream().allMatch(store::has) && store.isIntact(blocks.getFirst());
     } catch (IOException absent) {
       return false;
     }
   }
 
-  /** The bytes of a file, which are read with no block on the heap. */
-  public Bytes bytes(BlobId file) throws IOException {
-    return store.bytes(Blobs.blocks(store, file));
+  /** The bytes of a file, which are checked and read with no block on the heap. */
+  public Bytes bytes(BlobId tree, BlobId file) throws IOException {
+    return store.bytes(Blobs.blocks(store, file), () -> repair(tree));
   }
 
   /**
@@ -108,6 +128,9 @@ public final class Trees {
       throw switch (failed.getCause()) {
         case DiskFullException full ->
             ProblemException.of(ProblemType.DISK_FULL, String.valueOf(full.getMessage()));
+        case DiskException broken ->
+            ProblemException.temporary(
+                ProblemType.STORAGE_UNAVAILABLE, String.valueOf(broken.getMessage()));
         case NoSuchFileException _ -> notFound();
         case IOException broken ->
             ProblemException.temporary(

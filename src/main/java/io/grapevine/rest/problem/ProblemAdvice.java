@@ -6,6 +6,7 @@ import io.grapevine.coordination.FilesArrivingException;
 import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Spool;
+import io.grapevine.files.DiskException;
 import io.grapevine.files.DiskFullException;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.membership.MembershipException;
@@ -49,7 +50,7 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
     HeapBudget.NoMemoryException.class,
     Spool.FullException.class,
     JournalException.class,
-    DiskFullException.class,
+    DiskException.class,
     HandOverException.class,
     MembershipException.class
   })
@@ -73,7 +74,8 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
       case FilesArrivingException _ -> ProblemException.of(ProblemType.FILES_ARRIVING, detail);
       case HandOverException _ -> ProblemException.of(ProblemType.NOT_HANDED_OVER, detail);
       case MembershipException _ -> ProblemException.of(ProblemType.MEMBERS_FIXED, detail);
-      default -> ProblemException.of(ProblemType.DISK_FULL, detail);
+      case DiskFullException _ -> ProblemException.of(ProblemType.DISK_FULL, detail);
+      default -> ProblemException.temporary(ProblemType.STORAGE_UNAVAILABLE, detail);
     };
   }
 

@@ -195,7 +195,7 @@ final class OutputResponse {
             .map(Tree.Entry::content)
             .filter(content -> content.size() > position)
             .orElse(null);
-    if (tree.isEmpty() || (file != null && !trees.has(file))) {
+    if (tree.isEmpty() || (file != null && !trees.has(outputs, file))) {
       boolean isHere =
           trees.fetch(outputs, List.of(worker, job.requester()), FETCH_WAIT).complete();
       if (isHere && trees.find(outputs).isEmpty()) {
@@ -205,7 +205,7 @@ final class OutputResponse {
     }
     if (file != null && request.getMethod().equals("GET")) {
       begin();
-      trees.bytes(file).slice(position, file.size()).stream()
+      trees.bytes(outputs, file).slice(position, file.size()).stream()
           .transferTo(response.getOutputStream());
     }
     return true;

@@ -52,6 +52,7 @@ final class Collector {
             Installer.java(),
             "-XX:+UseSerialGC",
             "-Xms8m",
+            "--enable-native-access=ALL-UNNAMED",
             "-cp",
             Installer.jar().map(Path::toString).orElse(System.getProperty("java.class.path")),
             "io.grapevine.GrapevineApplication",

@@ -7,6 +7,7 @@ import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.Blocks;
+import io.grapevine.files.IoAction;
 import io.grapevine.files.Manifest;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
@@ -38,6 +39,9 @@ final class FileClient {
   private static final int GROUP_MAX = 1000;
 
   private final PeerClient peer;
+
+  /** Repeats the last {@link #fetch}. */
+  private volatile IoAction fetchAgain = () -> {};
 
   FileClient(PeerClient peer) {
     this.peer = peer;
@@ -102,12 +106,14 @@ final class FileClient {
   }
 
   /**
-   * Waits until the peer has a tree with all its files.
+   * Waits until the peer has a tree with all its files. If a later read finds that the peer has
+   * dropped a damaged block, the tree is fetched again.
    *
    * @param from ids or names of the peers that may have it
    * @param progress gets the size of the files every few seconds
    */
   void fetch(BlobId tree, List<String> from, LongConsumer progress) throws IOException {
+    fetchAgain = () -> fetch(tree, from, progress);
     String query = String.join("&from=", from.stream().map(PeerClient::encode).toList());
     while (true) {
       JsonNode state =
@@ -190,7 +196,7 @@ final class FileClient {
     }
 
     private byte[] readAlone(BlobId block) throws IOException {
-      try (InputStream in = post("/read", List.of(block))) {
+      try (InputStream in = open(List.of(block))) {
         return next(in, block);
       }
     }
@@ -202,7 +208,7 @@ final class FileClient {
         }
       }
       Map<Digest, byte[]> blocks = new HashMap<>();
-      try (InputStream in = post("/read", group)) {
+      try (InputStream in = open(group)) {
         for (BlobId block : group) {
           blocks.put(block.digest(), next(in, block));
         }
@@ -212,6 +218,18 @@ final class FileClient {
         kept.removeLast();
       }
       return readAmong(group, digest);
+    }
+
+    private InputStream open(List<BlobId> blocks) throws IOException {
+      try {
+        return post("/read", blocks);
+      } catch (PeerException refused) {
+        if (refused.status() != 404) {
+          throw refused;
+        }
+        fetchAgain.run();
+        return post("/read", blocks);
+      }
     }
 
     private static byte[] next(InputStream in, BlobId id) throws IOException {

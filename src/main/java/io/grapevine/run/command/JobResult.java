@@ -9,6 +9,7 @@ import io.grapevine.cli.client.Words;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.run.folder.Folder;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,10 +39,17 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     return tree;
   }
 
-  /** The requester has the files of each result. It is another peer after {@code --home}. */
-  static List<String> sources(RunRecord run, JsonNode job) throws UsageException {
-    return List.of(
-        run.arguments().value(RunOption.HOME).orElse(job.path("requester").asString("")));
+  /**
+   * The requester has the files of each result. It is another peer after {@code --home}. If it has
+   * lost them, the machine that made them may still have them.
+   */
+  static List<String> sources(RunRecord run, JsonNode job, JsonNode result) throws UsageException {
+    Optional<String> home = run.arguments().value(RunOption.HOME);
+    String requester = home.orElse(job.path("requester").asString(""));
+    String worker = result.path("peerId").asString("");
+    return home.isEmpty() && PeerId.ofText(worker).isPresent()
+        ? List.of(requester, worker)
+        : List.of(requester);
   }
 
   /** Safe to repeat. Returns the lines for the user. */
@@ -83,7 +91,7 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     FileClient client = new FileClient(peer);
     client.fetch(
         outputs,
-        sources(run, job),
+        sources(run, job, result),
         bytes -> status.show(run + " brings back " + Words.size(bytes)));
     Tree all = client.tree(outputs);
     Tree results = all.subtree("files");

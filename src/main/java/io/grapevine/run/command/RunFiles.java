@@ -11,6 +11,7 @@ import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.client.Words;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.files.Blocks;
+import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
@@ -285,7 +286,7 @@ final class RunFiles {
   String affinity() throws IOException {
     Path file = cached("word", with.isEmpty() ? run.folder : with.getFirst());
     if (Files.notExists(file)) {
-      Files.writeString(file, UUID.randomUUID().toString());
+      Disk.replace(file, UUID.randomUUID().toString().getBytes(UTF_8));
     }
     return Files.readString(file);
   }

@@ -8,6 +8,7 @@ import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.Words;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.Blocks;
+import io.grapevine.files.Disk;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.run.folder.Folder;
@@ -16,9 +17,9 @@ import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,17 +29,21 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
  * Brings the results of a sweep into its folder: one folder for each item, and a table. The run's
- * record has a line for each item that is here, so another process can go on at any point.
+ * record has a line for each item that is here, so another process can go on at any point. The
+ * files of many items are synced at once, before their lines are written.
  */
 final class SweepResults {
   static final String TABLE = "table.csv";
 
   private static final long TABLE_PAUSE_NANOS = 5_000_000_000L;
+  private static final long SYNC_PAUSE_NANOS = 2_000_000_000L;
   private static final int LINE_BYTES_MAX = 64 << 10;
   private static final int CELL_LENGTH_MAX = 200;
 
@@ -109,9 +114,7 @@ final class SweepResults {
       try (InputStream in = peer.open("GET", path, Map.of(), null)) {
         lines = new String(in.readAllBytes(), UTF_8).lines().toList();
       }
-      for (String line : lines) {
-        add(Json.read(line.getBytes(UTF_8)), state);
-      }
+      addAll(lines, state);
     }
     if (isFinal) {
       writeTable("not run");
@@ -125,24 +128,63 @@ final class SweepResults {
     }
   }
 
-  private void add(JsonNode line, JsonNode state) throws IOException {
-    int number = line.path("item").asInt(0);
-    if (number < 1 || number > run.pending.size()) {
-      return;
+  private void addAll(List<String> lines, JsonNode state) throws IOException {
+    Map<Integer, Row> arrived = new TreeMap<>();
+    int reached = last;
+    long syncedAt = System.nanoTime();
+    for (String text : lines) {
+      JsonNode line = Json.read(text.getBytes(UTF_8));
+      int number = line.path("item").asInt(0);
+      if (number < 1 || number > run.pending.size()) {
+        continue;
+      }
+      int item = run.pending.get(number - 1);
+      Row known = rows.get(item);
+      if (known == null || !known.batch().equals(batch)) {
+        arrived.put(item, new Row(batch, bringBack(line, state, root.resolve(folders.get(item)))));
+      }
+      reached = number;
+      if (System.nanoTime() - syncedAt > SYNC_PAUSE_NANOS) {
+        commit(arrived, reached);
+        arrived.clear();
+        syncedAt = System.nanoTime();
+      }
     }
-    int item = run.pending.get(number - 1);
-    Row known = rows.get(item);
-    if (known == null || !known.batch().equals(batch)) {
-      Row row = new Row(batch, bringBack(line, state, root.resolve(folders.get(item))));
-      // The line break comes first, so a line that a crash has cut spoils no other one.
-      String text = "\n" + new String(Json.write(List.of(item, batch, row.cells())), UTF_8);
-      Files.writeString(
-          run.file("rows"), text, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-      rows.put(item, row);
+    commit(arrived, reached);
+  }
+
+  /** Syncs the folders of items, and then records that they are here. */
+  private void commit(Map<Integer, Row> arrived, int reached) throws IOException {
+    if (!arrived.isEmpty()) {
+      List<Path> written = new ArrayList<>(List.of(Files.createDirectories(root), run.folder));
+      StringBuilder text = new StringBuilder();
+      for (Map.Entry<Integer, Row> row : arrived.entrySet()) {
+        written.addAll(contents(root.resolve(folders.get(row.getKey()))));
+        byte[] line = Json.write(List.of(row.getKey(), batch, row.getValue().cells()));
+        // The line break comes first, so a line that a crash has cut spoils no other one.
+        text.append('\n').append(new String(line, UTF_8));
+      }
+      Disk.sync(written);
+      Path file = run.file("rows");
+      Files.writeString(file, text, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+      Disk.sync(List.of(file, run.file("")));
+      rows.putAll(arrived);
     }
-    last = number;
-    if (System.nanoTime() - tableAt > TABLE_PAUSE_NANOS) {
+    last = reached;
+    if (!arrived.isEmpty() && System.nanoTime() - tableAt > TABLE_PAUSE_NANOS) {
       writeTable("open");
+    }
+  }
+
+  /** A folder with its files and folders. An item without a result has none. */
+  private static List<Path> contents(Path folder) throws IOException {
+    if (!Files.isDirectory(folder)) {
+      return List.of();
+    }
+    try (Stream<Path> paths = Files.walk(folder)) {
+      return paths.filter(path -> !Files.isSymbolicLink(path)).toList();
+    } catch (UncheckedIOException unreadable) {
+      throw unreadable.getCause();
     }
   }
 
@@ -165,7 +207,7 @@ final class SweepResults {
     Optional<BlobId> id = JobResult.outputs(result);
     FileClient client = new FileClient(peer);
     if (id.isPresent()) {
-      client.fetch(id.get(), JobResult.sources(run, state), _ -> {});
+      client.fetch(id.get(), JobResult.sources(run, state, result), _ -> {});
     }
     Tree outputs = id.isEmpty() ? none : client.tree(id.get());
     Blocks blocks = client.blocks(outputs);
@@ -173,7 +215,7 @@ final class SweepResults {
     String error = writeLog(outputs, blocks, folder, "stderr");
     Tree files = outputs.subtree("files");
     if (!files.isEmpty()) {
-      new Folder(folder, null).apply(files, none, Ignore.of(List.of()), "." + run.name(), blocks);
+      new Folder(folder, null).fill(files, Ignore.of(List.of()), "." + run.name(), blocks);
     }
     int code = JobResult.exitCode(result);
     return List.of(
@@ -249,10 +291,7 @@ final class SweepResults {
       }
       table.append(cell(folders.get(item))).append('\n');
     }
-    Path fresh = Files.createDirectories(root).resolve("." + TABLE);
-    removeLink(fresh);
-    Files.write(fresh, table.toString().getBytes(UTF_8));
-    Files.move(fresh, root.resolve(TABLE), StandardCopyOption.ATOMIC_MOVE);
+    Disk.replace(Disk.createDirectories(root).resolve(TABLE), table.toString().getBytes(UTF_8));
     tableAt = System.nanoTime();
   }
 

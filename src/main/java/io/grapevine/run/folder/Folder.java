@@ -2,6 +2,7 @@ package io.grapevine.run.folder;
 
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Blocks;
+import io.grapevine.files.Disk;
 import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
@@ -190,9 +191,21 @@ public final class Folder {
             leftOut.put(file.path(), isBusy ? "changed while it was read" : "cannot be read");
           }
         });
-    index().add(settled);
+    remember(settled);
     listing.others().forEach(entry -> entries.put(entry.path(), entry));
     return new Changes(Tree.of(entries.values()).changedSince(base), leftOut);
+  }
+
+  /** A loss of power can keep the stamp of a file and lose its content, unless that is synced. */
+  private void remember(Map<String, Hashed> files) throws IOException {
+    try {
+      Disk.sync(OpenFolder.resolve(root, files.keySet()));
+    } catch (IOException notSynced) {
+      // A command that still runs may have removed a file. The files are read again next time.
+      Parallel.checkInterrupt();
+      return;
+    }
+    index().add(files);
   }
 
   /** Keeps a failure of the store apart from the failures of one file. */
@@ -220,7 +233,8 @@ public final class Folder {
 
   /**
    * Adds results. Nothing is overwritten that has changed here since it was sent, and nothing is
-   * written through a link: the entry gets the suffix then. A second call writes nothing.
+   * written through a link: the entry gets the suffix then. A second call writes nothing. The
+   * results are durable when it returns.
    *
    * @param sent the tree from which the results were made
    * @param suffix such as ".run-7"
@@ -230,8 +244,15 @@ public final class Folder {
   public List<Placed> apply(
       Tree results, Tree sent, Predicate<String> isLeftOut, String suffix, Blocks blocks)
       throws IOException {
-    Files.createDirectories(root);
-    return new FolderMerge(root, index(), sent, suffix, blocks).add(results, isLeftOut);
+    Disk.createDirectories(root);
+    return new FolderMerge(root, index(), sent, suffix, blocks).add(results, isLeftOut, Disk::sync);
+  }
+
+  /** Does {@link #apply} in a new folder, for a caller that syncs many such folders at once. */
+  public void fill(Tree results, Predicate<String> isLeftOut, String suffix, Blocks blocks)
+      throws IOException {
+    new FolderMerge(root, index(), Tree.of(List.of()), suffix, blocks)
+        .add(results, isLeftOut, _ -> {});
   }
 
   /** Deletes the folder and its index, whatever its depth and its permissions. */

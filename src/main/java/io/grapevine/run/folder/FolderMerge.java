@@ -4,6 +4,7 @@ import io.grapevine.files.Blocks;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Entry;
+import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
 import io.grapevine.run.folder.Folder.Placed;
 import io.grapevine.run.folder.FolderIndex.Hashed;
@@ -12,6 +13,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,9 +21,13 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One {@link Folder#apply}. A file appears under its name only when it is whole. */
+/**
+ * One {@link Folder#apply}. It writes all files as drafts, syncs them, gives them their names, and
+ * syncs the folders. So a name has the old content or the new one, also after a loss of power.
+ */
 final class FolderMerge {
   private static final int NAMES_TRIED = 100;
 
@@ -43,6 +49,24 @@ final class FolderMerge {
 
   private final Map<String, Placed> placed = new ConcurrentSkipListMap<>();
 
+  /** The files that wait for their names, by their paths in the results. */
+  private final Map<String, Draft> drafts = new ConcurrentSkipListMap<>();
+
+  /**
+   * A name for an entry.
+   *
+   * @param before what has this name now
+   * @param isThere whether that is the entry already
+   */
+  private record Choice(String name, @Nullable FileStamp before, boolean isThere) {}
+
+  private record Draft(Entry entry, String parent, String name, Choice choice) {}
+
+  /** Syncs files and folders. */
+  interface Sync {
+    void run(Collection<Path> paths) throws IOException;
+  }
+
   FolderMerge(Path root, FolderIndex index, Tree sent, String suffix, Blocks blocks) {
     this.root = root;
     this.index = index;
@@ -51,7 +75,7 @@ final class FolderMerge {
     this.blocks = blocks;
   }
 
-  List<Placed> add(Tree results, Predicate<String> isLeftOut) throws IOException {
+  List<Placed> add(Tree results, Predicate<String> isLeftOut, Sync sync) throws IOException {
     List<Entry> wanted =
         results.entries().stream().filter(it -> !isLeftOut.test(it.path())).toList();
     Folder.requireRoom(root, wanted.stream().mapToLong(Entry::size).sum());
@@ -64,42 +88,81 @@ final class FolderMerge {
         files.add(entry);
       }
     }
-    FileBlocks.forEachFile(files, Entry::size, this::place);
+    try {
+      FileBlocks.forEachFile(files, Entry::size, this::place);
+      sync.run(OpenFolder.resolve(root, contents()));
+      for (Draft draft : List.copyOf(drafts.values())) {
+        publish(draft);
+        drafts.remove(draft.entry().path());
+      }
+    } finally {
+      drafts.values().forEach(this::discard);
+    }
+    sync.run(OpenFolder.resolve(root, folders.values()));
     return List.copyOf(placed.values());
   }
 
+  /** A file that is there may be one that an earlier try has written and not synced. */
+  private List<String> contents() {
+    return Stream.concat(
+            drafts.values().stream().map(draft -> FileNames.join(draft.parent(), draft.name())),
+            placed.values().stream().filter(it -> it.entry().content() != null).map(Placed::path))
+        .toList();
+  }
+
+  /** Creates a folder or a link, or the draft of a file. */
   private void place(Entry entry) throws IOException {
     String parent = folders.get(FileNames.parent(entry.path()));
     if (parent == null) {
       return;
     }
     try (OpenFolder folder = OpenFolder.of(root, parent)) {
-      for (int tries = 0; tries < NAMES_TRIED; tries++) {
-        String name = name(entry, tries);
-        String path = FileNames.join(parent, name);
-        FileStamp stamp = folder.stamp(name);
-        boolean isThere = stamp != null && holds(folder, path, stamp, entry);
-        boolean isFree =
-            stamp == null
-                || (!isThere
-                    && path.equals(entry.path())
-                    && !stamp.isFolder()
-                    && holds(folder, path, stamp, sent.entry(path)));
-        if (isThere
-            || (isFree && !RESERVED.matcher(name).matches() && write(folder, name, stamp, entry))) {
-          if (entry.type() == Tree.Type.FOLDER) {
-            folders.put(entry.path(), path);
-          }
-          if (entry.type() != Tree.Type.FOLDER || !isThere) {
-            placed.put(entry.path(), new Placed(entry, path));
-          }
-          return;
+      Choice choice = choose(folder, parent, entry);
+      String path = FileNames.join(parent, choice.name());
+      if (entry.content() != null && !choice.isThere()) {
+        write(folder, new Draft(entry, parent, draftName(entry), choice), entry.content());
+        return;
+      }
+      if (!choice.isThere()) {
+        if (choice.before() != null) {
+          folder.delete(choice.name());
         }
+        folder.createLinkOrFolder(choice.name(), entry.target());
+      }
+      if (entry.type() == Tree.Type.FOLDER) {
+        folders.put(entry.path(), path);
+      }
+      if (entry.type() != Tree.Type.FOLDER || !choice.isThere()) {
+        placed.put(entry.path(), new Placed(entry, path));
+      }
+    }
+  }
+
+  private Choice choose(OpenFolder folder, String parent, Entry entry) throws IOException {
+    for (int tries = 0; tries < NAMES_TRIED; tries++) {
+      String name = name(entry, tries);
+      String path = FileNames.join(parent, name);
+      FileStamp stamp = folder.stamp(name);
+      boolean isThere = stamp != null && holds(folder, path, stamp, entry);
+      boolean isFree =
+          stamp == null
+              || (!isThere
+                  && path.equals(entry.path())
+                  && !stamp.isFolder()
+                  && holds(folder, path, stamp, sent.entry(path)));
+      if (isThere || (isFree && !RESERVED.matcher(name).matches())) {
+        return new Choice(name, stamp, isThere);
       }
     }
     throw new IOException(
         "All names for %s are taken. Move some files away."
             .formatted(FileNames.printable(entry.path())));
+  }
+
+  /** The same at each try, so that the next one removes what a killed process has left. */
+  private String draftName(Entry entry) {
+    byte[] key = FileNames.toBytes(suffix + "/" + entry.path());
+    return OpenFolder.TEMPORARY + Digest.of(key).hex().substring(0, 16);
   }
 
   private String name(Entry entry, int tries) {
@@ -131,37 +194,42 @@ final class FolderMerge {
     return hashed != null && hashed.content().equals(entry.content());
   }
 
-  /** False if the name has changed hands meanwhile. */
-  private boolean write(OpenFolder folder, String name, @Nullable FileStamp before, Entry entry)
-      throws IOException {
-    if (entry.content() == null) {
-      if (before != null) {
-        folder.delete(name);
+  private void write(OpenFolder folder, Draft draft, BlobId content) throws IOException {
+    Entry entry = draft.entry();
+    FileStamp before = draft.choice().before();
+    drafts.put(entry.path(), draft);
+    folder.delete(draft.name());
+    try (FileChannel channel = folder.create(draft.name(), entry.type() == Tree.Type.EXECUTABLE)) {
+      if (before != null && before.isFile()) {
+        folder.keepPrivate(draft.name(), before);
       }
-      folder.createLinkOrFolder(name, entry.target());
-      return true;
+      FileBlocks.write(channel, List.of(), content, blocks);
     }
-    String draft = OpenFolder.temporaryName();
-    boolean isMoved = false;
-    try {
-      try (FileChannel channel = folder.create(draft, entry.type() == Tree.Type.EXECUTABLE)) {
-        if (before != null && before.isFile()) {
-          folder.keepPrivate(draft, before);
-        }
-        FileBlocks.write(channel, List.of(), entry.content(), blocks);
+    folder.setModified(draft.name(), entry.modifiedMillis());
+  }
+
+  /** Renames a draft. It gets another name if the chosen one has changed hands meanwhile. */
+  private void publish(Draft draft) throws IOException {
+    try (OpenFolder folder = OpenFolder.of(root, draft.parent())) {
+      Choice choice = draft.choice();
+      if (!Objects.equals(choice.before(), folder.stamp(choice.name()))) {
+        choice = choose(folder, draft.parent(), draft.entry());
       }
-      folder.setModified(draft, entry.modifiedMillis());
-      synchronized (this) {
-        if (Objects.equals(before, folder.stamp(name))) {
-          folder.move(draft, folder, name);
-          isMoved = true;
-        }
+      if (choice.isThere()) {
+        folder.delete(draft.name());
+      } else {
+        folder.move(draft.name(), folder, choice.name());
       }
-      return isMoved;
-    } finally {
-      if (!isMoved) {
-        folder.delete(draft);
-      }
+      String path = FileNames.join(draft.parent(), choice.name());
+      placed.put(draft.entry().path(), new Placed(draft.entry(), path));
+    }
+  }
+
+  private void discard(Draft draft) {
+    try (OpenFolder folder = OpenFolder.of(root, draft.parent())) {
+      folder.delete(draft.name());
+    } catch (IOException _) {
+      // The first failure is the one to report, and the next try removes the draft.
     }
   }
 }

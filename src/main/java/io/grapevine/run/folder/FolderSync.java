@@ -1,6 +1,7 @@
 package io.grapevine.run.folder;
 
 import io.grapevine.files.Blocks;
+import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Entry;
@@ -45,6 +46,8 @@ final class FolderSync {
               .formatted(FileNames.printable(String.valueOf(twice.getFile()))),
           twice);
     }
+    // A loss of power could keep the stamps in the index, and lose the content that they stand for.
+    Disk.sync(OpenFolder.resolve(root, toWrite.stream().map(Entry::path).toList()));
     index.replace(files);
   }
 

@@ -25,7 +25,10 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  * outside. Where Java has no such calls (Windows), each step is checked before it is taken.
  */
 final class OpenFolder implements Closeable {
+  /** Begins the names of drafts. */
+  static final String TEMPORARY = ".grapevine-";
+
   private final Path root;
   private final Path path;
   private final DirectoryStream<Path> stream;
@@ -62,6 +68,19 @@ final class OpenFolder implements Closeable {
       }
     }
     return open;
+  }
+
+  /** The places of a tree's paths, for a call that reads and writes no content. */
+  static List<Path> resolve(Path root, Collection<String> paths) throws IOException {
+    List<Path> places = new ArrayList<>();
+    for (String path : paths) {
+      Path place = root;
+      for (String name : path.isEmpty() ? new String[0] : path.split("/", -1)) {
+        place = place.resolve(FileNames.toPath(name));
+      }
+      places.add(place);
+    }
+    return places;
   }
 
   OpenFolder enter(String name) throws IOException {
@@ -186,7 +205,7 @@ final class OpenFolder implements Closeable {
   }
 
   static String temporaryName() {
-    return ".grapevine-" + Long.toHexString(ThreadLocalRandom.current().nextLong());
+    return TEMPORARY + Long.toHexString(ThreadLocalRandom.current().nextLong());
   }
 
   /** Replaces a file or a link with the new name. */

@@ -2,6 +2,7 @@ package io.grapevine.run.worker;
 
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
+import io.grapevine.files.IoAction;
 import io.grapevine.files.Tree;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
@@ -145,11 +146,12 @@ final class Execution {
    * Starts the command unless it runs, and waits for its end.
    *
    * @param pin owner of the blocks that the run needs
+   * @param fetch fetches the trees of the payload again
    */
-  WorkResult run(JobContext job, RunPayload payload, RunPeer peer, Object pin)
+  WorkResult run(JobContext job, RunPayload payload, RunPeer peer, Object pin, IoAction fetch)
       throws IOException, InterruptedException, WorkException {
     Workspace space =
-        new Workspace(payload, machine.folders(), state.folders(), peer.files().store());
+        new Workspace(payload, machine.folders(), state.folders(), peer.files().store(), fetch);
     JobId awarded = job.share().orElse(job.attempt().job());
     if (state.starts() == 0) {
       space.prepare(

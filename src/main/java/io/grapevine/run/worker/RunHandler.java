@@ -20,7 +20,9 @@ import io.grapevine.work.WorkResult;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -266,13 +268,14 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
       if (execution == null) {
         requireFit(job, payload);
       }
-      long fetched = fetch(job, payload, own.files(), pin);
+      long fetched = fetchInputs(job, payload, own.files(), pin);
       if (execution == null) {
         execution =
             Execution.create(attempts.resolve(name), machine, job.requester(), payload, fetched);
       }
       running.add(execution);
-      return execution.run(job, payload, own, pin);
+      return execution.run(
+          job, payload, own, pin, () -> fetchAgain(job, payload, own.files(), pin));
     } catch (IOException | IllegalArgumentException failed) {
       throw failure(failed, job);
     } finally {
@@ -304,6 +307,30 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
                 : lack(payload.requirements()).map(Readiness::obstacle);
     if (lack.isPresent()) {
       throw WorkException.unreachable("This machine " + lack.get() + ".").after(Duration.ofDays(1));
+    }
+  }
+
+  private static long fetchInputs(
+      JobContext job, RunPayload payload, FileExchange files, Object pin)
+      throws IOException, InterruptedException, WorkException {
+    try {
+      return fetch(job, payload, files, pin);
+    } catch (NoSuchFileException lost) {
+      // Another machine may have them from an earlier run.
+      throw WorkException.retryable(
+              "Files of the job are damaged or deleted on the disk of its requester. Run it again,"
+                  + " which sends them again.")
+          .causedBy(lost);
+    }
+  }
+
+  private static void fetchAgain(JobContext job, RunPayload payload, FileExchange files, Object pin)
+      throws IOException {
+    try {
+      long _ = fetch(job, payload, files, pin);
+    } catch (InterruptedException stopped) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the run was stopped");
     }
   }
 

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
+import io.grapevine.files.Blocks;
+import io.grapevine.files.IoAction;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.run.folder.Folder;
@@ -26,6 +28,7 @@ final class Workspace {
   private final WorkFolders folders;
   private final List<String> names;
   private final BlockStore store;
+  private final Blocks inputs;
   private final List<Tree> shared = new ArrayList<>();
   private final Tree sent;
   private final Ignore ignore;
@@ -36,16 +39,19 @@ final class Workspace {
   /**
    * @param names as {@link WorkFolders#take} gave them
    * @param store has the trees of the payload
+   * @param fetch fetches these trees again, after the store has dropped a damaged block
    */
-  Workspace(RunPayload payload, WorkFolders folders, List<String> names, BlockStore store)
+  Workspace(
+      RunPayload payload, WorkFolders folders, List<String> names, BlockStore store, IoAction fetch)
       throws IOException {
     this.payload = payload;
     this.folders = folders;
     this.names = names;
     this.store = store;
+    this.inputs = store.repairedBy(fetch);
     for (BlobId id : payload.with()) {
       Path folder = sharedFolders().get(shared.size());
-      shared.add(Tree.read(store, id));
+      shared.add(Tree.read(inputs, id));
       shared.getLast().entries().forEach(entry -> links.put(top(entry.path()), folder));
     }
     sent = tree(payload.files()).plus(tree(payload.own())).filter(path -> !isShared(path));
@@ -53,7 +59,7 @@ final class Workspace {
   }
 
   private Tree tree(Optional<BlobId> id) throws IOException {
-    return id.isPresent() ? Tree.read(store, id.get()) : Tree.of(List.of());
+    return id.isPresent() ? Tree.read(inputs, id.get()) : Tree.of(List.of());
   }
 
   private static String top(String path) {
@@ -69,7 +75,7 @@ final class Workspace {
     Optional<BlobId> content = sent.find(path).map(Tree.Entry::content);
     return content.isEmpty()
         ? ""
-        : new String(Blobs.read(store, content.get()).readNBytes(most), UTF_8);
+        : new String(Blobs.read(inputs, content.get()).readNBytes(most), UTF_8);
   }
 
   /** Whether a file was sent without the executable bit. */
@@ -100,9 +106,9 @@ final class Workspace {
       Predicate<String> notKept = leftOut(payload.keep());
       start = sent.filter(notKept).plus(tree(checkpoint).filter(notKept.negate()));
     }
-    folders.sync(names.getFirst(), start, store);
+    folders.sync(names.getFirst(), start, inputs);
     for (int i = 0; i < shared.size(); i++) {
-      folders.sync(names.get(i + 2), shared.get(i), store);
+      folders.sync(names.get(i + 2), shared.get(i), inputs);
     }
     for (Map.Entry<String, Path> link : links.entrySet()) {
       Files.createSymbolicLink(

@@ -68,11 +68,11 @@ class JobFilesTest extends NoFiles implements WorkCatalog {
   @Test
   void treesOfAResultAreSharedAgainWhenItIsReadAfterARestartIfTheyWereKept() throws IOException {
     Assignment attempt = Runs.assignment(1);
-    files.offer(attempt, null, NAMING);
+    files.offerAgain(attempt, NAMING);
     assertThat(shared).isEmpty();
     store().keep(TREE, Instant.now().plusSeconds(3600), List.of());
 
-    files.offer(attempt, null, NAMING);
+    files.offerAgain(attempt, NAMING);
 
     assertThat(shared).containsEntry(attempt, TREE);
   }

@@ -2,6 +2,7 @@ package io.grapevine.network.blocks;
 
 import static io.grapevine.job.BlobId.BLOCK_SIZE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -29,6 +30,7 @@ import io.grapevine.network.Topics;
 import io.grapevine.network.wire.BlockAnswer;
 import io.grapevine.network.wire.BlockRequest;
 import io.grapevine.network.wire.TradingPartner;
+import io.grapevine.testing.Damage;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
@@ -52,6 +54,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 @Timeout(120)
@@ -234,13 +238,50 @@ class BlockExchangeTest {
     Peer worker = peer();
     BlobId tree = share(source, bytes(10));
     BlobId block = Manifest.of(source.store(), tree).block(1);
-    String name = block.digest().hex();
-    Files.write(source.folder.resolve(name.substring(0, 2), name), bytes(10));
+    Damage.flip(source.folder, source.store().read(block.digest()));
 
     assertThatThrownBy(() -> worker.fetch(tree, source.host)).hasMessageContaining("again");
 
     assertThat(worker.store().has(block)).isFalse();
     assertThat(source.store().has(block)).isFalse();
+  }
+
+  @Test
+  void checkedFetchReplacesADamagedBlockThatWasHereAlready() throws Exception {
+    Peer worker = peer();
+    Peer requester = peer();
+    byte[] file = bytes(10);
+    requester.fetch(share(worker, file), worker.host);
+    Damage.flip(requester.folder, file);
+    BlobId next = share(worker, file, bytes(20));
+
+    requester.files.fetchChecked(JOB, next, List.of(worker.host.peerId()), Listener.NONE);
+
+    assertThat(requester.store().check(next)).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void keptTreeIsRepairedFromItsWorkerWhileItIsServed(int damaged) throws Exception {
+    Peer worker = peer();
+    Peer home = peer();
+    Peer laptop = peer();
+    BlobId tree = share(worker, bytes(10));
+    home.fetch(tree, worker.host);
+    List<String> readers = List.of(laptop.host.peerId().toString());
+    home.store().keep(List.of(tree), Instant.now().plusSeconds(600), readers, worker.host.peerId());
+    worker.files.release(JOB);
+    worker.store().keep(tree, Instant.EPOCH, List.of(home.host.peerId().toString()));
+    Damage.flip(
+        home.folder, home.store().read(Manifest.of(home.store(), tree).block(damaged).digest()));
+
+    // On a busy machine, the repair may take longer than the home waits for it.
+    await()
+        .atMost(SOON)
+        .untilAsserted(
+            () -> assertThatCode(() -> laptop.fetch(tree, home.host)).doesNotThrowAnyException());
+
+    assertThat(home.store().check(tree)).isTrue();
   }
 
   @Test

@@ -16,6 +16,7 @@ import io.grapevine.run.folder.Folder.Placed;
 import io.grapevine.run.folder.Folder.Snapshot;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -254,6 +255,25 @@ class FolderTest {
         .apply(Tree.of(List.of(Entry.file("f", blob("2"), 0))), sent, IGNORED, ".7", slow);
 
     assertThat(sh("cd here; ls -A; cat f f.7")).isEqualTo("f\nf.7\nedited\n2");
+  }
+
+  @Test
+  void resultsChangeNoFileUntilAllAreSyncedAndNoneIfThatFails() throws Exception {
+    sh("echo old > here/f");
+    Tree sent = send();
+    Tree results =
+        Tree.of(List.of(Entry.file("f", blob("new"), 0), Entry.file("g", blob("more"), 0)));
+    FolderMerge merge =
+        new FolderMerge(top.resolve("here"), new FolderIndex(null), sent, ".7", this::read);
+    FolderMerge.Sync failing =
+        drafts -> {
+          assertThat(drafts).hasSize(2).allMatch(Files::isRegularFile);
+          throw new IOException("the disk has failed");
+        };
+
+    assertThatThrownBy(() -> merge.add(results, IGNORED, failing)).hasMessageContaining("disk");
+
+    assertThat(sh("cd here; ls -A; cat f")).isEqualTo("f\nold");
   }
 
   /** A new object each time, so the index comes from its file. */
