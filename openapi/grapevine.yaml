@@ -326,7 +326,7 @@ paths:
       operationId: cancelJob
       tags: [jobs]
       summary: Cancel a job
-      description: The answer comes when the cancellation is stored, or after five seconds.
+      description: The answer is 202 when the cancellation is stored, and 503 if that takes more than eight seconds.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
@@ -2108,7 +2108,7 @@ components:
             status: 429
             detail: This client has too many jobs at this peer, or submits them too fast.
     InternalError:
-      description: "Internal error: `internal`."
+      description: "Internal error: `internal`, `data-damaged`."
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}

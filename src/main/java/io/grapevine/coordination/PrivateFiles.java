@@ -4,6 +4,7 @@ import static java.nio.file.attribute.PosixFilePermission.GROUP_WRITE;
 import static java.nio.file.attribute.PosixFilePermission.OTHERS_READ;
 import static java.nio.file.attribute.PosixFilePermission.OTHERS_WRITE;
 
+import io.grapevine.files.Disk;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -27,7 +28,7 @@ public final class PrivateFiles {
   private PrivateFiles() {}
 
   /**
-   * Creates a directory and its parents with mode 700. Existing ones keep their mode.
+   * Creates a directory and its parents with mode 700, durably. Existing ones keep their mode.
    *
    * @throws UnsafeFileException if the directory or an entry belongs to another user, or other
    *     users may write to it
@@ -35,7 +36,7 @@ public final class PrivateFiles {
    */
   public static void createDirectories(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
-      Files.createDirectories(directory, mode(directory, "rwx------"));
+      Disk.createDirectories(directory, mode(directory, "rwx------"));
     }
     if (!isPosix(directory)) {
       return;
@@ -47,6 +48,13 @@ public final class PrivateFiles {
         requireTrusted(entry, own);
       }
     }
+  }
+
+  /** Creates an empty file with mode 600, durably. */
+  public static void createFile(Path file) throws IOException {
+    Files.createFile(file, fileMode(file));
+    Disk.sync(file);
+    Disk.sync(Objects.requireNonNull(file.toAbsolutePath().getParent()));
   }
 
   /** Does {@link #createDirectories} for the directory of a file. */

@@ -12,6 +12,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -123,7 +124,8 @@ public final class Disk {
   }
 
   /** Creates a directory and its parents durably, if they are missing. It returns the directory. */
-  public static Path createDirectories(Path directory) throws IOException {
+  public static Path createDirectories(Path directory, FileAttribute<?>... attributes)
+      throws IOException {
     List<Path> changed = new ArrayList<>();
     for (Path at = directory.toAbsolutePath();
         at.getParent() != null && !Files.isDirectory(at);
@@ -131,7 +133,7 @@ public final class Disk {
       changed.add(parent(at));
     }
     if (!changed.isEmpty()) {
-      Files.createDirectories(directory);
+      Files.createDirectories(directory, attributes);
       sync(changed);
     }
     return directory;

@@ -32,8 +32,17 @@ public final class Bytes {
   /** Port: has bytes outside of the heap. Safe for use by many threads. */
   @FunctionalInterface
   public interface Source {
-    /** Reads 1 to {@link #PIECE_MAX} bytes from a position before the end. */
+    /**
+     * Reads 1 to {@link #PIECE_MAX} bytes from a position before the end.
+     *
+     * @throws DamagedDataException instead of returning bytes that were not written
+     */
     byte[] read(long position) throws IOException;
+
+    /** Whether damage was found, so that each read fails. Never waits. */
+    default boolean isDamaged() {
+      return false;
+    }
   }
 
   private Bytes(byte[] content, @Nullable Source source, long size) {
@@ -65,6 +74,11 @@ public final class Bytes {
   /** Absent if the bytes are on the heap. */
   public @Nullable Source source() {
     return source;
+  }
+
+  /** Whether their store has found these bytes damaged. Large ones are checked as they are read. */
+  public boolean isDamaged() {
+    return source != null && source.isDamaged();
   }
 
   /** Whether these are more than {@link #PIECE_MAX} bytes. */

@@ -22,7 +22,7 @@ public enum FailureCode {
   POSSIBLY_STARTED,
   /** The worker is about to stop and gave the job back unfinished. */
   WORKER_STOPPING,
-  /** A defect of Grapevine. */
+  /** A defect of Grapevine, or damage in its store. */
   INTERNAL,
   /** Nothing was done, because a limit holds for all jobs of this kind. It uses up no attempt. */
   THROTTLED,

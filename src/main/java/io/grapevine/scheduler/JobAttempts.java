@@ -251,9 +251,9 @@ final class JobAttempts extends ActiveJob {
     }
   }
 
-  /** Ends a job whose earlier state machine failed because of a defect. */
-  void faulted(Job job) {
-    end(OutcomeFactory.faulted(job), null);
+  /** Ends a job whose earlier state machine failed because of a defect or of damaged data. */
+  void faulted(Job job, boolean isDamaged) {
+    end(OutcomeFactory.faulted(job, isDamaged), null);
     job.attempts().stream()
         .filter(attempt -> attempt.end() == null)
         .forEach(attempt -> outbox.abandon(attempt.id(), AttemptEnd.CANCELLED));

@@ -42,7 +42,13 @@ final class JobRecovery {
     /** Its submission failed, so it is unknown whether the journal has the job. */
     UNCERTAIN,
     /** Its state machine failed because of a defect, and the job has to end. */
-    FAULTED
+    FAULTED,
+    /** Bytes that it needs are damaged in the journal, and the job has to end. */
+    DAMAGED;
+
+    boolean endsJob() {
+      return this == FAULTED || this == DAMAGED;
+    }
   }
 
   /** Lets a job wait until its history is read. */
@@ -50,7 +56,7 @@ final class JobRecovery {
     jobs.put(job, reason);
     requested.remove(job);
     // After a defect the journal works, so there is no reason to wait.
-    Instant at = reason == Reason.FAULTED ? now : now.plus(PAUSE);
+    Instant at = reason.endsJob() ? now : now.plus(PAUSE);
     next = Optional.of(next.filter(at::isAfter).orElse(at));
   }
 

@@ -53,7 +53,7 @@ final class OutcomeFactory {
   }
 
   /** A job failed because of a defect of this software. */
-  static Outcome faulted(Job job) {
+  static Outcome faulted(Job job, boolean isDamaged) {
     return new Outcome(
         job.id(),
         job.spec().type(),
@@ -63,8 +63,11 @@ final class OutcomeFactory {
         job.attempts().size(),
         new Failure(
             FailureCode.INTERNAL,
-            "The job failed because of a defect of Grapevine. The log of this peer has the cause,"
-                + " with the job's id.",
+            isDamaged
+                ? "The stored payload of the job is damaged on the disk of its requester. Check"
+                      + " that disk, and submit the job again."
+                : "The job failed because of a defect of Grapevine. The log of this peer has the"
+                      + " cause, with the job's id.",
             job.spec().options().delivery() == Delivery.AT_LEAST_ONCE),
         null);
   }

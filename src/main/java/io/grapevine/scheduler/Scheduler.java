@@ -1,6 +1,7 @@
 package io.grapevine.scheduler;
 
 import io.grapevine.job.BatchPlan;
+import io.grapevine.job.DamagedDataException;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
@@ -14,6 +15,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.Rejection;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -421,6 +423,7 @@ public final class Scheduler {
       return;
     }
     try {
+      requireSoundPayload(job);
       change.accept(type.cast(job));
     } catch (RuntimeException defect) {
       fault(id, on, defect);
@@ -428,6 +431,13 @@ public final class Scheduler {
     if (jobs.containsKey(id)) {
       await(job(id));
       leaveIfDraining(id);
+    }
+  }
+
+  /** Damage that breaks the transfer of a payload is no fault of the worker, and no other helps. */
+  private static void requireSoundPayload(ActiveJob job) {
+    if (job.spec.payload().bytes().isDamaged() && !job.isOver()) {
+      throw new UncheckedIOException(new DamagedDataException("the payload is damaged"));
     }
   }
 
@@ -454,7 +464,9 @@ public final class Scheduler {
     remove(id);
     effects.add(new SchedulerEffect.Faulted(id, on, defect));
     if (!admissions.containsKey(id)) {
-      recovery.add(id, JobRecovery.Reason.FAULTED, effects.now());
+      boolean isDamaged = DamagedDataException.isCauseOf(defect);
+      recovery.add(
+          id, isDamaged ? JobRecovery.Reason.DAMAGED : JobRecovery.Reason.FAULTED, effects.now());
       // This reaches the shares that a batch has not read yet after a restart.
       cancel(id, BATCH_FAULTED);
     }
@@ -548,8 +560,8 @@ public final class Scheduler {
       if (history.isEmpty()) {
         missing.add(id);
         forget(id, reason);
-      } else if (reason == JobRecovery.Reason.FAULTED && !isOver(history)) {
-        fail(id, history);
+      } else if (reason.endsJob() && !isOver(history)) {
+        fail(id, history, reason);
       } else {
         leaveQueue(id);
         resume(id, history);
@@ -568,13 +580,13 @@ public final class Scheduler {
   }
 
   /** Ends a job whose state machine has failed. If even that fails, the job stays as it is. */
-  private void fail(JobId id, List<JobEvent> history) {
+  private void fail(JobId id, List<JobEvent> history, JobRecovery.Reason reason) {
     try {
       Job job = Job.of(history);
-      addJob(job.spec(), job.submittedAt()).faulted(job);
+      addJob(job.spec(), job.submittedAt()).faulted(job, reason == JobRecovery.Reason.DAMAGED);
     } catch (RuntimeException defect) {
       remove(id);
-      forget(id, JobRecovery.Reason.FAULTED);
+      forget(id, reason);
       effects.add(new SchedulerEffect.Faulted(id, "its history", defect));
     }
   }

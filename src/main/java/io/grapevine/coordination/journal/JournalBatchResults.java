@@ -49,6 +49,9 @@ public final class JournalBatchResults implements BatchResults {
   /** Fingerprints of the keys that have a result, if the batch grows. Keys would take 16 MB. */
   private final Set<Long> delivered = new HashSet<>();
 
+  /** The lines of the items whose latest result is damaged. */
+  private final Map<Integer, ItemResult> damaged = new HashMap<>();
+
   private final int submitted;
 
   private final BatchPlan plan;
@@ -108,12 +111,19 @@ public final class JournalBatchResults implements BatchResults {
     Outcome outcome = journal.find(batch.id()).map(Job::outcome).orElse(null);
     // Without an outcome the batch continues at another requester.
     Optional<byte[]> last =
-        Optional.ofNullable(outcome).map(end -> joined(tally.abandon(reason(end)), null, true));
+        Optional.ofNullable(outcome).map(end -> joined(unsettled(end), null, true));
     if (after > 0) {
       readAll();
       return Optional.of(new byte[0]);
     }
     return last;
+  }
+
+  /** The lines of the items for which no share has a final result. */
+  private List<ItemResult> unsettled(Outcome outcome) {
+    return tally.abandon(reason(outcome)).stream()
+        .map(line -> damaged.getOrDefault(line.item(), line))
+        .toList();
   }
 
   /** The line after which to continue was not found: begins again with all lines. */
@@ -145,6 +155,10 @@ public final class JournalBatchResults implements BatchResults {
       if (plan.growth().isAllowed() && !tally.isSettled(item.number())) {
         keys.put(item.number(), plan.key(item.payload().text()));
       }
+    }
+    for (ItemResult line : share.results()) {
+      boolean isDamaged = line.failure().filter(ShareResultReader.DAMAGED::equals).isPresent();
+      damaged.compute(line.item(), (_, _) -> isDamaged ? line : null);
     }
     return joined(share.settle(tally), workerOf(share), place > shares.reordered());
   }

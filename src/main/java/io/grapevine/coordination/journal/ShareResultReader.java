@@ -5,7 +5,10 @@ import io.grapevine.coordination.JobPage;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.BatchItem;
 import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
+import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
@@ -17,6 +20,7 @@ import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.batch.FoundItems;
 import io.grapevine.scheduler.batch.ShareResult;
+import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +34,11 @@ public final class ShareResultReader {
 
   /** The bytes of a result, its lines, and a line as characters and as text. */
   private static final int COPIES = 6;
+
+  /** The failure of each item of a share whose stored result is damaged. It may run again. */
+  static final Failure DAMAGED =
+      Failure.transientFailure(
+          FailureCode.INTERNAL, "The result of this item is damaged on the disk of its requester.");
 
   private final JobJournal journal;
 
@@ -47,13 +56,14 @@ public final class ShareResultReader {
     if (job == null || outcome == null || endedAt == null || payload == null) {
       return Optional.empty();
     }
+    List<BatchItem> items = ShareFormat.decode(payload);
     boolean delivered = outcome.hasResult();
     List<AttemptEnd> starts = endsOfStarted(job);
     return Optional.of(
         new ShareResult(
             share,
-            ShareFormat.decode(payload),
-            journal.result(share).map(ShareResultReader::results).orElse(List.of()),
+            items,
+            journal.result(share).map(result -> results(result, items)).orElse(List.of()),
             delivered ? null : outcome.failure(),
             delivered ? outcome.worker() : null,
             starts.isEmpty() ? null : starts.getLast(),
@@ -110,12 +120,17 @@ public final class ShareResultReader {
   }
 
   /** A worker's result that is malformed counts as if it had no line. */
-  private static List<ItemResult> results(Content content) {
+  private static List<ItemResult> results(Content content, List<BatchItem> items) {
     try (var _ =
         HeapBudget.PARSING.await(content.bytes().isLarge() ? COPIES * content.size() : 0)) {
       return ShareFormat.lines(content).stream().map(ItemResult::parse).toList();
     } catch (IllegalArgumentException malformed) {
       return List.of();
+    } catch (UncheckedIOException unreadable) {
+      if (!content.bytes().isDamaged()) {
+        throw unreadable;
+      }
+      return items.stream().map(item -> ItemResult.failed(item.number(), DAMAGED)).toList();
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
       throw new JournalException("the read of a share was interrupted", stopping);

@@ -121,6 +121,7 @@ final class BatchRegistry implements BatchService {
   private BatchProgress progressOf(Job batch) {
     return journal
         .result(batch.id())
+        .filter(result -> !result.bytes().isDamaged())
         .flatMap(BatchProgress::of)
         .orElseGet(() -> new BatchProgress(items(batch), 0, 0, 0, 0, 0));
   }
@@ -131,6 +132,10 @@ final class BatchRegistry implements BatchService {
   }
 
   private int items(Job batch) {
-    return journal.payload(batch.id()).map(all -> ShareFormat.items(all).size()).orElse(0);
+    return journal
+        .payload(batch.id())
+        .filter(all -> !all.bytes().isDamaged())
+        .map(all -> ShareFormat.items(all).size())
+        .orElse(0);
   }
 }

@@ -13,6 +13,7 @@ import io.grapevine.coordination.journal.ShareResultReader;
 import io.grapevine.coordination.loop.DeadlineListener;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
+import io.grapevine.job.DamagedDataException;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.WaitReason;
@@ -348,12 +349,14 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
       case SchedulerEffect.EntryDropped _ -> listeners.eventDropped(Dropped.HISTORY);
       case SchedulerEffect.Resumed(var history) ->
           listeners.notifyEach(each -> each.jobResumed(history));
+      case SchedulerEffect.Faulted it when DamagedDataException.isCauseOf(it.fault()) ->
+          LOG.error("job {} ends, because its stored data is damaged", it.job());
       case SchedulerEffect.Faulted(JobId job, String on, RuntimeException defect) -> {
         LOG.error("job {} ends, because a defect was found on {}", job, on, defect);
         listeners.invariantBroken("job " + job + " failed: " + defect);
       }
       case SchedulerEffect.ReadHistories request -> read(request, () -> histories(request));
-      case SchedulerEffect.ReadShares request -> read(request, () -> shares.answer(request));
+      case SchedulerEffect.ReadShares request -> read(request, () -> shares(request));
       case SchedulerEffect.BatchProgressed(JobId batch, var progress) ->
           batches.progressed(batch, progress);
       case SchedulerEffect.ShareFinished(JobId batch, JobId share, boolean again) ->
@@ -407,6 +410,18 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
             });
   }
 
+  /** Without the items of a share, its batch cannot tell which of them have run. */
+  private SchedulerEvent shares(SchedulerEffect.ReadShares request) {
+    try {
+      return shares.answer(request);
+    } catch (RuntimeException failure) {
+      if (DamagedDataException.isCauseOf(failure)) {
+        return new SchedulerEvent.EffectFailed(request.batch(), "its shares", failure);
+      }
+      throw failure;
+    }
+  }
+
   private SchedulerEvent histories(SchedulerEffect.ReadHistories request) {
     Set<JobId> jobs = request.jobs();
     if (!journal.health().works()) {
@@ -417,13 +432,25 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
       found.put(history.getFirst().job(), history);
     }
     for (JobId job : jobs) {
-      List<JobEvent> history = found.containsKey(job) ? List.of() : journal.history(job);
+      List<JobEvent> history = found.containsKey(job) ? List.of() : historyIfSound(job);
       // An unfinished job that the journal does not list for this requester belongs to another one.
       if (!history.isEmpty() && history.getLast() instanceof JobEvent.Concluded) {
         found.put(job, history);
       }
     }
     return new SchedulerEvent.HistoriesRead(jobs, found);
+  }
+
+  /** Empty if it is damaged, so that it holds up no other job. */
+  private List<JobEvent> historyIfSound(JobId job) {
+    try {
+      return journal.history(job);
+    } catch (RuntimeException failure) {
+      if (DamagedDataException.isCauseOf(failure)) {
+        return List.of();
+      }
+      throw failure;
+    }
   }
 
   private Submission rejection(SchedulerEffect.Rejection reason, Duration retryAfter) {

@@ -1,7 +1,9 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
+import io.grapevine.job.DamagedDataException;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.rest.Parameters;
@@ -9,6 +11,8 @@ import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Base64;
 import java.util.Set;
 import org.springframework.core.io.Resource;
@@ -31,6 +35,9 @@ final class JobResultController {
   private static final Set<String> SHOWN_INLINE =
       Set.of(
           "application/json", "text/plain", "image/png", "image/jpeg", "image/gif", "image/webp");
+
+  /** Largest content that is read twice, to find damage before the status is sent. */
+  private static final long CHECKED_FIRST_MAX = 16 << 20;
 
   private final CoordinationService service;
 
@@ -57,7 +64,7 @@ final class JobResultController {
 
   private static ResponseEntity<Resource> send(
       JobId id, Content content, HttpServletRequest request, HttpServletResponse response) {
-
+    check(content.bytes());
     ResponseHeaders.sandbox(response);
     MediaType type = ResponseHeaders.contentType(content.mediaType());
     ResponseEntity.BodyBuilder answer =
@@ -73,6 +80,22 @@ final class JobResultController {
           ContentDisposition.attachment().filename("result-" + id).build().toString());
     }
     return new ContentResource(content.bytes()).send(answer, request);
+  }
+
+  /**
+   * Fails for damaged bytes. The first response with a larger content breaks off before the damaged
+   * part, and later ones fail here.
+   */
+  private static void check(Bytes bytes) {
+    try {
+      if (bytes.source() != null && (bytes.size() <= CHECKED_FIRST_MAX || bytes.isDamaged())) {
+        bytes.forEachPiece(_ -> {});
+      }
+    } catch (DamagedDataException damaged) {
+      throw new UncheckedIOException(damaged);
+    } catch (IOException _) {
+      // If this lasts, the response meets it again.
+    }
   }
 
   private static boolean isShownInline(MediaType type) {

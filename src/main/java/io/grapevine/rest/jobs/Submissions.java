@@ -292,12 +292,14 @@ public final class Submissions {
    *
    * @return empty if it is unknown
    * @throws ProblemException if it ended in another way before
+   * @throws JournalException if the outcome is not in the journal in time
    */
   public Optional<Job> cancel(JobId id) {
     return service.cancel(id, "cancelled by the client").map(this::cancelled);
   }
 
   private Job cancelled(Cancellation answer) {
+    // The service has waited already, unless it is a live job.
     Job job = answer.tooLate() ? answer.job() : awaited(answer.job(), CANCELLATION_LIMIT);
     if (answer.tooLate() || (job.status().isFinal() && job.status() != JobStatus.CANCELLED)) {
       throw ProblemException.of(

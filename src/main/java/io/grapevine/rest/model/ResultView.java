@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param mediaType absent in lists
  * @param digest absent in lists: the one in the receipt has a key
- * @param json absent in lists, if it is not JSON, or if it is larger than {@link #JSON_SIZE_MAX}
+ * @param json absent in lists, if it is not JSON, if it is damaged, or if it is larger than {@link
+ *     #JSON_SIZE_MAX}
  */
 public record ResultView(
     @Nullable String mediaType, long size, @Nullable String digest, @Nullable RawJson json) {
@@ -24,7 +25,9 @@ public record ResultView(
         content.mediaType(),
         content.size(),
         content.digest().hex(),
-        Content.isJson(content.mediaType()) && content.size() <= JSON_SIZE_MAX
+        Content.isJson(content.mediaType())
+                && content.size() <= JSON_SIZE_MAX
+                && !content.bytes().isDamaged()
             ? RawJson.of(content.bytes().array())
             : null);
   }

@@ -8,6 +8,7 @@ import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.Spool;
 import io.grapevine.files.DiskException;
 import io.grapevine.files.DiskFullException;
+import io.grapevine.job.DamagedDataException;
 import io.grapevine.limits.HeapBudget;
 import io.grapevine.membership.MembershipException;
 import jakarta.servlet.http.HttpServletRequest;
@@ -120,6 +121,11 @@ final class ProblemAdvice extends ResponseEntityExceptionHandler {
 
   private static Problem problemOf(Exception cause, int status) {
     return switch (cause) {
+      case Exception _ when DamagedDataException.isCauseOf(cause) ->
+          Problem.of(
+              ProblemType.DATA_DAMAGED,
+              "This data is damaged on the disk of this peer. Submit the job again; the log of the"
+                  + " peer names the store.");
       case HttpRequestMethodNotSupportedException method ->
           Problem.of(
               ProblemType.METHOD_NOT_ALLOWED,

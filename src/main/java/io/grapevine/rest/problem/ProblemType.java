@@ -132,6 +132,11 @@ public enum ProblemType {
       "Peer cannot be reached",
       "The peer that has the output or the files does not answer. Retry after the time in"
           + " Retry-After."),
+  DATA_DAMAGED(
+      500,
+      "Stored data is damaged",
+      "The bytes on the disk of this peer differ from those that were written, so they are not"
+          + " sent. A retry does not help. Submit the job again, and have the disk checked."),
   STORAGE_UNAVAILABLE(
       503,
       "Storage is unavailable",

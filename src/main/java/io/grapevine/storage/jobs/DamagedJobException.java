@@ -1,13 +1,18 @@
 package io.grapevine.storage.jobs;
 
-/** The stored data of one job is damaged. The rest of the store is not affected. */
+import io.grapevine.job.DamagedDataException;
+
+/**
+ * The history of one job is damaged. The rest of the store is not affected. Other packages know it
+ * by its cause, a {@link DamagedDataException}.
+ */
 final class DamagedJobException extends RuntimeException {
 
   DamagedJobException(String message, Throwable cause) {
-    super(message, cause);
+    super(message, new DamagedDataException(message).initCause(cause));
   }
 
   DamagedJobException(String message) {
-    super(message);
+    super(message, new DamagedDataException(message));
   }
 }

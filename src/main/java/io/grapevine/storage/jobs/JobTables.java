@@ -1,5 +1,7 @@
 package io.grapevine.storage.jobs;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.coordination.Caller;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
@@ -15,6 +17,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
+import io.grapevine.job.WellFormedText;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
@@ -22,6 +25,7 @@ import io.grapevine.storage.sql.LargeContents;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.WhereClause;
 import io.grapevine.storage.sql.WriteBatch;
+import java.io.UncheckedIOException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -140,14 +144,19 @@ final class JobTables {
   static void insertEvent(WriteBatch batch, JobId job, int seq, String encoded)
       throws SQLException {
     batch.addRequired(
-        "INSERT INTO job_events (job, seq, version, event) VALUES (?, ?, ?, ?)"
+        "INSERT INTO job_events (job, seq, version, checksum, event) VALUES (?, ?, ?, ?, ?)"
             + " ON CONFLICT (job, seq) DO UPDATE SET event = excluded.event"
             + " WHERE job_events.event = excluded.event",
         () -> new JournalException("another entry has the place " + seq + " in the history"),
         Columns.id(job),
         seq,
         EventCodec.VERSION,
+        checksum(WellFormedText.of(encoded)),
         encoded);
+  }
+
+  private static long checksum(String event) {
+    return Columns.checksum(event.getBytes(UTF_8));
   }
 
   void insertContent(WriteBatch batch, JobId job, int kind, Content content) throws SQLException {
@@ -225,10 +234,18 @@ final class JobTables {
   /** The history without the bytes of the payload; empty if there is no such job. */
   List<JobEvent> history(JobId id) {
     return reads
-        .sql("SELECT version, event FROM job_events WHERE job = ? ORDER BY seq")
+        .sql("SELECT version, checksum, event FROM job_events WHERE job = ? ORDER BY seq")
         .param(Columns.id(id))
-        .query((row, number) -> decode(row.getInt(1), row.getString(2)))
+        .query((row, number) -> decode(row))
         .list();
+  }
+
+  private static JobEvent decode(ResultSet row) throws SQLException {
+    String stored = row.getString("event");
+    if (checksum(stored) != row.getLong("checksum")) {
+      throw new DamagedJobException("The store holds an event that does not match its checksum");
+    }
+    return decode(row.getInt("version"), stored);
   }
 
   /**
@@ -253,20 +270,31 @@ final class JobTables {
     }
   }
 
-  /** The history with the bytes of the payload. */
+  /** The history with the bytes of the payload, which may be damaged. */
   List<JobEvent> fullHistory(JobId id) {
     List<JobEvent> history = history(id);
     if (!history.isEmpty() && history.getFirst() instanceof JobEvent.Submitted first) {
       Content payload =
-          content(id, PAYLOAD)
-              .orElseThrow(() -> new DamagedJobException("The payload of job " + id + " is gone"));
+          content(id, PAYLOAD).orElseGet(() -> contents.lost(first.spec().payload().digest()));
       if (first.spec().batch() != null) {
         // The scheduler reads the items, and must not wait for the store.
-        payload = payload.from(Bytes.wrap(payload.bytes().array()));
+        payload = onHeap(payload);
       }
       return JobEvent.withSpec(history, first.spec().withPayload(payload));
     }
     return history;
+  }
+
+  /** A damaged content stays as it is, so that only its own job fails. */
+  private static Content onHeap(Content content) {
+    try {
+      return content.from(Bytes.wrap(content.bytes().array()));
+    } catch (UncheckedIOException unreadable) {
+      if (content.bytes().isDamaged()) {
+        return content;
+      }
+      throw unreadable;
+    }
   }
 
   /** Histories of several jobs, without those that are gone or damaged. */
@@ -278,7 +306,7 @@ final class JobTables {
     Set<JobId> damaged = new HashSet<>();
     reads
         .sql(
-            "SELECT job, version, event FROM job_events WHERE job IN (?"
+            "SELECT job, version, checksum, event FROM job_events WHERE job IN (?"
                 + ", ?".repeat(ids.size() - 1)
                 + ") ORDER BY job, seq")
         .params(ids.stream().<Object>map(Columns::id).toList())
@@ -286,7 +314,7 @@ final class JobTables {
             (ResultSet row) -> {
               JobId job = Columns.job(row.getBytes(1));
               try {
-                JobEvent event = decode(row.getInt(2), row.getString(3));
+                JobEvent event = decode(row);
                 histories.computeIfAbsent(job, _ -> new ArrayList<>()).add(event);
               } catch (DamagedJobException unreadable) {
                 damaged.add(job);

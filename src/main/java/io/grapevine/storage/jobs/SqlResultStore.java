@@ -5,6 +5,7 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.Client;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
+import io.grapevine.job.DamagedDataException;
 import io.grapevine.job.Digest;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Kind;
@@ -17,11 +18,13 @@ import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.LargeContents;
+import io.grapevine.storage.sql.StoreException;
 import io.grapevine.storage.sql.Write;
 import io.grapevine.storage.sql.WriteBatch;
 import io.grapevine.worker.Assignment;
 import io.grapevine.worker.StoredAttempt;
 import io.grapevine.worker.StoredResult;
+import java.io.UncheckedIOException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -31,15 +34,20 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.jdbc.core.RowMapper;
 
 /** The unacknowledged results and long-running attempts of one worker in SQL. */
 public final class SqlResultStore implements ResultStore {
+  private static final Logger LOG = LoggerFactory.getLogger(SqlResultStore.class);
   private static final String BY_KEY =
       " WHERE worker = ? AND requester = ? AND job = ? AND attempt = ? AND reservation = ?";
 
@@ -61,7 +69,28 @@ public final class SqlResultStore implements ResultStore {
         "SELECT requester, job, attempt, reservation, finished_at, run_time, payload_size, failure,"
             + " digest, coalesce((SELECT size FROM large_contents WHERE id = large),"
             + " length(content)) AS size FROM worker_results WHERE worker = ?";
-    return read(() -> database.reads().sql(sql).param(worker).query((row, _) -> about(row)).list());
+    return soundRows(sql, (row, _) -> about(row));
+  }
+
+  /** Reads the rows of this worker. A damaged one is left out, so that the others are not lost. */
+  private <T> CompletableFuture<List<T>> soundRows(String sql, RowMapper<T> mapper) {
+    RowMapper<Optional<T>> ifSound =
+        (row, number) -> {
+          try {
+            return Optional.of(mapper.mapRow(row, number));
+          } catch (RuntimeException damaged) {
+            LOG.error(
+                "A worker's result or attempt is damaged in the store {}: {} Check its disk.",
+                database.name(),
+                StoreException.reason(damaged));
+            return Optional.empty();
+          }
+        };
+    return read(
+        () ->
+            database.reads().sql(sql).param(worker).query(ifSound).list().stream()
+                .flatMap(Optional::stream)
+                .toList());
   }
 
   private static StoredResult about(ResultSet row) throws SQLException {
@@ -118,23 +147,25 @@ public final class SqlResultStore implements ResultStore {
 
   @Override
   public CompletableFuture<Content> load(Assignment assignment) {
-    return read(
-        () ->
+    return read(() ->
             database
                 .reads()
                 .sql("SELECT " + LargeContents.COLUMNS + " FROM worker_results c" + BY_KEY)
                 .params(key(assignment))
-                .query((row, _) -> checked(database.contents().read(row)))
-                .single());
+                .query((row, _) -> database.contents().read(row))
+                .single())
+        .thenApply(SqlResultStore::checked);
   }
 
   /**
-   * A small result gets the digest of its bytes. For a large one the requester would wait too long.
+   * Fails for a result that is known to be damaged. The requester would wait too long for a check
+   * of a large one: its delivery breaks at the damage, and the next load fails.
    */
   private static Content checked(Content result) {
-    return result.bytes().isLarge()
-        ? result
-        : Content.of(result.mediaType(), result.bytes().array());
+    if (result.bytes().isDamaged()) {
+      throw new UncheckedIOException(new DamagedDataException("the stored result is damaged"));
+    }
+    return result;
   }
 
   /** Failures are only logged, by the writer: the result is found after a restart, and expires. */
@@ -152,8 +183,7 @@ public final class SqlResultStore implements ResultStore {
   @Override
   public CompletableFuture<List<StoredAttempt>> recallAttempts() {
     String sql = "SELECT * FROM worker_attempts WHERE worker = ?";
-    return read(
-        () -> database.reads().sql(sql).param(worker).query((row, _) -> attempt(row)).list());
+    return soundRows(sql, (row, _) -> attempt(row));
   }
 
   private static StoredAttempt attempt(ResultSet row) throws SQLException {
@@ -163,12 +193,16 @@ public final class SqlResultStore implements ResultStore {
             .map(line -> line.split("\t", 3))
             .map(cells -> new Requirement(cells[0], Comparison.valueOf(cells[1]), cells[2]))
             .toList();
+    Content payload = Content.of(row.getString("media_type"), row.getBytes("content"));
+    if (!payload.digest().equals(Digest.ofDigest(row.getBytes("digest")))) {
+      throw new DamagedJobException("The payload does not match its digest");
+    }
     String client = row.getString("client");
     String peer = row.getString("client_peer");
     return new StoredAttempt(
         assignment(row),
         new Kind(new WorkType(row.getString("type")), requirements),
-        Content.of(row.getString("media_type"), row.getBytes("content")),
+        payload,
         Instant.ofEpochSecond(0, row.getLong("ends_at")),
         client == null ? null : new Client(client, peer == null ? null : Columns.peer(peer)));
   }
@@ -180,8 +214,8 @@ public final class SqlResultStore implements ResultStore {
     }
     String sql =
         "INSERT INTO worker_attempts (worker, requester, job, attempt, reservation, type,"
-            + " requirements, ends_at, client, client_peer, media_type, content)"
-            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING";
+            + " requirements, ends_at, client, client_peer, digest, media_type, content)"
+            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING";
     Client client = attempt.submitter();
     List<@Nullable Object> row = new ArrayList<>(key(attempt.assignment()));
     row.add(attempt.kind().type().toString());
@@ -192,6 +226,7 @@ public final class SqlResultStore implements ResultStore {
     row.add(Columns.nanos(attempt.endsAt()));
     row.add(client == null ? null : client.name());
     row.add(client == null ? null : Objects.toString(client.peer(), null));
+    row.add(attempt.payload().digest().toBytes());
     row.add(attempt.payload().mediaType());
     row.add(attempt.payload().bytes().array());
     var _ = database.writer().submit(batch -> batch.add(sql, row.toArray()));

@@ -5,6 +5,7 @@ import io.grapevine.libp2p.peer.PeerId;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.UUID;
+import java.util.zip.CRC32C;
 
 /** Conversions between values and their columns. */
 public final class Columns {
@@ -30,6 +31,15 @@ public final class Columns {
     return PeerId.ofText(text)
         .orElseThrow(
             () -> new StoreException("the store holds '" + text + "', which is not a peer id"));
+  }
+
+  /** The CRC-32C of these arrays, one after the other. */
+  public static long checksum(byte[]... arrays) {
+    CRC32C crc = new CRC32C();
+    for (byte[] array : arrays) {
+      crc.update(array);
+    }
+    return crc.getValue();
   }
 
   /** Nanoseconds since 1970; the ends of the range, some 290 years away, for what is beyond. */

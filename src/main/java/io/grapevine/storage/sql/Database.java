@@ -33,6 +33,7 @@ public final class Database implements AutoCloseable {
   private static final Duration READER_WAIT = Duration.ofSeconds(5);
 
   private final Dialect dialect;
+  private final String name;
   private final GroupWriter writer;
   private final HikariDataSource pool;
   private final JdbcClient reads;
@@ -49,6 +50,7 @@ public final class Database implements AutoCloseable {
       DatabaseConfig config,
       AutoCloseable held) {
     this.dialect = dialect;
+    this.name = name;
     this.writer = new GroupWriter(dialect, name, writing, config);
     this.pool = readers(config, reading, dialect);
     this.reads = JdbcClient.create(pool);
@@ -192,6 +194,11 @@ public final class Database implements AutoCloseable {
 
   public Dialect dialect() {
     return dialect;
+  }
+
+  /** Its file, or its server and database, for an operator. */
+  public String name() {
+    return name;
   }
 
   /** Whether the data survives this process. */

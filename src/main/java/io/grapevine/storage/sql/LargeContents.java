@@ -3,9 +3,12 @@ package io.grapevine.storage.sql;
 import io.grapevine.coordination.Spool;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
+import io.grapevine.job.DamagedDataException;
 import io.grapevine.job.Digest;
+import io.grapevine.limits.BoundedMap;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.sql.ResultSet;
@@ -13,11 +16,13 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,19 +30,30 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
 
 /**
  * Stores large payloads and results in parts, so that no statement and no transaction has a whole
  * one. They are in the database, and so in its backups and at each requester that shares it. A
  * content is written first, and then named by a row of another table. It is deleted when no row
- * names it any more. Safe for use by many threads.
+ * names it any more.
+ *
+ * <p>All contents are checked when they are read: a small one against its digest, and each part of
+ * a large one against a checksum, so that a range costs no more than its parts. The bytes of a
+ * damaged content cannot be read; see {@link Bytes#isDamaged}. Safe for use by many threads.
  */
 public final class LargeContents {
   /** The columns for {@link #read}, of a table that is called {@code c} in the query. */
   public static final String COLUMNS =
       "c.media_type, c.digest, c.content, c.large, (SELECT size FROM large_contents WHERE id ="
           + " c.large)";
+
+  private static final Logger LOG = LoggerFactory.getLogger(LargeContents.class);
+
+  /** Damaged contents that are remembered. Others are found again when they are read. */
+  private static final int DAMAGED_MAX = 1_000;
 
   /** Stored contents depend on it. */
   private static final int PART_SIZE = 128 << 10;
@@ -64,6 +80,10 @@ public final class LargeContents {
   /** A database in memory has its large contents in temporary files, by their ids. */
   private final Map<String, TemporaryFile> files = new ConcurrentHashMap<>();
 
+  /** The ids of damaged large contents, and the digests of damaged small ones, in hexadecimal. */
+  private final Set<String> damaged =
+      Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(DAMAGED_MAX)));
+
   private final Spool spool = new Spool(Path.of(System.getProperty("java.io.tmpdir")));
 
   private record TemporaryFile(Spool.Scope scope, Bytes.Source source) {}
@@ -88,7 +108,7 @@ public final class LargeContents {
     return CompletableFuture.supplyAsync(
         () -> {
           try {
-            return content.from(copy(content.bytes(), isWanted));
+            return content.from(copy(content.bytes(), content.digest(), isWanted));
           } catch (IOException failed) {
             throw new StoreException("a content cannot be stored: " + failed.getMessage(), failed);
           }
@@ -96,13 +116,14 @@ public final class LargeContents {
         Thread::startVirtualThread);
   }
 
-  private Bytes copy(Bytes bytes, BooleanSupplier isWanted) throws IOException {
+  private Bytes copy(Bytes bytes, Digest digest, BooleanSupplier isWanted) throws IOException {
     if (!bytes.isLarge()) {
       // A small slice of a spooled file must outlive that file, in the journal's cache.
       return Bytes.wrap(bytes.stream().readAllBytes());
     }
     byte[] id = new byte[16];
     RANDOM.nextBytes(id);
+    Parts parts = new Parts(this, hex(id), bytes.size(), digest);
     boolean isInFile = !database.isDurable() && bytes.source() != null;
     long count = !isInFile ? Math.ceilDiv(bytes.size(), PART_SIZE) : 0;
     InputStream in = bytes.stream();
@@ -115,7 +136,8 @@ public final class LargeContents {
         }
         List<Object[]> rows = new ArrayList<>();
         for (long place = first; place < Math.min(count, first + PARTS_PER_WRITE); place++) {
-          rows.add(new Object[] {id, (int) place, in.readNBytes(PART_SIZE)});
+          byte[] part = in.readNBytes(PART_SIZE);
+          rows.add(new Object[] {id, (int) place, parts.checksum((int) place, part), part});
         }
         boolean isFirst = first == 0;
         await(batch -> insert(batch, id, bytes.size(), isFirst, rows), rows.size() * PART_SIZE);
@@ -129,7 +151,7 @@ public final class LargeContents {
       Bytes copy = scope.read(in, bytes.size());
       files.put(hex(id), new TemporaryFile(scope, Objects.requireNonNull(copy.source())));
     }
-    return Bytes.of(new Parts(this, hex(id)), bytes.size());
+    return Bytes.of(parts, bytes.size());
   }
 
   private void insert(WriteBatch batch, byte[] id, long size, boolean isFirst, List<Object[]> rows)
@@ -144,7 +166,7 @@ public final class LargeContents {
       keepUntil(batch, id, until);
     }
     for (Object[] row : rows) {
-      batch.add("INSERT INTO content_parts VALUES (?, ?, ?) ON CONFLICT DO NOTHING", row);
+      batch.add("INSERT INTO content_parts VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING", row);
     }
   }
 
@@ -175,13 +197,43 @@ public final class LargeContents {
    * The content of a row that begins with {@link #COLUMNS}. Parts are read when they are needed.
    */
   public Content read(ResultSet row) throws SQLException {
+    String mediaType = row.getString(1);
+    byte[] digest = row.getBytes(2);
     byte[] id = row.getBytes(4);
-    return new Content(
-        row.getString(1),
-        id == null
-            ? Bytes.wrap(row.getBytes(3))
-            : Bytes.of(new Parts(this, hex(id)), row.getLong(5)),
-        Digest.ofDigest(row.getBytes(2)));
+    long size = row.getLong(5);
+    try {
+      Digest expected = Digest.ofDigest(digest);
+      if (id != null && size > 0) {
+        return new Content(
+            mediaType, Bytes.of(new Parts(this, hex(id), size, expected), size), expected);
+      }
+      byte[] bytes = row.getBytes(3);
+      Content found = Content.of(mediaType, bytes);
+      return found.digest().equals(expected)
+          ? found
+          : new Content(mediaType, damagedBytes(hex(digest), bytes.length), expected);
+    } catch (IllegalArgumentException malformed) {
+      return lost(Digest.of(digest));
+    }
+  }
+
+  /** A content whose row is gone or malformed. */
+  public Content lost(Digest digest) {
+    return new Content("application/octet-stream", damagedBytes(digest.hex(), 1), digest);
+  }
+
+  private Bytes damagedBytes(String id, long size) {
+    // Empty bytes would never be read.
+    return Bytes.of(new Damaged(found(id)), Math.max(1, size));
+  }
+
+  /** Remembers that a content is damaged, and logs it once. Returns the message for its reads. */
+  private String found(String id) {
+    String message = "the content %s is damaged in the store %s".formatted(id, database.name());
+    if (damaged.add(id)) {
+      LOG.error("A payload or result cannot be used: {}. Check its disk.", message);
+    }
+    return message;
   }
 
   /**
@@ -219,7 +271,7 @@ public final class LargeContents {
             0);
       }
       await(batch -> batch.add("DELETE FROM large_contents WHERE id = " + marked, (Object) id), 0);
-      if (files.containsKey(content.id()) && !exists(id)) {
+      if (files.containsKey(content.id()) && !exists(id, "size > 0")) {
         Optional.ofNullable(files.remove(content.id())).ifPresent(file -> file.scope().close());
       }
     }
@@ -230,10 +282,10 @@ public final class LargeContents {
     files.values().forEach(file -> file.scope().close());
   }
 
-  private boolean exists(byte[] id) {
+  private boolean exists(byte[] id, String condition) {
     return !database
         .reads()
-        .sql("SELECT 1 FROM large_contents WHERE id = ?")
+        .sql("SELECT 1 FROM large_contents WHERE id = ? AND " + condition)
         .param(id)
         .query()
         .listOfRows()
@@ -258,7 +310,34 @@ public final class LargeContents {
     return HexFormat.of().formatHex(id);
   }
 
-  private record Parts(LargeContents owner, String id) implements Bytes.Source {
+  private record Damaged(String message) implements Bytes.Source {
+    @Override
+    public byte[] read(long position) throws IOException {
+      throw new DamagedDataException(message);
+    }
+
+    @Override
+    public boolean isDamaged() {
+      return true;
+    }
+  }
+
+  private record Part(long checksum, Bytes bytes) {}
+
+  private record Parts(LargeContents owner, String id, long size, Digest digest)
+      implements Bytes.Source {
+
+    /** Also covers the columns that say where the part belongs. */
+    long checksum(int place, byte[] part) {
+      byte[] numbers = ByteBuffer.allocate(2 * Long.BYTES).putLong(size).putLong(place).array();
+      return Columns.checksum(digest.toBytes(), numbers, part);
+    }
+
+    @Override
+    public boolean isDamaged() {
+      return owner.damaged.contains(id);
+    }
+
     @Override
     public byte[] read(long position) throws IOException {
       TemporaryFile file = owner.files.get(id);
@@ -267,21 +346,32 @@ public final class LargeContents {
       }
       Spool.takeTurn();
       try {
-        return owner
-            .database
-            .reads()
-            .sql("SELECT substr(part, ?) FROM content_parts WHERE content = ? AND place = ?")
-            .params(
-                (int) (position % PART_SIZE) + 1,
-                HexFormat.of().parseHex(id),
-                (int) (position / PART_SIZE))
-            .query((row, _) -> row.getBytes(1))
-            .optional()
-            .filter(part -> part.length > 0)
-            .orElseThrow(() -> new IOException("the content was deleted while it was read"));
+        byte[] part = checkedPart((int) (position / PART_SIZE));
+        int offset = (int) (position % PART_SIZE);
+        return offset == 0 ? part : Arrays.copyOfRange(part, offset, part.length);
       } catch (DataAccessException unreachable) {
         throw new IOException("the store cannot be read", unreachable);
       }
+    }
+
+    private byte[] checkedPart(int place) throws IOException {
+      byte[] key = HexFormat.of().parseHex(id);
+      Optional<Part> part =
+          owner
+              .database
+              .reads()
+              .sql("SELECT checksum, part FROM content_parts WHERE content = ? AND place = ?")
+              .params(key, place)
+              .query((row, _) -> new Part(row.getLong(1), Bytes.wrap(row.getBytes(2))))
+              .optional();
+      if (part.isEmpty() && !owner.exists(key, "kept_until >= 0")) {
+        throw new IOException("the content was deleted while it was read");
+      }
+      return part.filter(
+              found -> !isDamaged() && found.checksum == checksum(place, found.bytes.array()))
+          .orElseThrow(() -> new DamagedDataException(owner.found(id)))
+          .bytes
+          .array();
     }
   }
 }

@@ -56,7 +56,8 @@ final class SqliteFile {
         PrivateFiles.createDirectories(directory);
       }
       if (!Files.exists(file)) {
-        Files.createFile(file, PrivateFiles.fileMode(file));
+        // SQLite syncs the directory only for the files that it creates itself.
+        PrivateFiles.createFile(file);
       }
       return file;
     } catch (InvalidPathException | IOException impossible) {
@@ -162,6 +163,8 @@ final class SqliteFile {
     SQLiteConfig config = new SQLiteConfig();
     config.setJournalMode(SQLiteConfig.JournalMode.WAL);
     config.setSynchronous(SQLiteConfig.SynchronousMode.FULL);
+    // On macOS, a plain fsync leaves the bytes in the cache of the drive.
+    config.enableFullSync(true);
     config.setTransactionMode(SQLiteConfig.TransactionMode.IMMEDIATE);
     config.setBusyTimeout(BUSY_MILLIS);
     config.setJournalSizeLimit(WAL_BYTES_KEPT);

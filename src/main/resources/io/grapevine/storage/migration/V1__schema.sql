@@ -51,10 +51,11 @@ CREATE TABLE job_readers (
 -- The history of a job, each event as JSON. Not clustered, or SQLite would give each row of more than 1 000 bytes a
 -- page of its own.
 CREATE TABLE job_events (
-  job     ${bytes} NOT NULL,
-  seq     INTEGER  NOT NULL, -- counts from 0
-  version INTEGER  NOT NULL, -- of the form of the JSON
-  event   TEXT     NOT NULL,
+  job      ${bytes} NOT NULL,
+  seq      INTEGER  NOT NULL, -- counts from 0
+  version  INTEGER  NOT NULL, -- of the form of the JSON
+  checksum BIGINT   NOT NULL, -- CRC-32C of the JSON in UTF-8
+  event    TEXT     NOT NULL,
   PRIMARY KEY (job, seq)
 );
 
@@ -103,9 +104,10 @@ CREATE TABLE large_contents (
 ) ${clustered};
 
 CREATE TABLE content_parts (
-  content ${bytes} NOT NULL,
-  place   INTEGER  NOT NULL, -- counts from 0
-  part    ${bytes} NOT NULL, -- 131 072 bytes, except for the last
+  content  ${bytes} NOT NULL,
+  place    INTEGER  NOT NULL, -- counts from 0
+  checksum BIGINT   NOT NULL, -- CRC-32C of the content's digest and size, the place and the part
+  part     ${bytes} NOT NULL, -- 131 072 bytes, except for the last
   PRIMARY KEY (content, place)
 );
 
@@ -164,6 +166,7 @@ CREATE TABLE worker_attempts (
   ends_at      BIGINT   NOT NULL,
   client       TEXT,
   client_peer  TEXT,
+  digest       ${bytes} NOT NULL,
   media_type   TEXT     NOT NULL,
   content      ${bytes} NOT NULL,
   PRIMARY KEY (worker, requester, job, attempt, reservation)

@@ -25,6 +25,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.ShareFormat;
 import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.DamagedSource;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.NoArchive;
 import java.util.ArrayList;
@@ -93,6 +94,25 @@ class JournalBatchResultsTest {
         new JournalBatchResults(journal, NAMES, batch, BatchPlan.FIXED, 1, shares, 0);
     assertThat(new String(lines.next().orElseThrow(), UTF_8))
         .contains("\"a\\u2028b\\u2029c\\u0085d…Å\"");
+  }
+
+  @Test
+  void itemWithADamagedResultFailsAndTheOthersAreRead() throws Exception {
+    Job batch = submit(BATCH, batchPayload());
+    submit(SHARE, sharePayload());
+    Content damaged = DamagedSource.of(retryableFailure());
+    conclude(CoordinationSamples.succeeded(SHARE, peer(1), damaged), damaged);
+    shares.add(SHARE, false);
+    finish(2, false, "42");
+    conclude(expired(), null);
+    shares.complete();
+    BatchResults lines =
+        new JournalBatchResults(journal, NAMES, batch, BatchPlan.FIXED, 2, shares, 0);
+    StringBuilder all = new StringBuilder();
+    while (!lines.isCaughtUp()) {
+      all.append(new String(lines.next().orElseThrow(), UTF_8));
+    }
+    assertThat(all.toString()).hasLineCount(2).contains("\"result\":42", "is damaged on the disk");
   }
 
   private void finish(int item, boolean again) {

@@ -25,6 +25,7 @@ import io.grapevine.job.Outcome;
 import io.grapevine.scheduler.SchedulerEffect;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.CoordinationSamples;
+import io.grapevine.testing.DamagedSource;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.PeerComponentsBuilder;
 import java.time.Duration;
@@ -91,6 +92,18 @@ class JobRecoveryTest {
   void restartedRequesterOffersAJobWithoutAWorkerAgain() {
     journal.finding(history());
     assertThat(nextAwarded(start())).isEqualTo(JOB);
+  }
+
+  @Test
+  void jobWithADamagedPayloadFailsAndSaysWhy() {
+    List<JobEvent> history = history();
+    JobSpec spec = JobEvent.submission(history).spec();
+    journal.finding(JobEvent.withSpec(history, spec.withPayload(DamagedSource.of(spec.payload()))));
+    PeerFixture bench = start();
+    Outcome outcome = bench.network.sent(Outcome.class);
+    assertThat(outcome.status()).isEqualTo(JobStatus.FAILED);
+    assertThat(outcome.toString()).contains("is damaged on the disk");
+    assertThat(bench.network.all()).noneMatch(SchedulerEffect.Dial.class::isInstance);
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.rest.RestTest;
+import io.grapevine.testing.DamagedSource;
 import io.grapevine.testing.JobStories;
 import java.io.IOException;
 import java.net.http.HttpRequest;
@@ -128,6 +129,20 @@ class JobResultTest extends RestTest {
 
     assertThatThrownBy(() -> CLIENT.send(request, BodyHandlers.ofByteArray()))
         .isInstanceOf(IOException.class);
+  }
+
+  @Test
+  void damagedResultIsAProblemAndItsJobCanBeRead() throws Exception {
+    Job job = service.given("echo", "1", Map.of());
+    JobStories.succeed(service, job, "application/json", "12");
+    service.deliver(job.id(), DamagedSource.of(Content.of(Content.JSON, "12".getBytes(UTF_8))));
+    String path = "/api/v1/jobs/" + job.id();
+
+    problem(get(path + "/result"), 500, "data-damaged", "Stored data is damaged");
+    problem(
+        get(path + "/result", "Range", "bytes=0-0"), 500, "data-damaged", "Stored data is damaged");
+    assertThat(json(get(path)).path("result").has("json")).isFalse();
+    assertThat(get(path).statusCode()).isEqualTo(200);
   }
 
   @Test

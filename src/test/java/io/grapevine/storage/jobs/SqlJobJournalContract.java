@@ -21,6 +21,7 @@ import io.grapevine.coordination.journal.EventCodec;
 import io.grapevine.coordination.journal.JobJournalContract;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
+import io.grapevine.job.DamagedDataException;
 import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
@@ -39,6 +40,8 @@ import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.test.util.ReflectionTestUtils;
 
 /** What a journal promises whose jobs outlive the process. */
@@ -327,8 +330,59 @@ abstract class SqlJobJournalContract extends JobJournalContract {
 
     SqlJobJournal second = reopened();
 
-    assertThat(second.unfinished()).containsExactly(List.of(submitted(4)));
+    List<List<JobEvent>> unfinished = second.unfinished();
+    assertThat(unfinished).hasSize(2).endsWith(List.of(submitted(4)));
+    assertThat(Job.of(unfinished.getFirst()).spec().payload().bytes().isDamaged()).isTrue();
     assertThat(ids(second, new Scope.Jobs())).containsExactly(job(4), job(2));
+  }
+
+  @Test
+  void changedEventIsNotRead() {
+    reopened().admit(submitted(1), null, false).join();
+    change(
+        "UPDATE job_events SET event = replace(event, 'echo', 'ecxo') WHERE job = ?",
+        Columns.id(job(1)));
+
+    assertThatThrownBy(() -> reopened().find(job(1))).matches(DamagedDataException::isCauseOf);
+  }
+
+  @Test
+  void changedResultIsNotRead() {
+    finishWith(content("done"));
+    change("UPDATE job_contents SET content = ? WHERE kind = 1", content("dome").bytes().array());
+
+    Bytes read = reopened().result(job(1)).orElseThrow().bytes();
+
+    assertThat(read.isDamaged()).isTrue();
+    assertThatThrownBy(read::array).hasCauseInstanceOf(DamagedDataException.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "UPDATE content_parts SET part = substr(part, 2) WHERE place = ?",
+        "DELETE FROM content_parts WHERE place = ?",
+        "UPDATE large_contents SET size = size - ?",
+        "DELETE FROM large_contents WHERE size > ?"
+      })
+  void rangeOfAChangedLargeResultIsNotRead(String damage) {
+    finishWith(large(1));
+    change(damage, 3);
+
+    Bytes read = reopened().result(job(1)).orElseThrow().bytes();
+    long from = Math.min(3L * Bytes.PIECE_MAX + 5, read.size() - 1);
+
+    assertThatThrownBy(read.slice(from, from + 1)::array)
+        .hasCauseInstanceOf(DamagedDataException.class);
+    assertThat(read.isDamaged()).isTrue();
+  }
+
+  private void finishWith(Content result) {
+    SqlJobJournal journal = reopened();
+    journal.admit(submitted(1), null, false).join();
+    for (JobEvent event : StoredJobs.success(1, result)) {
+      journal.append(event, event instanceof JobEvent.Concluded ? result : null).join();
+    }
   }
 
   private void change(String sql, Object value) {

@@ -13,6 +13,7 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.Client;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Content;
+import io.grapevine.job.DamagedDataException;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Requirement;
@@ -95,6 +96,24 @@ class SqlResultStoreTest {
 
       assertThat(results.recallAttempts().join()).containsExactlyInAnyOrder(named, unnamed);
       assertThat(new SqlResultStore(database, peer(1)).recallAttempts().join()).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("urls")
+  void damagedResultsAndAttemptsAreNotRead(String url) {
+    try (Database database = Database.open(DatabaseConfig.of(url))) {
+      ResultStore results = new SqlResultStore(database, SELF);
+      List.of(attempt(1, null), attempt(2, null)).forEach(results::storeAttempt);
+      StoredResult result = store(results, 1, content("one"));
+      for (String table : List.of("worker_results", "worker_attempts")) {
+        String sql = "UPDATE " + table + " SET content = ? WHERE reservation <> 2";
+        database.writer().submit(rows -> rows.add(sql, (Object) new byte[3])).join();
+      }
+
+      assertThatThrownBy(results.load(result.assignment())::join)
+          .matches(DamagedDataException::isCauseOf);
+      assertThat(results.recallAttempts().join()).containsExactly(attempt(2, null));
     }
   }
 

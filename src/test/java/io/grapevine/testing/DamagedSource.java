@@ -1,0 +1,26 @@
+package io.grapevine.testing;
+
+import io.grapevine.job.Bytes;
+import io.grapevine.job.Content;
+import io.grapevine.job.DamagedDataException;
+import java.io.IOException;
+
+/** Stored bytes whose damage is known. */
+public final class DamagedSource implements Bytes.Source {
+  private DamagedSource() {}
+
+  /** The same content, damaged. */
+  public static Content of(Content content) {
+    return content.from(Bytes.of(new DamagedSource(), content.size()));
+  }
+
+  @Override
+  public byte[] read(long position) throws IOException {
+    throw new DamagedDataException("a bit has flipped");
+  }
+
+  @Override
+  public boolean isDamaged() {
+    return true;
+  }
+}
