@@ -14,6 +14,20 @@ case $1 in start | join)
   exec "$java" -jar "$jar" "$@"
 esac
 
+# Java reads classes as it needs them, and crashes if the jar is overwritten meanwhile. So commands
+# run from a copy for each version. One that runs keeps its copy open when that is deleted.
+version() { stat -Lc %i-%s-%Y-%Z "$jar" 2>/dev/null || stat -Lf %i-%z-%m-%c "$jar" 2>/dev/null; }
+if version=$(version); then
+  copy=$cache/command-$version.jar
+  [ -f "$copy" ] || (
+    umask 077 && mkdir -p "$cache" && cp "$jar" "$copy.$$" && [ "$(version)" = "$version" ] &&
+      { sync "$copy.$$" || :; } && mv -f "$copy.$$" "$copy" &&
+      for old in "$cache"/command-* "$cache"/*.jsa*; do [ "$old" = "$copy" ] || rm -f "$old"; done
+    rm -f "$copy.$$"
+  ) 2>/dev/null
+  [ -f "$copy" ] && jar=$copy
+fi
+
 # The classes of a run serve all commands. Before the first run, those of another command do.
 archive=$cache/run.jsa
 [ "$1" = run ] || [ -f "$archive" ] || archive=$cache/other.jsa
@@ -24,7 +38,9 @@ elif (umask 077 && mkdir -p "$cache") 2>/dev/null && [ -w "$cache" ]; then
 else
   set -- -jar "$jar" "$@"
 fi
+# Internal commands can stay in the background for long, and need little memory.
+case " $* " in *" --collect "*) set -- -Xms8m "$@" ;; esac
 terminal=false
 [ -t 2 ] && [ "${TERM:-dumb}" != dumb ] && terminal=true
 exec "$java" -XX:+UseSerialGC -XX:-UsePerfData -Xlog:disable -Dgrapevine.archive="$archive" \
-  -Dgrapevine.terminal=$terminal "$@"
+  -Dgrapevine.terminal=$terminal -Dgrapevine.script="$0" "$@"

@@ -34,6 +34,20 @@ public final class Installer {
     return Path.of(System.getProperty("java.home"), "bin", "java").toString();
   }
 
+  /**
+   * The words that start another command of this program in the background. The installed script is
+   * preferred, since it runs from a copy of the jar that an upgrade does not change.
+   */
+  public static List<String> command() {
+    String script = System.getProperty("grapevine.script");
+    if (script != null) {
+      return List.of("/bin/sh", script);
+    }
+    String classes = jar().map(Path::toString).orElse(System.getProperty("java.class.path"));
+    return List.of(
+        java(), "-XX:+UseSerialGC", "-Xms8m", "-cp", classes, "io.grapevine.GrapevineApplication");
+  }
+
   public static void install(Path source, Terminal terminal) throws IOException {
     if (File.separatorChar != '/') {
       throw new CommandException(
