@@ -12,7 +12,7 @@ import uuid
 from typing import NamedTuple
 
 from ._files import OWN
-from ._peer import GrapevineError, Peer
+from ._peer import GrapevineError, Peer, PeerError
 
 _OPEN = {"QUEUED", "SOLICITING", "DIALING", "RUNNING"}
 _OTHER_PYTHON = "Calls need the same version of Python there. Install it, or choose one with python= or image=."
@@ -61,7 +61,13 @@ class Run:
     def __init__(self, peer: Peer, payload: dict) -> None:
         self._peer = peer
         request = {"type": "run", "payload": payload, "labels": {"from": "python"}}
-        self._job = peer.json("POST", "jobs", request, key=uuid.uuid4().hex)
+        try:
+            self._job = peer.json("POST", "jobs", request, key=uuid.uuid4().hex)
+        except PeerError as failed:
+            if failed.status != 0 and failed.status < 500:
+                raise
+            advice = "The calls may run all the same. Look for jobs with the label from=python on your peer's page."
+            raise PeerError(f"{failed} {advice}", failed.status) from None
         self._path = "jobs/" + self._job["id"]
         self._outputs = [_Output(peer, self._path, name) for name in ("stdout", "stderr")]
         self._submitted = self._explained = time.monotonic()
