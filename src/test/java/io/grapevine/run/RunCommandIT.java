@@ -34,7 +34,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -46,6 +49,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
@@ -64,6 +69,9 @@ class RunCommandIT {
 
   private final Map<String, ConfigurableApplicationContext> peers = new HashMap<>();
   private final List<Process> commands = new ArrayList<>();
+
+  /** Stands between the commands and the laptop's peer, in tests that lose messages. */
+  private @Nullable LossyRelay relay;
 
   private record Ended(int exitCode, String out, String errors) {}
 
@@ -90,6 +98,14 @@ class RunCommandIT {
   void stop() {
     commands.forEach(Process::destroyForcibly);
     peers.values().forEach(ConfigurableApplicationContext::close);
+  }
+
+  @AfterEach
+  void closeRelay() throws IOException {
+    if (relay != null) {
+      relay.close();
+      relay = null;
+    }
   }
 
   @Test
@@ -250,6 +266,87 @@ class RunCommandIT {
         .matches("item,status,.*\na.in,done,0,.*,box,a.in,a.in\nb.in,done,0,.*,box,b.in,b.in\n");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"--cpus=1", "--each=1", "--once=lost"})
+  void runWhoseAnswerIsLostIsFollowedAndRunsOnce(String option) throws Exception {
+    LossyRelay lossy = startRelay();
+    lossy.loseAnswers(2);
+    String count = "$HOME/" + UUID.randomUUID();
+
+    Ended ended = run("run", option, "sh", "-c", ": {}; echo x >>" + count);
+
+    assertThat(ended.exitCode()).as(ended.errors()).isZero();
+    assertThat(lossy.submissions()).isEqualTo(3);
+    assertThat(run("run", "sh", "-c", "cat " + count).out()).isEqualTo("x\n");
+  }
+
+  @Test
+  void filesComeBackWhenTheCommandIsKilledBeforeItHasAnAnswer() throws Exception {
+    LossyRelay lossy = startRelay();
+    lossy.loseAnswers(Integer.MAX_VALUE);
+    Process command = launch("laptop", "run", "sh", "-c", "echo x >>$HOME/k; cp $HOME/k out");
+    await().atMost(PATIENCE).until(() -> lossy.submissions() > 1);
+
+    command.destroyForcibly().waitFor();
+    lossy.loseAnswers(0);
+
+    await().atMost(PATIENCE).until(() -> Files.exists(folder.resolve("out")));
+    assertThat(run("fetch").exitCode()).isZero();
+    assertThat(folder.resolve("out")).hasContent("x");
+  }
+
+  @Test
+  void requestThatArrivesAfterTheRunWasCancelledStartsNothing() throws Exception {
+    LossyRelay lossy = startRelay();
+    lossy.holdRequestsWith("never.txt");
+    Process command = launch("laptop", "run", "touch", "never.txt");
+    await().atMost(PATIENCE).until(() -> lossy.submissions() > 0);
+
+    command.toHandle().destroy();
+
+    assertThat(end(command).errors()).contains("cancelled");
+    assertThat(run("fetch").exitCode()).isEqualTo(130);
+    assertThat(lossy.deliverHeldRequest()).contains(" 409");
+  }
+
+  @Test
+  void nameOfARunThatCouldNotStartIsStillFree() throws Exception {
+    assertThat(run("run", "--once", "n", "no-such-program").exitCode()).isEqualTo(127);
+
+    assertThat(run("run", "--once", "n", "echo", "ran").out()).isEqualTo("ran\n");
+    assertThat(run("run", "--once", "n", "echo", "ran").errors()).contains("nothing to do");
+  }
+
+  @Test
+  void errorOnThisMachineEndsNoSweepAndRepeatsNoItem() throws Exception {
+    String count = "$HOME/" + UUID.randomUUID();
+    String gate = run("run", "-d", "sleep", "2").out().strip();
+    String name = "run-" + (Integer.parseInt(gate) + 1);
+    String script = "echo {} >>" + count + "; test {} = a || exec sleep 600";
+    String number = run("run", "-d", "--after", gate, "--each", "a,b", "sh", "-c", script).out();
+    // A file is in the place of the folder for the results.
+    Path obstacle = Files.writeString(folder.resolve(name), "");
+    await().atMost(PATIENCE).until(() -> run("jobs").out().contains("for its files"));
+
+    assertThat(run("retry").errors()).contains("is not over");
+    assertThat(run("cancel", number.strip()).errors()).doesNotContain("over already");
+    assertThat(run("fetch").errors()).contains("is over, but its files are not here");
+    assertThat(run("retry").errors()).contains("Get them first");
+    Files.delete(obstacle);
+
+    assertThat(run("fetch").errors()).contains("is cancelled", "1 done");
+    assertThat(run("run", "sh", "-c", "grep -c a " + count).out()).isEqualTo("1\n");
+  }
+
+  private LossyRelay startRelay() throws IOException {
+    String port =
+        Objects.requireNonNull(peers.get("laptop"))
+            .getEnvironment()
+            .getRequiredProperty("local.server.port");
+    relay = new LossyRelay(Integer.parseInt(port));
+    return relay;
+  }
+
   @Test
   void pythonPackagePassesItsTests() throws Exception {
     assumeTrue(
@@ -318,6 +415,11 @@ class RunCommandIT {
     process.environment().clear();
     process.environment().put("HOME", home.toString());
     process.environment().put("GRAPEVINE_ACCESS_KEYFILE", data(machine) + "/access.key");
+    if (relay != null) {
+      process.environment().put("GRAPEVINE_URL", relay.url());
+      String key = Files.readString(data(machine).resolve("access.key"));
+      process.environment().put("GRAPEVINE_KEY", key);
+    }
     commands.add(process.start());
     return commands.getLast();
   }

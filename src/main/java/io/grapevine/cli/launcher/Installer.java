@@ -45,7 +45,13 @@ public final class Installer {
     }
     String classes = jar().map(Path::toString).orElse(System.getProperty("java.class.path"));
     return List.of(
-        java(), "-XX:+UseSerialGC", "-Xms8m", "-cp", classes, "io.grapevine.GrapevineApplication");
+        java(),
+        "-XX:+UseSerialGC",
+        "-Xms8m",
+        "--enable-native-access=ALL-UNNAMED",
+        "-cp",
+        classes,
+        "io.grapevine.GrapevineApplication");
   }
 
   public static void install(Path source, Terminal terminal) throws IOException {

@@ -6,8 +6,12 @@ import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.launcher.Installer;
 import java.io.Closeable;
+import java.io.File;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * Brings back the files of runs that no terminal watches. One process in the background does it for
  * all runs at a peer, and ends with the last one. After a restart of the machine, the start of the
  * peer or the next command brings it back.
+ *
+ * <p>A command that follows its run needs no such process, unless it is killed. So a shell {@link
+ * #standBy stands by}, which costs far less than a second Java.
  */
 final class Collector {
   /** The first argument of that process. */
@@ -26,6 +33,22 @@ final class Collector {
 
   /** Rounds without an answer, after which the peer is off for longer. */
   private static final int SILENT_ROUNDS_MAX = 600;
+
+  /** Failed tries, in about half an hour, after which a run that is over is left to fetch. */
+  private static final int FAILURES_MAX = 35;
+
+  /**
+   * Becomes the process when its input ends without a line. Its arguments are the log and the
+   * command. It gets a session of its own where it can, to survive a signal to the process group.
+   */
+  private static final String STAND_BY =
+      """
+      trap '' HUP INT TSTP
+      set -- sh -c 'read -r line || exec "$@" 2>"$0"' "$@"
+      if command -v setsid; then exec setsid "$@"; else exec "$@"; fi
+      """;
+
+  private static final boolean HAS_SHELL = File.separatorChar == '/';
 
   private final Terminal terminal;
   private final PeerClient peer;
@@ -47,22 +70,41 @@ final class Collector {
         return;
       }
     }
-    ProcessBuilder process =
-        new ProcessBuilder(
-            Installer.java(),
-            "-XX:+UseSerialGC",
-            "-Xms8m",
-            "--enable-native-access=ALL-UNNAMED",
-            "-cp",
-            Installer.jar().map(Path::toString).orElse(System.getProperty("java.class.path")),
-            "io.grapevine.GrapevineApplication",
-            WORD,
-            "--grapevine.access.key-file=" + peer.location());
+    launch().getOutputStream().close();
+  }
+
+  /**
+   * Lets the process start if this command dies. Closing the result ends that, and starts the
+   * process if the run is still open.
+   */
+  Closeable standBy(RunRecord run) throws IOException {
+    OutputStream shell = HAS_SHELL ? launch().getOutputStream() : OutputStream.nullOutputStream();
+    return () -> {
+      try (shell) {
+        if (!run.isClosed()) {
+          ensure();
+        }
+        shell.write('\n');
+      } catch (IOException failed) {
+        // The shell has ended, or it takes over now. Either way the command has done its work.
+      }
+    };
+  }
+
+  private Process launch() throws IOException {
+    Path log = terminal.state().resolve("collector.log");
+    List<String> command = new ArrayList<>();
+    if (HAS_SHELL) {
+      command.addAll(List.of("/bin/sh", "-c", STAND_BY, "sh", log.toString()));
+    }
+    command.addAll(Installer.command());
+    command.addAll(List.of(WORD, "--grapevine.access.key-file=" + peer.location()));
+    ProcessBuilder process = new ProcessBuilder(command);
     process.environment().clear();
     process.environment().putAll(terminal.environment());
-    process
-        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-        .redirectError(terminal.state().resolve("collector.log").toFile())
+    return process
+        .redirectOutput(Redirect.DISCARD)
+        .redirectError(HAS_SHELL ? Redirect.DISCARD : Redirect.to(log.toFile()))
         .start();
   }
 
@@ -91,11 +133,15 @@ final class Collector {
     for (List<RunRecord> open = runs.open(peer); !open.isEmpty(); open = runs.open(peer)) {
       silentRounds++;
       for (RunRecord run : open) {
+        RunWatch watch =
+            watches.computeIfAbsent(run.number, _ -> new RunWatch(terminal, peer, run, status));
         try {
-          watches
-              .computeIfAbsent(run.number, _ -> new RunWatch(terminal, peer, run, status))
-              .look();
+          watch.look();
           silentRounds = 0;
+          if (watch.failures() >= FAILURES_MAX) {
+            watches.remove(run.number);
+            run.setAside();
+          }
         } catch (PeerException lost) {
           silentRounds = lost.status() == PeerException.NO_ANSWER ? silentRounds : 0;
         }

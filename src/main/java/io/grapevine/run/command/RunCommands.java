@@ -16,6 +16,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -27,6 +28,9 @@ final class RunCommands {
 
   /** How long Ctrl+C waits for the peer, and for the results that a sweep has. */
   private static final long CANCEL_SECONDS = 5;
+
+  private static final int CONFIRM_TRIES = 10;
+  private static final long CONFIRM_PAUSE_MILLIS = 500;
 
   private final Terminal terminal;
   private final PeerClient peer;
@@ -50,14 +54,11 @@ final class RunCommands {
     for (String earlier : arguments.all(RunOption.AFTER)) {
       find(List.of(earlier));
     }
-    if (arguments.has(RunOption.ONCE)) {
-      for (RunRecord other : runs.list(Integer.MAX_VALUE)) {
-        if (other.wasAccepted()
-            && other.arguments().value(RunOption.ONCE).equals(arguments.value(RunOption.ONCE))) {
-          terminal.say(other + " has that name, and was started before; nothing to do");
-          return Command.DONE;
-        }
-      }
+    Optional<RunRecord> namesake = holderOfName(arguments);
+    if (namesake.isPresent()) {
+      terminal.say(namesake.get() + " has that name, and was started before; nothing to do");
+      new Collector(terminal, peer).ensure();
+      return Command.DONE;
     }
     peer.requireRunning();
     RunRecord run = runs.create(terminal.folder());
@@ -80,13 +81,34 @@ final class RunCommands {
         });
   }
 
+  /** The run that has the name of {@code --once}. One that ended without a start has freed it. */
+  private Optional<RunRecord> holderOfName(Arguments arguments) throws IOException {
+    Optional<String> name = arguments.value(RunOption.ONCE);
+    for (RunRecord other : name.isEmpty() ? List.<RunRecord>of() : runs.list(Integer.MAX_VALUE)) {
+      if (other.arguments().value(RunOption.ONCE).equals(name)) {
+        if (other.peer.equals(peer.location())) {
+          lookAt(other);
+        }
+        if (other.hasBegun || !other.isClosed()) {
+          return Optional.of(other);
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
   int retry(Arguments arguments) throws IOException {
     RunRecord run = find(arguments.operands());
-    lookAt(run);
-    if (!run.isOver()) {
+    RunWatch watch = lookAt(run);
+    if (!run.isClosed()) {
+      // What has to run again is known only when all results are here.
       throw new CommandException(
-          "%s is not over. Wait for it: grapevine fetch %d".formatted(run, run.number));
+          (watch.isFinal()
+                  ? "%s is over, but its files are not here. Get them first: grapevine fetch %d"
+                  : "%s is not over. Wait for it: grapevine fetch %d")
+              .formatted(run, run.number));
     }
+    String ended = run.id;
     List<Integer> again =
         run.items.isSweep() ? new SweepResults(peer, run).unfinished() : List.of(0);
     if (again.isEmpty() || (!run.items.isSweep() && run.exitCode == 0)) {
@@ -100,7 +122,7 @@ final class RunCommands {
         run,
         arguments.has(RunOption.DETACH),
         () -> {
-          if (!run.isOver()) {
+          if (!run.isClosed() || !run.id.equals(ended)) {
             throw new CommandException("Another command has started " + run + " again.");
           }
           run.reopen(again);
@@ -117,23 +139,12 @@ final class RunCommands {
     CountDownLatch over = new CountDownLatch(1);
     Thread onSignal = new Thread(() -> cancelAtExit(run, over), "cancel");
     Runtime.getRuntime().addShutdownHook(onSignal);
-    try {
+    try (var _ = new Collector(terminal, peer).standBy(run)) {
       run.isDetached = isDetached;
-      try (var _ = run.lock()) {
-        start.run();
-      } catch (IOException failed) {
-        status.clear();
-        if (run.id.isEmpty()) {
-          run.abandon(CommandException.explain(failed));
-        } else {
-          new Collector(terminal, peer).ensure();
-        }
-        throw failed;
-      }
-      if (isDetached && !run.isOver()) {
+      submit(run, start);
+      if (isDetached && awaitAnswer(run)) {
         status.clear();
         terminal.out().println(run.number);
-        new Collector(terminal, peer).ensure();
         return Command.DONE;
       }
       if (run.items.isSweep() && !run.id.isEmpty()) {
@@ -150,23 +161,58 @@ final class RunCommands {
     }
   }
 
+  /** If the peer may have the job, its silence is no error: the next look asks again. */
+  private void submit(RunRecord run, Start start) throws IOException {
+    try (var _ = run.lock()) {
+      try {
+        start.run();
+      } catch (IOException failed) {
+        status.clear();
+        if (!run.isSubmitted()) {
+          run.abandon(CommandException.explain(failed));
+          throw failed;
+        } else if (failed instanceof CommandException && !(failed instanceof PeerException)) {
+          throw failed;
+        }
+      }
+    }
+  }
+
+  /** Gives the peer some time to confirm a detached run. Returns false if it did not start. */
+  private boolean awaitAnswer(RunRecord run) throws IOException {
+    for (int tries = 0; run.submission != null || !run.home.isEmpty(); tries++) {
+      if (tries == CONFIRM_TRIES || run.isCancelRequested()) {
+        status.say(run + " is not confirmed yet; keep this machine on. See: grapevine jobs");
+        break;
+      }
+      RunFollower.pause(CONFIRM_PAUSE_MILLIS);
+      lookAt(run);
+    }
+    return !run.isClosed() || !run.id.isEmpty();
+  }
+
   private void cancelAtExit(RunRecord run, CountDownLatch over) {
     try {
+      boolean isNoted;
       synchronized (RunStarter.SUBMITTING) {
-        run.requestCancel();
-        if (run.id.isEmpty() && run.variables.isEmpty()) {
+        isNoted = run.requestCancel();
+        if (!run.isSubmitted() && run.variables.isEmpty()) {
           status.say("cancelled; nothing was started");
           run.abandon("It was cancelled.");
           return;
         }
       }
-      if (!over.await(CANCEL_SECONDS, TimeUnit.SECONDS)) {
+      if (over.await(CANCEL_SECONDS, TimeUnit.SECONDS)) {
+        return;
+      } else if (isNoted) {
         new Collector(terminal, peer).ensure();
         status.say(run + " is being cancelled in the background. See: grapevine jobs");
+        return;
       }
     } catch (IOException | InterruptedException failed) {
-      terminal.say(run + " may still be running. End it: grapevine cancel " + run.number);
+      // The advice below is all that is left.
     }
+    terminal.say(run + " may still be running. End it: grapevine cancel " + run.number);
   }
 
   int logs(Arguments arguments) throws IOException {
@@ -175,28 +221,32 @@ final class RunCommands {
       return new RunFollower(terminal, peer, run, RunFollower.Role.READER, status).follow();
     }
     peer.requireRunning();
-    String state = lookAt(run);
+    lookAt(run);
     if (run.items.isSweep()) {
       terminal.say("each item has its output in a folder of " + run.folder.resolve(run.name()));
     } else if (!run.id.isEmpty() && !peer.call("GET", run.path()).path("attempts").isEmpty()) {
       new RunOutput(terminal, peer, run.id, status).print();
     }
-    status.say(run.isOver() ? run.report : run + " " + state);
+    status.say(run.isClosed() ? run.report : run + " " + peek(run));
     return Command.DONE;
   }
 
   int fetch(Arguments arguments) throws IOException {
     RunRecord run = find(arguments.operands());
-    if (run.isOver() && !run.id.isEmpty()) {
+    boolean hasFiles = false;
+    if (run.isClosed() && !run.id.isEmpty()) {
       JsonNode job = peer.call("GET", run.path());
-      if (job.hasNonNull("result") || job.path("shares").asInt(0) > 0) {
+      hasFiles = job.hasNonNull("result") || job.path("shares").asInt(0) > 0;
+    }
+    try (var _ = new Collector(terminal, peer).standBy(run)) {
+      if (hasFiles) {
         try (var _ = run.lock()) {
           run.exitCode = RunRecord.OPEN;
           run.save();
         }
       }
+      return new RunFollower(terminal, peer, run, RunFollower.Role.SILENT, status).follow();
     }
-    return new RunFollower(terminal, peer, run, RunFollower.Role.SILENT, status).follow();
   }
 
   int cancel(Arguments arguments) throws IOException {
@@ -206,28 +256,45 @@ final class RunCommands {
     }
     for (String number : numbers) {
       RunRecord run = find(List.of(number));
-      if (run.isOver()) {
+      if (run.isClosed()) {
         terminal.say(run + " is over already");
       } else {
-        run.requestCancel();
-        lookAt(run);
-        status.say(run.isOver() ? run.report : run + " is being cancelled in the background");
+        cancel(run);
       }
     }
     new Collector(terminal, peer).ensure();
     return Command.DONE;
   }
 
+  private void cancel(RunRecord run) throws IOException {
+    boolean isNoted = run.requestCancel();
+    RunWatch watch = lookAt(run);
+    if (run.isClosed()) {
+      status.say(run.report);
+    } else if (watch.isFinal()) {
+      status.say(run + " " + peek(run));
+    } else if (isNoted) {
+      status.say(run + " is being cancelled in the background");
+    } else {
+      throw new CommandException(
+          "%s may go on: your peer did not confirm its end, and %s cannot be written. Try again."
+              .formatted(run, run.file("cancel")));
+    }
+  }
+
   int jobs(Arguments arguments) throws IOException {
-    List<RunRecord> listed = runs.list(arguments.has(RunOption.ALL) ? Integer.MAX_VALUE : LISTED);
-    if (listed.isEmpty()) {
+    List<RunRecord> listed =
+        runs.list(
+            arguments.has(RunOption.ALL) ? Integer.MAX_VALUE : LISTED,
+            damage -> terminal.say(CommandException.explain(damage)));
+    if (runs.latest().isEmpty()) {
       terminal.out().println("There is no run yet. Start one: grapevine run -- COMMAND");
       return Command.DONE;
     }
     DateTimeFormatter time = DateTimeFormatter.ofPattern("MM-dd HH:mm", Locale.ROOT);
     terminal.out().println(row("RUN", "STARTED", "COMMAND", "STATE"));
     for (RunRecord run : listed) {
-      String state = run.isOver() ? ending(run) : peek(run);
+      String state = run.isClosed() ? ending(run) : peek(run);
       List<String> command = run.arguments().operands().stream().map(Installer::quoted).toList();
       String started = time.format(run.startedAt.atZone(ZoneId.systemDefault()));
       terminal.out().println(row("" + run.number, started, String.join(" ", command), state));
@@ -251,36 +318,38 @@ final class RunCommands {
     return (run.exitCode == 0 ? "done: " : "failed: ") + (lines.isEmpty() ? "" : lines.getLast());
   }
 
-  private String peek(RunRecord run) throws IOException {
+  private String peek(RunRecord run) {
     if (!run.peer.equals(peer.location())) {
       return "is at another peer";
     }
     try {
       return new RunWatch(terminal, peer, run, status).peek();
-    } catch (PeerException lost) {
-      return "unknown: " + lost.getMessage();
+    } catch (IOException failed) {
+      return "unknown: " + CommandException.explain(failed);
     }
   }
 
-  /** Does what is due, if the peer answers. Returns what the run does. */
-  private String lookAt(RunRecord run) throws IOException {
+  /** Does what is due, if the peer answers. */
+  private RunWatch lookAt(RunRecord run) {
+    RunWatch watch = new RunWatch(terminal, peer, run, status);
     try {
-      if (!run.isOver()) {
-        new RunWatch(terminal, peer, run, status).look();
+      if (!run.isClosed()) {
+        watch.look();
       }
     } catch (PeerException lost) {
-      // The next look says so.
+      // The record stays open, and the caller says so.
     }
-    return run.isOver() ? "" : peek(run);
+    return watch;
   }
 
   /** The run that the operands name; without one, the latest. */
   private RunRecord find(List<String> operands) throws IOException {
-    List<RunRecord> latest = operands.isEmpty() ? runs.list(1) : List.of();
-    if (operands.size() > 1 || (operands.isEmpty() && latest.isEmpty())) {
+    Optional<String> number =
+        operands.stream().findFirst().or(() -> runs.latest().map(String::valueOf));
+    if (operands.size() > 1 || number.isEmpty()) {
       throw new UsageException("Name one run. The runs are listed by: grapevine jobs");
     }
-    RunRecord run = operands.isEmpty() ? latest.getLast() : runs.find(operands.getFirst());
+    RunRecord run = runs.find(number.get());
     if (!run.peer.equals(peer.location())) {
       throw new CommandException(
           "%s is at another peer, that of %s. Run this in its folder, or set %s."

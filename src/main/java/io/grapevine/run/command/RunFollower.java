@@ -27,6 +27,9 @@ final class RunFollower {
 
   private static final long PAUSE_MILLIS_MAX = 500;
 
+  /** Tries in a row that fail before the peer has said anything about the job. */
+  private static final int FAILURES_MAX = 3;
+
   /** For the last output of a run that has no result. */
   private static final long LAST_OUTPUT_MILLIS = 1000;
 
@@ -60,8 +63,11 @@ final class RunFollower {
         }
         run.requestCancel();
       }
-      if (run.isOver()) {
+      if (run.isClosed()) {
         return end();
+      }
+      if (!watch.problem().isEmpty() && (watch.isFinal() || watch.failures() >= FAILURES_MAX)) {
+        return giveUp();
       }
       // A short run is over soon after its end, and a long one costs little.
       long pause = Math.clamp((System.nanoTime() - began) / 20_000_000, 10, PAUSE_MILLIS_MAX);
@@ -75,7 +81,7 @@ final class RunFollower {
     try {
       watch.look();
     } catch (PeerException lost) {
-      if (run.isOver()) {
+      if (run.isClosed()) {
         return;
       }
       status.say(
@@ -88,8 +94,12 @@ final class RunFollower {
     if (!run.items.isSweep()) {
       showAttempt(watch.job());
     }
-    if (run.isOver()) {
+    if (run.isClosed()) {
       return;
+    } else if (!watch.problem().isEmpty()) {
+      if (watch.isRunning()) {
+        status.say(run + " goes on, but its files cannot come back now: " + watch.problem());
+      }
     } else if (watch.isWaiting()) {
       status.say(run + " " + watch.state());
     } else if (run.items.isSweep() && !watch.state().isEmpty()) {
@@ -127,6 +137,19 @@ final class RunFollower {
         output.passInput();
       }
     }
+  }
+
+  /** Ends this command, and not the run. */
+  private int giveUp() throws IOException {
+    if (output != null) {
+      output.await(LAST_OUTPUT_MILLIS);
+      output.endLine();
+    }
+    status.say(
+        run
+            + (watch.isFinal() ? " is over, but its files are not here: " : " may go on: ")
+            + (watch.problem() + "\nFor the files: grapevine fetch " + run.number));
+    return RunRecord.FAILED;
   }
 
   private int end() throws IOException {

@@ -1,9 +1,11 @@
 package io.grapevine.run.command;
 
+import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
+import io.grapevine.files.Disk;
 import io.grapevine.run.folder.Folder;
 import java.io.Closeable;
 import java.io.IOException;
@@ -11,22 +13,36 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What the command remembers of one run, in a folder of the user's state. Several processes may
- * watch a run. One that changes it holds its {@linkplain #tryLock lock}.
+ * What the command remembers of one run, in a folder of the user's state: how to find its job, and
+ * what has been brought back. The state of the run is not here, since only the peer knows it.
+ *
+ * <p>A record goes through these steps, and each is on the disk before the next one begins:
+ *
+ * <ol>
+ *   <li>It has a {@link #submission}, so the peer may have a job. Sending it again finds that job.
+ *   <li>It has the {@link #id} of the job.
+ *   <li>It is {@linkplain #close closed}: the peer has reported the end and the files are here, or
+ *       it is certain that the peer has no job. An error on this machine never closes a record.
+ * </ol>
+ *
+ * <p>Several processes may watch a run. One that changes the record holds its {@linkplain #tryLock
+ * lock}.
  */
 final class RunRecord {
-  /** The exit code of a run that is not over. */
+  /** The exit code in a record that is not closed. */
   static final int OPEN = -1;
 
   /** The run's time was up; as with timeout(1). */
@@ -61,8 +77,14 @@ final class RunRecord {
   /** The variables for the command, only while it waits for another run. */
   Map<String, String> variables = Map.of();
 
-  /** Of its job or batch; empty before the peer has accepted that. */
+  /** The request that the peer may have received, until the peer has answered it. */
+  @Nullable RunSubmission submission;
+
+  /** The id of its job or batch; empty until the peer has answered. */
   String id = "";
+
+  /** The peer id of the machine of {@code --home}, until that machine has accepted the job. */
+  String home = "";
 
   /** What was sent and left out, for people. */
   String sent = "";
@@ -75,10 +97,20 @@ final class RunRecord {
   /** Whether the process that submits it has no input for it. Not stored. */
   boolean isDetached = true;
 
+  /** The exit code of what was brought back, or {@link #OPEN}. */
   int exitCode = OPEN;
 
-  /** How it ended, for people. */
+  /** What was brought back, or why nothing ran, for people. */
   String report = "";
+
+  /** The last error on this machine that kept the record open; empty if there was none. */
+  String problem = "";
+
+  /** Whether the peer has reported that a machine got the run. It uses up a {@code --once} name. */
+  boolean hasBegun;
+
+  /** Whether {@code retry} has opened the record again. */
+  boolean isRetry;
 
   /** Outlasts the record, which Ctrl+C removes if nothing was submitted. */
   private volatile boolean isCancelledHere;
@@ -97,7 +129,7 @@ final class RunRecord {
     return Arguments.parse(words);
   }
 
-  boolean isOver() {
+  boolean isClosed() {
     return exitCode != OPEN;
   }
 
@@ -116,53 +148,96 @@ final class RunRecord {
     return "run " + number;
   }
 
-  /** Needs no lock, and no peer: the next look at the run cancels its job. */
-  void requestCancel() throws IOException {
+  /**
+   * Asks the next look at the run to cancel its job. It needs no lock and no peer.
+   *
+   * @return false if the disk refused the note, so that only this process knows of it
+   */
+  boolean requestCancel() {
     isCancelledHere = true;
-    Files.write(file("cancel"), new byte[0]);
+    try {
+      Disk.replace(file("cancel"), new byte[0]);
+      return true;
+    } catch (IOException unwritable) {
+      return false;
+    }
   }
 
   boolean isCancelRequested() {
     return isCancelledHere || Files.exists(file("cancel"));
   }
 
-  /** Forgets how it ended, so that these items can be submitted. */
+  /** Forgets the job that has ended, so that these items can be submitted. */
   void reopen(List<Integer> again) throws IOException {
     Files.deleteIfExists(file("cancel"));
     pending = again;
     id = "";
+    isRetry = true;
     exitCode = OPEN;
     report = "";
     save();
   }
 
-  /** Notes the id that the peer has given it. */
+  /** Whether the peer has, or may have, a job for it. */
+  boolean isSubmitted() {
+    return submission != null || !id.isEmpty();
+  }
+
+  /** Stores a request. It must not be sent unless this returns. */
+  void prepare(RunSubmission request) throws IOException {
+    submission = request;
+    variables = Map.of();
+    try {
+      save();
+    } catch (IOException unwritable) {
+      submission = null;
+      throw unwritable;
+    }
+  }
+
+  /** Notes the id that the peer has given it, and drops the request, which may hold secrets. */
   void accept(String newId) throws IOException {
     id = newId;
-    variables = Map.of();
-    Files.write(file("accepted"), new byte[0]);
+    submission = null;
     save();
   }
 
-  /** Whether the peer has ever accepted it. */
-  boolean wasAccepted() {
-    return Files.exists(file("accepted"));
-  }
-
-  /** Ends a run that was not submitted. A new one leaves no trace, and gives its number back. */
+  /** Ends a run that has no job. */
   void abandon(String why) throws IOException {
     if (Files.exists(file("run.json"))) {
-      finish(FAILED, this + " did not start: " + why);
+      close(FAILED, this + " did not start: " + why);
     } else {
+      // A new run leaves no trace, and gives its number back.
       new Folder(directory, null).delete();
     }
   }
 
-  void finish(int code, String text) throws IOException {
+  /** The caller has brought back the end that the peer reported, or knows that there is no job. */
+  void close(int code, String text) throws IOException {
     exitCode = code;
     report = text;
+    problem = "";
+    home = "";
+    submission = null;
     variables = Map.of();
     save();
+  }
+
+  /** Keeps an error for {@code grapevine jobs}, if the disk allows it. Empty text clears it. */
+  void noteProblem(String text) {
+    try {
+      if (!problem.equals(text)) {
+        problem = text;
+        save();
+      }
+    } catch (IOException unwritable) {
+      // The next look meets the error again.
+    }
+  }
+
+  /** Leaves the open record to {@code fetch}: the background process no longer looks at it. */
+  void setAside() throws IOException {
+    Files.deleteIfExists(file("open"));
   }
 
   /** As {@link #tryLock}, but waits. */
@@ -180,7 +255,12 @@ final class RunRecord {
   @Nullable Closeable tryLock() throws IOException {
     Closeable lock = tryLock(file("lock"));
     if (lock != null && Files.exists(file("run.json"))) {
-      load();
+      try {
+        load();
+      } catch (IOException damaged) {
+        lock.close();
+        throw damaged;
+      }
     }
     return lock;
   }
@@ -200,8 +280,30 @@ final class RunRecord {
     return null;
   }
 
+  /**
+   * Reads the record.
+   *
+   * @throws CommandException if it is damaged
+   */
   RunRecord load() throws IOException {
     JsonNode json = Json.read(Files.readAllBytes(file("run.json")));
+    try {
+      if (Stream.of("words", "folder", "peer", "id", "exitCode").allMatch(json::hasNonNull)) {
+        read(json);
+        if (arguments().command() == RunCommand.RUN) {
+          return this;
+        }
+      }
+    } catch (JacksonException | IllegalArgumentException | UsageException malformed) {
+      // The message below covers it.
+    }
+    throw new CommandException(
+        ("The record of %s is damaged, so its files cannot be brought back. Its job has the label"
+                + " run=%d on the page of your peer. To forget the run, delete %s")
+            .formatted(this, number, directory));
+  }
+
+  private void read(JsonNode json) {
     words = Json.strings(json.path("words"));
     folder = Path.of(json.path("folder").asString(""));
     peer = json.path("peer").asString("");
@@ -215,11 +317,16 @@ final class RunRecord {
     sent = json.path("sent").asString("");
     withSize = json.path("withSize").asLong(0);
     startedAt = Instant.ofEpochSecond(json.path("startedAt").asLong(0));
-    exitCode = json.path("exitCode").asInt(FAILED);
-    report = json.path("report").asString("its record is damaged");
-    return this;
+    submission = json.has("submission") ? RunSubmission.of(json.path("submission")) : null;
+    home = json.path("home").asString("");
+    exitCode = json.path("exitCode").asInt();
+    report = json.path("report").asString("");
+    problem = json.path("problem").asString("");
+    hasBegun = json.path("hasBegun").asBoolean(false);
+    isRetry = json.path("isRetry").asBoolean(false);
   }
 
+  /** Writes the record durably, after the files that it relies on. */
   void save() throws IOException {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("words", words);
@@ -234,13 +341,27 @@ final class RunRecord {
     json.put("startedAt", startedAt.getEpochSecond());
     json.put("exitCode", exitCode);
     json.put("report", report);
-    // The mark lets others find the few open runs without reading all records.
-    if (!isOver()) {
-      Files.write(file("open"), new byte[0]);
+    json.put("problem", problem);
+    json.put("home", home);
+    json.put("hasBegun", hasBegun);
+    json.put("isRetry", isRetry);
+    if (submission != null) {
+      json.put("submission", submission.toJson());
     }
-    Path fresh = Files.write(file("run.new"), Json.write(json));
-    Files.move(fresh, file("run.json"), StandardCopyOption.ATOMIC_MOVE);
-    if (isOver()) {
+    List<Path> first = new ArrayList<>();
+    // The mark lets others find the few open runs without reading all records.
+    if (!isClosed() && Files.notExists(file("open"))) {
+      Files.write(file("open"), new byte[0]);
+      first.addAll(List.of(directory, directory.resolveSibling(".")));
+    }
+    if (submission != null && Files.exists(file("sent"))) {
+      first.add(file("sent"));
+    }
+    if (!first.isEmpty()) {
+      Disk.sync(first);
+    }
+    Disk.replace(file("run.json"), Json.write(json));
+    if (isClosed()) {
       Files.deleteIfExists(file("open"));
     }
   }

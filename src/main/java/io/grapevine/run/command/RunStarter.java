@@ -13,24 +13,30 @@ import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.MemberCommands;
 import io.grapevine.run.folder.Listing;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import tools.jackson.databind.JsonNode;
 
 /** Uploads the files of a run, and submits it: as a job, or as a batch if it has items. */
 record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
-  /** Held from a submission until its id is stored, so that Ctrl+C leaves no job behind. */
+  /** Held while a request is stored, so that Ctrl+C either prevents that or sees it. */
   static final Object SUBMITTING = new Object();
 
-  private static final int CONFLICT = 409;
+  /** The peer's answer to a key that another request has used. */
+  private static final Pattern HOLDER = Pattern.compile("Job ([\\w-]+) used");
 
   /** Fewer bytes arrive too soon to be worth waiting for the machine that has them. */
   private static final long BYTES_FOR_AFFINITY = 50_000_000;
 
-  /** Starts the pending items. The caller has the run's lock. */
+  /**
+   * Starts the pending items. The caller has the run's lock. After an exception, {@link
+   * RunRecord#isSubmitted} tells whether the peer may have the job.
+   */
   void start(RunRecord run, Map<String, String> variables) throws IOException {
     Arguments arguments = run.arguments();
     List<String> workers = machines(arguments.all(RunOption.ON));
@@ -68,14 +74,14 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     }
     synchronized (SUBMITTING) {
       if (run.isCancelRequested()) {
-        run.finish(RunRecord.CANCELLED, run + " is cancelled");
+        run.close(RunRecord.CANCELLED, run + " is cancelled");
         return;
       }
-      submit(run, payloads, options, workers);
+      run.home = homes.isEmpty() ? "" : homes.getLast();
+      run.prepare(submission(run, payloads, options, workers));
     }
-    if (!homes.isEmpty() && !run.isOver()) {
-      handOver(run, homes.getLast(), arguments.all(RunOption.HOME).getLast());
-    }
+    send(run, true);
+    handOver(run);
   }
 
   private static Object requirement(String attribute, String comparison, String value) {
@@ -92,16 +98,12 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     return ids;
   }
 
-  private void submit(
+  private static RunSubmission submission(
       RunRecord run,
       List<Map<String, Object>> payloads,
       Map<String, Object> options,
       List<String> workers)
       throws IOException {
-    Map<String, String> headers = new HashMap<>(Map.of("Content-Type", "application/json"));
-    // A retry is wanted, although the name was used.
-    Optional<String> once = run.arguments().value(RunOption.ONCE).filter(_ -> !run.wasAccepted());
-    once.ifPresent(name -> headers.put("Idempotency-Key", "run-" + PeerClient.encode(name)));
     Map<String, Object> body = new HashMap<>(Map.of("type", "run"));
     StringBuilder path = new StringBuilder();
     if (run.items.isSweep()) {
@@ -121,16 +123,78 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
       body.put("labels", Map.of("run", Integer.toString(run.number)));
       path.append("/api/v1/jobs");
     }
+    // A retry is wanted, although the name was used.
+    Optional<String> once = run.arguments().value(RunOption.ONCE).filter(_ -> !run.isRetry);
+    return RunSubmission.create(once, path.toString(), body);
+  }
+
+  /** Sends a stored request again, since its answer is not known. The caller has the run's lock. */
+  void resume(RunRecord run) throws IOException {
     try {
-      InputStream answer =
-          peer.open("POST", path.toString(), headers, out -> out.write(Json.write(body)));
-      run.accept(PeerClient.json(answer).path("id").asString());
+      send(run, false);
     } catch (PeerException refused) {
-      if (once.isEmpty() || refused.status() != CONFLICT) {
+      if (run.isSubmitted()) {
         throw refused;
       }
-      run.finish(0, "a run with the name " + once.get() + " was started before; nothing to do");
+      run.abandon(CommandException.explain(refused));
     }
+  }
+
+  /** Returns when the record has an id or is closed. A request that is refused is dropped. */
+  private void send(RunRecord run, boolean isFirst) throws IOException {
+    for (RunSubmission request = run.submission; request != null; request = run.submission) {
+      try {
+        boolean isCancelled = run.isCancelRequested();
+        if (isFirst || !(isCancelled || request.isStale()) || !request.withdraw(peer)) {
+          run.accept(request.send(peer));
+        } else if (isCancelled) {
+          run.close(RunRecord.CANCELLED, run + " is cancelled");
+        } else {
+          run.abandon("Your peer has no job for it. To try again: grapevine retry " + run.number);
+        }
+      } catch (PeerException refused) {
+        if (request.isNamed() && RunSubmission.isConflict(refused)) {
+          yieldName(run, request, refused);
+          continue;
+        }
+        // A peer that refuses the client says nothing about an earlier try.
+        boolean isAboutClient = refused.status() == 401 || refused.status() == 403;
+        if (refused.status() / 100 == 4 && !refused.isTemporary() && (isFirst || !isAboutClient)) {
+          run.submission = null;
+        }
+        throw refused;
+      }
+    }
+  }
+
+  /**
+   * Another run has the key of {@code --once}. It keeps the name unless it ended without a start.
+   */
+  private void yieldName(RunRecord run, RunSubmission request, PeerException conflict)
+      throws IOException {
+    Matcher holder = HOLDER.matcher(String.valueOf(conflict.getMessage()));
+    JsonNode job = holder.find() ? jobOrBatch(holder.group(1)) : Json.read(new byte[0]);
+    if (RunWatch.isFinal(job) && !RunWatch.hasBegun(job)) {
+      run.submission = request.withNextKey();
+      run.save();
+    } else {
+      String name = run.arguments().value(RunOption.ONCE).orElse("");
+      run.close(0, "a run with the name " + name + " was started before; nothing to do");
+    }
+  }
+
+  /** Returns a missing node if the peer shows neither. */
+  private JsonNode jobOrBatch(String id) throws IOException {
+    for (String kind : List.of("batches", "jobs")) {
+      try {
+        return peer.call("GET", "/api/v1/" + kind + "/" + id);
+      } catch (PeerException refused) {
+        if (refused.status() != 404) {
+          throw refused;
+        }
+      }
+    }
+    return Json.read(new byte[0]);
   }
 
   /** The home accepts a run only once it has the files. Until then, each call waits a while. */
@@ -146,19 +210,29 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     }
   }
 
-  private void handOver(RunRecord run, String id, String name) throws IOException {
+  /** Gives the job to the machine of {@code --home}, if that is due. The caller has the lock. */
+  void handOver(RunRecord run) throws IOException {
+    if (run.home.isEmpty() || run.isCancelRequested()) {
+      return;
+    }
+    String name = run.arguments().value(RunOption.HOME).orElse("");
     try {
-      while (!isTaken(run, id)) {
+      while (!isTaken(run, run.home)) {
         status.show(name + " fetches the files of " + run + "; keep this machine on");
         if (run.isCancelRequested()) {
           return;
         }
       }
     } catch (PeerException failed) {
+      if (failed.status() == PeerException.NO_ANSWER) {
+        throw failed;
+      }
       run.requestCancel();
       throw new CommandException(
           "%s did not accept %s. It is cancelled. %s".formatted(name, run, failed.getMessage()));
     }
+    run.home = "";
+    run.save();
     status.say(run + " is handed over to " + name + "; you can switch this machine off");
   }
 }

@@ -10,14 +10,20 @@ import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Command;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
  * Takes a run to its end, one look at a time: starts it when its turn has come, cancels it, brings
- * its files back, and records how it ended. Any process may do the next look.
+ * its files back, and closes its record. Any process may do the next look.
+ *
+ * <p>Only the peer's answer ends a run. An error on this machine is a {@link #problem}: the record
+ * stays open, and a later look tries again, after a pause that doubles from a second to a minute.
  */
 final class RunWatch {
   /** Machines answer within this time, so a shorter wait needs no explanation. */
@@ -25,6 +31,8 @@ final class RunWatch {
 
   /** A refusal that has stood for this long is no leftover from before a change. */
   private static final long HOPELESS_NANOS = 1_500_000_000;
+
+  private static final long RETRY_SECONDS_MAX = 60;
 
   private static final Set<String> OUTCOMES =
       Set.of("SUCCEEDED", "REFUSED", "FAILED", "CANCELLED", "EXPIRED");
@@ -41,6 +49,13 @@ final class RunWatch {
   private long hopefulAt = System.nanoTime();
   private @Nullable SweepResults sweep;
   private @Nullable RunWatch earlier;
+  private String problem = "";
+  private int failures;
+  private long retryAt = System.nanoTime();
+  private boolean wasFinal;
+
+  /** The peer's reasons, once this watch has cancelled a job that no machine would ever take. */
+  private @Nullable JsonNode hopeless;
 
   RunWatch(Terminal terminal, PeerClient peer, RunRecord run, StatusLine status) {
     this.terminal = terminal;
@@ -64,35 +79,117 @@ final class RunWatch {
     return isWaiting;
   }
 
+  /** The error on this machine that the last try met; empty if there was none. */
+  String problem() {
+    return problem;
+  }
+
+  /** The number of tries in a row that failed while the peer did not report the job as running. */
+  int failures() {
+    return isRunning() ? 0 : failures;
+  }
+
+  /** Whether the peer reported at the last look that the job has not ended. */
+  boolean isRunning() {
+    return !job.isMissingNode() && !isFinal();
+  }
+
   /**
    * Does what is due, unless another process is at it.
    *
    * @throws PeerException if the peer cannot answer now; a later look may succeed
    */
-  void look() throws IOException {
+  void look() throws PeerException {
+    job = Json.read(new byte[0]);
     try (Closeable lock = run.tryLock()) {
-      job = Json.read(new byte[0]);
       try {
-        if (lock != null && !run.isOver() && run.id.isEmpty()) {
-          startIfDue();
-        } else if (!run.id.isEmpty()) {
-          job = peer.call("GET", run.path());
-          describe();
-          if (lock != null && !run.isOver()) {
-            act();
-          }
-        }
+        advance(lock != null);
       } catch (IOException failed) {
-        if (lock == null || (failed instanceof PeerException lost && mayPass(lost))) {
-          throw failed;
-        } else if (!run.isOver()) {
-          String next =
-              (isFinal() ? "For the files: grapevine fetch " : "To try again: grapevine retry ")
-                  + run.number;
-          run.finish(
-              RunRecord.FAILED, run + " failed: " + CommandException.explain(failed) + "\n" + next);
+        if (failed instanceof PeerException lost && mayPass(lost)) {
+          throw lost;
         }
+        fail(CommandException.explain(failed));
+      } catch (JacksonException | IllegalArgumentException | UncheckedIOException malformed) {
+        fail(String.valueOf(malformed.getMessage()));
       }
+      if (lock != null && !run.isClosed() && !problem.isEmpty()) {
+        run.noteProblem(problem);
+      }
+    } catch (PeerException lost) {
+      throw lost;
+    } catch (IOException unreadable) {
+      fail(CommandException.explain(unreadable));
+      askWithoutLock();
+    }
+  }
+
+  /** The lock cannot be taken on a disk that is full or read-only, but the peer can be asked. */
+  private void askWithoutLock() {
+    try {
+      advance(false);
+    } catch (IOException failed) {
+      // The first error is the one to report.
+    }
+  }
+
+  private void fail(String why) {
+    problem = why;
+    if (isDue()) {
+      long seconds = Math.min(RETRY_SECONDS_MAX, 1L << Math.min(failures++, 30));
+      retryAt = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+    }
+  }
+
+  private boolean isDue() {
+    return System.nanoTime() - retryAt >= 0;
+  }
+
+  private void advance(boolean hasLock) throws IOException {
+    if (hasLock && !run.isClosed() && run.id.isEmpty() && isDue()) {
+      if (run.isSubmitted()) {
+        new RunStarter(terminal, peer, status).resume(run);
+      } else {
+        startIfDue();
+      }
+      problem = "";
+      busyAt = System.nanoTime();
+    }
+    if (run.id.isEmpty() || !ask(hasLock)) {
+      return;
+    }
+    // This needs no lock, so a process that is busy with files cannot delay it.
+    if (run.isCancelRequested() && !isFinal()) {
+      cancel();
+    }
+    describe();
+    if (isFinal() && !wasFinal) {
+      problem = "";
+      failures = 0;
+      retryAt = System.nanoTime();
+    }
+    wasFinal = isFinal();
+    if (hasLock && !run.isClosed() && isDue()) {
+      act();
+      problem = "";
+      failures = 0;
+      run.noteProblem("");
+    }
+  }
+
+  /** Reads the job. Returns false if the peer has none with this id. */
+  private boolean ask(boolean hasLock) throws IOException {
+    try {
+      job = peer.call("GET", run.path());
+      return true;
+    } catch (PeerException refused) {
+      if (refused.status() != 404 || mayPass(refused)) {
+        throw refused;
+      }
+      if (hasLock && !run.isClosed()) {
+        run.hasBegun = true; // Nobody can tell, and a name must not run twice.
+        run.close(RunRecord.FAILED, run + " is no longer known to your peer");
+      }
+      return false;
     }
   }
 
@@ -102,32 +199,62 @@ final class RunWatch {
         || (lost.status() == 404 && job.isMissingNode() && run.arguments().has(RunOption.HOME));
   }
 
+  /** No request is stored yet, so an error here means that the run did not start. */
   private void startIfDue() throws IOException {
     Optional<String> after = run.arguments().value(RunOption.AFTER);
-    if (run.isCancelRequested()) {
-      run.finish(RunRecord.CANCELLED, run + " is cancelled");
-    } else if (after.isEmpty() || run.variables.isEmpty()) {
-      throw new CommandException("The run was never submitted. Start it again.");
-    } else {
-      if (earlier == null) {
-        earlier = new RunWatch(terminal, peer, new Runs(terminal).find(after.get()), status);
+    try {
+      if (run.isCancelRequested()) {
+        run.close(RunRecord.CANCELLED, run + " is cancelled");
+      } else if (after.isEmpty() || run.variables.isEmpty()) {
+        throw new CommandException("Its command ended before it was submitted.");
+      } else {
+        startAfter(after.get());
       }
-      earlier.look();
-      isWaiting = !earlier.run.isOver();
-      state = isWaiting ? "waits for " + earlier.run : "";
-      if (earlier.run.exitCode == 0) {
-        new RunStarter(terminal, peer, status).start(run, run.variables);
-        busyAt = System.nanoTime();
-      } else if (earlier.run.isOver()) {
-        run.finish(
-            RunRecord.FAILED, run + " did not start, since " + earlier.run + " did not succeed");
+    } catch (IOException failed) {
+      if (run.isSubmitted() || (failed instanceof PeerException lost && lost.isTemporary())) {
+        throw failed;
       }
+      run.abandon(
+          CommandException.explain(failed) + "\nTo try again: grapevine retry " + run.number);
     }
   }
 
-  private boolean isFinal() {
+  private void startAfter(String number) throws IOException {
+    if (earlier == null || !earlier.problem.isEmpty()) {
+      // It throws if the record has become damaged, and would never be closed.
+      RunRecord found = new Runs(terminal).find(number);
+      earlier = earlier == null ? new RunWatch(terminal, peer, found, status) : earlier;
+    }
+    try {
+      earlier.look();
+    } catch (PeerException lost) {
+      throw new PeerException(
+          lost.isTemporary() ? lost.status() : 503, CommandException.explain(lost));
+    }
+    isWaiting = !earlier.run.isClosed();
+    String why = earlier.problem.isEmpty() ? "" : ": " + earlier.problem;
+    state = isWaiting ? "waits for " + earlier.run + why : "";
+    if (earlier.run.exitCode == 0) {
+      new RunStarter(terminal, peer, status).start(run, run.variables);
+    } else if (earlier.run.isClosed()) {
+      run.close(
+          RunRecord.FAILED, run + " did not start, since " + earlier.run + " did not succeed");
+    }
+  }
+
+  /** Whether the peer reported at the last look that the job has ended. */
+  boolean isFinal() {
+    return isFinal(job);
+  }
+
+  static boolean isFinal(JsonNode job) {
     return OUTCOMES.contains(job.path("status").asString(""))
         && !job.path("outcomeOnly").asBoolean(false);
+  }
+
+  /** Whether a machine has been given the job, or a share of the batch. */
+  static boolean hasBegun(JsonNode job) {
+    return !job.path("attempts").isEmpty() || job.path("shares").asInt(0) > 0;
   }
 
   private void describe() {
@@ -141,9 +268,11 @@ final class RunWatch {
   }
 
   private void act() throws IOException {
-    if (run.isCancelRequested() && !isFinal()) {
-      cancel();
+    if (!run.home.isEmpty() && !isFinal() && !run.home.equals(job.path("requester").asString(""))) {
+      new RunStarter(terminal, peer, status).handOver(run);
+      return;
     }
+    run.home = "";
     if (run.items.isSweep()) {
       if (sweep == null || !sweep.isOf(run.id)) {
         sweep = new SweepResults(peer, run);
@@ -157,6 +286,9 @@ final class RunWatch {
       if (System.nanoTime() - busyAt > QUIET_NANOS) {
         explainWait();
       }
+      if (isFinal()) {
+        act(); // No other process knows why the job was cancelled.
+      }
     } else {
       busyAt = System.nanoTime();
       hopefulAt = busyAt;
@@ -165,7 +297,9 @@ final class RunWatch {
 
   /** What the run does now, to follow "run 7". Changes nothing. */
   String peek() throws IOException {
-    if (run.id.isEmpty()) {
+    if (run.submission != null) {
+      return "waits until your peer confirms it";
+    } else if (run.id.isEmpty()) {
       return run.arguments().value(RunOption.AFTER).map("waits for run "::concat).orElse("starts");
     }
     job = peer.call("GET", run.path());
@@ -174,7 +308,11 @@ final class RunWatch {
     if (hasNoMachine()) {
       explain();
     }
-    return isFinal() ? "is over; its files are on the way" : state.isEmpty() ? "starts" : state;
+    String now = isFinal() ? "is over" : state.isEmpty() ? "starts" : state;
+    if (run.problem.isEmpty()) {
+      return isFinal() ? now + "; its files are on the way" : now;
+    }
+    return "%s; for its files: grapevine fetch %d; %s".formatted(now, run.number, run.problem);
   }
 
   private boolean hasNoMachine() {
@@ -198,22 +336,27 @@ final class RunWatch {
     JsonNode obstacles = explain();
     String remedy = obstacles.path("remedy").asString("");
     // A run that has begun keeps its place, while the owner of a machine changes things.
-    boolean hasBegun = !job.path("attempts").isEmpty() || job.path("shares").asInt(0) > 0;
-    if (remedy.isEmpty() || hasBegun) {
+    if (remedy.isEmpty() || hasBegun(job)) {
       hopefulAt = System.nanoTime();
     } else if (System.nanoTime() - hopefulAt > HOPELESS_NANOS) {
+      hopeless = obstacles;
+      isWaiting = false;
       cancel();
-      String home =
-          run.arguments()
-              .value(RunOption.HOME)
-              .map("\nA machine must lend both to this one and to "::concat)
-              .orElse("");
-      run.finish(
-          obstacles.path("lacksProgram").asBoolean() ? RunRecord.NOT_FOUND : RunRecord.FAILED,
-          run + " cannot start: " + obstacles.path("text").asString() + "\n" + remedy + home);
     } else {
       isWaiting = false;
     }
+  }
+
+  private void closeAsHopeless(JsonNode obstacles) throws IOException {
+    String home =
+        run.arguments()
+            .value(RunOption.HOME)
+            .map("\nA machine must lend both to this one and to "::concat)
+            .orElse("");
+    String text = obstacles.path("text").asString() + "\n" + obstacles.path("remedy").asString();
+    run.close(
+        obstacles.path("lacksProgram").asBoolean() ? RunRecord.NOT_FOUND : RunRecord.FAILED,
+        run + " cannot start: " + text + home);
   }
 
   private void cancel() throws IOException {
@@ -235,21 +378,24 @@ final class RunWatch {
           case "EXPIRED" -> RunRecord.TIMED_OUT;
           default -> RunRecord.FAILED;
         };
-    if (sweep != null) {
+    run.hasBegun |= hasBegun(job);
+    if (hopeless != null && !hasBegun(job)) {
+      closeAsHopeless(hopeless);
+    } else if (sweep != null) {
       String end =
           code == RunRecord.CANCELLED
               ? " is cancelled: "
               : code == RunRecord.TIMED_OUT ? " is out of time: " : ": ";
       int failed = code == RunRecord.FAILED ? Command.FAILED : code;
-      run.finish(sweep.unfinished().isEmpty() ? 0 : failed, run + end + sweep.report());
+      run.close(sweep.unfinished().isEmpty() ? 0 : failed, run + end + sweep.report());
     } else if (job.hasNonNull("result")) {
       JsonNode result = job.path("result").path("json");
       String report = new JobResult(terminal, peer, run, job, result).bringBack(status);
-      run.finish(JobResult.exitCode(result), report);
+      run.close(JobResult.exitCode(result), report);
     } else if (code == RunRecord.FAILED) {
-      run.finish(code, run + " failed: " + job.path("failure").path("detail").asString(outcome));
+      run.close(code, run + " failed: " + job.path("failure").path("detail").asString(outcome));
     } else {
-      run.finish(code, run + (code == RunRecord.CANCELLED ? " is cancelled" : " is out of time"));
+      run.close(code, run + (code == RunRecord.CANCELLED ? " is cancelled" : " is out of time"));
     }
   }
 }

@@ -4,6 +4,7 @@ import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.files.Disk;
 import io.grapevine.run.folder.Folder;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -12,6 +13,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /** The runs of this user, by their small numbers. */
@@ -29,6 +32,14 @@ final class Runs {
   RunRecord create(Path folder) throws IOException {
     if (!Files.isDirectory(directory)) {
       PrivateFiles.createDirectories(directory);
+      // Up to ~/.local, all directories above it may be new.
+      List<Path> above = new ArrayList<>();
+      for (Path at = directory.getParent();
+          at != null && Files.isWritable(at);
+          at = at.getParent()) {
+        above.add(at);
+      }
+      Disk.sync(above);
     }
     List<Integer> numbers = numbers();
     for (int number = numbers.isEmpty() ? 1 : numbers.getLast() + 1; ; number++) {
@@ -61,23 +72,37 @@ final class Runs {
     return run(Integer.parseInt(number)).load();
   }
 
-  /** The open runs and the latest ones, the oldest first. */
-  List<RunRecord> list(int latest) throws IOException {
+  /** The number of the latest run, whether or not its record can be read. */
+  Optional<Integer> latest() {
+    return numbers().reversed().stream().filter(this::exists).findFirst();
+  }
+
+  /** The open runs and the latest ones, the oldest first, without those that cannot be read. */
+  List<RunRecord> list(int latest) {
+    return list(latest, _ -> {});
+  }
+
+  /** The same, and tells the error of each record that cannot be read. */
+  List<RunRecord> list(int latest, Consumer<IOException> unreadable) {
     List<Integer> numbers = numbers();
     List<RunRecord> runs = new ArrayList<>();
     for (int i = 0; i < numbers.size(); i++) {
       RunRecord run = run(numbers.get(i));
       if ((numbers.size() - i <= latest || Files.exists(run.file("open"))) && exists(run.number)) {
-        runs.add(run.load());
+        try {
+          runs.add(run.load());
+        } catch (IOException failed) {
+          unreadable.accept(failed);
+        }
       }
     }
     return runs;
   }
 
-  /** The runs at this peer that are not over. */
-  List<RunRecord> open(PeerClient peer) throws IOException {
+  /** The runs at this peer that the background process has to look at. */
+  List<RunRecord> open(PeerClient peer) {
     return list(0).stream()
-        .filter(run -> !run.isOver() && run.peer.equals(peer.location()))
+        .filter(run -> !run.isClosed() && run.peer.equals(peer.location()))
         .toList();
   }
 

@@ -313,8 +313,9 @@ final class SweepResults {
 
   /** Such as "1000 items: 412 done, 2 failed, 32 running". */
   String progress(JsonNode state) {
-    int done = folders.size() - unfinished().size();
-    long failed = rows.values().stream().filter(row -> isOf(row.batch()) && !row.isDone()).count();
+    // The peer's numbers, since results may not be here yet. A retry has only the pending items.
+    int done = folders.size() - run.pending.size() + state.path("succeeded").asInt(0);
+    int failed = state.path("failed").asInt(0);
     return Words.count(folders.size(), "item")
         + (": " + done + " done")
         + (failed == 0 ? "" : ", " + failed + " failed")
