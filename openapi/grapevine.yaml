@@ -929,7 +929,7 @@ paths:
         - name: attempt
           in: query
           description: Refuse the bytes if another attempt runs.
-          schema: {type: integer}
+          schema: {type: integer, format: int32}
         - name: end
           in: query
           description: Whether the input ends after these bytes.
@@ -1893,7 +1893,7 @@ components:
       name: attempt
       in: query
       description: The attempt in which the offset counts. The output of another one is sent from its beginning.
-      schema: {type: integer}
+      schema: {type: integer, format: int32}
     OutputFollow:
       name: follow
       in: query
