@@ -41,7 +41,8 @@ final class Execution {
   private static final Logger LOG = LoggerFactory.getLogger(Execution.class);
   private static final String STATE = "state.json";
   private static final int KILLED = 137;
-  private static final String DISK_FULL = "The disk of this machine is full.";
+  private static final String OUTPUT_LOST =
+      "did not take all output: it was full, or over its quota";
   private static final String TAKEN_BACK = "The owner has taken this machine back.";
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
@@ -174,9 +175,12 @@ final class Execution {
         stopSaving();
       }
       long nanos = System.nanoTime() - state.startNanos() - supervisor.sinceEnd().toNanos();
-      endProcesses(isOutOfMemory ? Duration.ZERO : machine.times().grace());
-      if (status != 0 && machine.folders().isDiskFull()) {
-        throw WorkException.retryable(DISK_FULL);
+      boolean isOrderly = endProcesses(isOutOfMemory ? Duration.ZERO : machine.times().grace());
+      machine.folders().disk().probe();
+      requireRoom();
+      // A supervisor that was killed cannot confirm its copies.
+      if (isOrderly && supervisor.status().isPresent() && !supervisor.hasWholeOutput()) {
+        throw new DiskShortageException(OUTPUT_LOST);
       }
       if (status == 0 || isOutOfMemory || state.starts() > payload.retries()) {
         explain(status, payload, space);
@@ -186,6 +190,11 @@ final class Execution {
           "exit code %d; retry %d of %d".formatted(status, state.starts(), payload.retries()));
       start(payload, space);
     }
+  }
+
+  /** Whether the command was started, also by an earlier process. */
+  boolean hasStarted() {
+    return state.starts() > 0;
   }
 
   private Processes processes() {
@@ -238,9 +247,11 @@ final class Execution {
       if (status.isPresent() || !isAlive) {
         return status.orElse(KILLED);
       }
+      requireRoom();
       long now = System.nanoTime();
       if (now - checked > SECOND) {
         checked = now;
+        machine.folders().disk().probe();
         supervisor.trimOutput(job);
         requireWelcome(job, checkpoint);
         isOutOfMemory = usesTooMuchMemory(payload);
@@ -276,16 +287,30 @@ final class Execution {
     }
   }
 
+  /**
+   * Ends the command if the disk is short of room. Its exit code then means nothing: a write that
+   * failed may have ended it, or may have gone unnoticed.
+   */
+  private void requireRoom() throws IOException {
+    RunDisk disk = machine.folders().disk();
+    boolean isShort = disk.shortage().isPresent();
+    Optional<String> shortage =
+        supervisor.hasLostOutput()
+            ? Optional.of(OUTPUT_LOST)
+            : disk.exhaustionSince(state.startNanos());
+    if (shortage.isEmpty() && isShort) {
+      machine.folders().trim(true);
+      shortage = disk.shortage();
+    }
+    if (shortage.isPresent()) {
+      endProcesses(Duration.ZERO);
+      throw new DiskShortageException(shortage.get());
+    }
+  }
+
   /** Ends the command, and leaves the job to another machine, if it may not stay here. */
   private void requireWelcome(JobContext job, Runnable checkpoint)
       throws WorkException, InterruptedException {
-    if (machine.folders().isDiskFull()) {
-      machine.folders().trim(true);
-    }
-    if (machine.folders().isDiskFull()) {
-      endProcesses(Duration.ZERO);
-      throw WorkException.retryable(DISK_FULL);
-    }
     Duration grace = eviction;
     if (grace != null || !machine.lending().allows(job)) {
       endProcesses(Objects.requireNonNullElse(grace, machine.times().grace()));
@@ -366,13 +391,14 @@ final class Execution {
     return status == 0 ? json : json.asFailure("The command " + end + ".");
   }
 
-  private void endProcesses(Duration grace) {
+  /** Returns whether no process had to be killed. */
+  private boolean endProcesses(Duration grace) {
     if (isEnded) {
-      return;
+      return true;
     }
     isEnded = true;
     supervisor.endInput();
-    processes().end(grace);
+    boolean isOrderly = processes().end(grace);
     if (isChild) {
       Linux.call("waitpid", state.process(), 0, /* WNOHANG */ 1);
       isChild = false;
@@ -385,6 +411,7 @@ final class Execution {
       Optional<String> _ = Programs.ask(state.engine(), "kill", container());
       Optional<String> _ = Programs.ask(state.engine(), "rm", "--force", "--volumes", container());
     }
+    return isOrderly;
   }
 
   /** Ends what is left of the command, and frees all that it had. */

@@ -59,8 +59,13 @@ record Processes(long mark) {
     return markOf(process) == mark && runs(process);
   }
 
-  /** Asks all processes to end, and kills those that are left after a time. Ignores interrupts. */
-  void end(Duration grace) {
+  /**
+   * Asks all processes to end, and kills those that are left after a time. Ignores interrupts.
+   *
+   * @return whether all have ended without being killed
+   */
+  boolean end(Duration grace) {
+    boolean isKilled = false;
     List<Integer> left = ids(Duration.ZERO);
     left.forEach(process -> Linux.call("kill", process, SIGTERM));
     boolean isInterrupted = false;
@@ -71,6 +76,7 @@ record Processes(long mark) {
       Duration overdue = Duration.ofNanos(System.nanoTime() - start).minus(grace);
       left = ids(Duration.ZERO);
       if (overdue.isPositive()) {
+        isKilled |= !left.isEmpty();
         left.forEach(process -> Linux.call("kill", process, SIGKILL));
       }
       if (overdue.compareTo(KILL_LIMIT) > 0) {
@@ -80,6 +86,7 @@ record Processes(long mark) {
     if (isInterrupted) {
       Thread.currentThread().interrupt();
     }
+    return !isKilled;
   }
 
   /** Whether the processes together use more memory than this, without files that they map. */

@@ -2,12 +2,12 @@ package io.grapevine.run.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Attributes;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
@@ -42,6 +42,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -53,6 +55,8 @@ import tools.jackson.databind.json.JsonMapper;
  * name of a missing program.
  */
 public final class RunHandler implements WorkHandler, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(RunHandler.class);
+
   /** The worker counts processors, memory and GPUs, so this only has to be enough. */
   private static final int CONCURRENCY = 1_000;
 
@@ -61,6 +65,9 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
 
   /** A cancelled handler has five seconds to return. */
   private static final Duration CLOSE_WAIT = Duration.ofSeconds(3);
+
+  /** For the end of a run that was not cancelled, and whose room the disk needs. */
+  private static final Duration CLEAN_UP_WAIT = Duration.ofMinutes(1);
 
   private final Path attempts;
   private final RunResources machine;
@@ -84,9 +91,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
         folder.toAbsolutePath().resolve("attempts"),
         new RunResources(
             lending,
-            new WorkFolders(
-                folder.toAbsolutePath(),
-                folder.toAbsolutePath().toFile().getParentFile()::getUsableSpace),
+            new WorkFolders(folder.toAbsolutePath(), new RunDisk(folder.toAbsolutePath())),
             Gpus.ofThisMachine(),
             Stream.concat(hidden.stream(), Stream.of(folder)).toList(),
             RunResources.Times.DEFAULT),
@@ -104,6 +109,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
 
   /** Begins to work for a peer. Call it once. */
   public void start(RunPeer own) {
+    machine.folders().disk().probe();
     Future<?> _ = timer.submit(machine.gpus()::measure);
     Future<?> _ = timer.scheduleWithFixedDelay(this::measureLoad, 10, 10, TimeUnit.SECONDS);
     Future<?> _ =
@@ -112,7 +118,30 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
             machine.times().adoption().toMillis(),
             TimeUnit.HOURS.toMillis(1),
             TimeUnit.MILLISECONDS);
+    long watch = machine.times().diskCheck().toMillis();
+    Future<?> _ =
+        timer.scheduleWithFixedDelay(() -> watchDisk(own), watch, watch, TimeUnit.MILLISECONDS);
     peer.complete(own);
+  }
+
+  /** No run starts on a full disk, so none would clean up. */
+  private void watchDisk(RunPeer own) {
+    if (!machine.lending().terms().to().isEmpty()
+        && machine.folders().disk().shortage().isPresent()) {
+      makeRoom(own);
+    }
+  }
+
+  /** Removes all folders that no run uses, and old blocks. Returns whether any folder went. */
+  private boolean makeRoom(RunPeer own) {
+    boolean hasRemoved = machine.folders().trim(true);
+    try {
+      own.files().store().makeRoom(0);
+    } catch (IOException stillFull) {
+      // This machine refuses runs until there is room, and says why.
+    }
+    machine.folders().disk().probe();
+    return hasRemoved;
   }
 
   private void measureLoad() {
@@ -206,7 +235,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   }
 
   private Optional<Readiness> obstacle() {
-    if (machine.folders().isDiskFull()) {
+    if (machine.folders().disk().shortage().isPresent()) {
       return Optional.of(Readiness.unavailable("has a full disk"));
     }
     return onlyWhenIdle && machine.gpus().isUsedByOthers()
@@ -261,6 +290,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     Execution execution = job.isResumed() ? unclaimed.remove(attempts.resolve(name)) : null;
     RunPeer own = peer.join();
     Object pin = new Object();
+    String shortage = null;
     try {
       if (job.isResumed() && (execution == null || !execution.hasSurvived())) {
         throw WorkException.retryable("The command did not survive a restart of this machine.");
@@ -277,16 +307,19 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
       return execution.run(
           job, payload, own, pin, () -> fetchAgain(job, payload, own.files(), pin));
     } catch (IOException | IllegalArgumentException failed) {
-      throw failure(failed, job);
+      shortage = shortageBehind(failed, job);
     } finally {
       if (execution != null) {
         running.remove(execution);
         if (!job.isSuspended()) {
-          close(execution);
+          close(execution, shortage == null ? CLOSE_WAIT : CLEAN_UP_WAIT);
         }
       }
       own.files().release(pin);
     }
+    // Now the folders of this run can go, too.
+    boolean mayFitNow = makeRoom(own) && (execution == null || !execution.hasStarted());
+    throw diskFailure(shortage, mayFitNow);
   }
 
   private static RunPayload read(JobContext job) throws WorkException {
@@ -355,23 +388,48 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     return bytes;
   }
 
-  private static WorkException failure(Exception failed, JobContext job)
-      throws InterruptedException {
+  /**
+   * The shortage of the disk that has caused a failure.
+   *
+   * @throws WorkException if the cause is another one
+   */
+  private String shortageBehind(Exception failed, JobContext job)
+      throws WorkException, InterruptedException {
     if (job.isCancelled()) {
       throw new InterruptedException("the run was stopped");
     }
-    return WorkException.retryable(
-            failed instanceof DiskFullException
-                ? "The disk of this machine is too full for the files."
-                : "This machine cannot move the files or start the command. Its log says why.")
-        .causedBy(failed);
+    return machine
+        .folders()
+        .disk()
+        .causeOf(failed)
+        .orElseThrow(
+            () ->
+                WorkException.retryable(
+                        "This machine cannot move the files or start the command. Its log says"
+                            + " why.")
+                    .causedBy(failed));
+  }
+
+  /**
+   * A run that has met a full disk would most likely fill it again, so it goes to other machines.
+   *
+   * @param mayFitNow whether only the folders of earlier runs may have been in its way
+   */
+  private static WorkException diskFailure(String shortage, boolean mayFitNow) {
+    LOG.warn(
+        "A run has ended, since the disk {}. The folders of earlier runs are removed.", shortage);
+    WorkException failure =
+        WorkException.unreachable(
+            "The disk of this machine %s. Make room there, or let the command write less."
+                .formatted(shortage));
+    return mayFitNow ? failure : failure.after(Failure.RETRY_AFTER_MAX);
   }
 
   /** Ending may take longer than a cancelled handler has, and must not be interrupted. */
-  private static void close(Execution execution) throws InterruptedException {
+  private static void close(Execution execution, Duration wait) throws InterruptedException {
     boolean isInterrupted = Thread.interrupted();
     Thread closing = Thread.ofPlatform().name("grapevine-run-end").start(execution::close);
-    boolean _ = closing.join(CLOSE_WAIT);
+    boolean _ = closing.join(wait);
     if (isInterrupted) {
       Thread.currentThread().interrupt();
     }
@@ -405,5 +463,10 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   @Override
   public void close() {
     timer.shutdownNow();
+    try {
+      boolean _ = timer.awaitTermination(CLOSE_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

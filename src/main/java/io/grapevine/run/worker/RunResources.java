@@ -15,9 +15,14 @@ record RunResources(
    * @param grace between SIGTERM and SIGKILL
    * @param checkpoint between two checkpoints
    * @param adoption after which a command of an earlier process ends if its job is not resumed
+   * @param diskCheck between two looks at the disk, which is cleaned up if it is full
    */
-  record Times(Duration grace, Duration checkpoint, Duration adoption) {
+  record Times(Duration grace, Duration checkpoint, Duration adoption, Duration diskCheck) {
     static final Times DEFAULT =
-        new Times(Duration.ofSeconds(10), Duration.ofMinutes(5), Duration.ofMinutes(1));
+        new Times(
+            Duration.ofSeconds(10),
+            Duration.ofMinutes(5),
+            Duration.ofMinutes(1),
+            Duration.ofSeconds(5));
   }
 }

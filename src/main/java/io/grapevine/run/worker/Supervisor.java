@@ -29,6 +29,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +46,8 @@ final class Supervisor {
   static final long TAIL = 64L << 20;
 
   /**
-   * File 3 gets the status. On file 4, a first line starts the command, and a second one ends its
+   * File 3 gets the status of the command, and that of the copy of each output, which fails if the
+   * disk takes no more. On file 4, a first line starts the command, and a second one ends its
    * input, which file 5 keeps open until then. The command gets pipes, since {@code >/dev/stdout}
    * would empty a file. Only the command gets the requester's variables and obeys signals. The
    * shell's own word for a signal, such as "Terminated", is no output of the command.
@@ -60,10 +63,16 @@ final class Supervisor {
       {
         cat | {
           (trap - HUP INT TERM; eval "unset GRAPEVINE_ENV; $GRAPEVINE_ENV"; exec "$@") 2>&7 3>&- 6>&- 7>&-
-          echo $? >&3
-        } 7>&1 >&6 2>/dev/null | cat >&2
-      } 6>&1 | cat
+          echo "exit $?" >&3
+        } 7>&1 >&6 2>/dev/null | { cat >&2; echo "copy $?" >&3; }
+      } 6>&1 | { cat; echo "copy $?" >&3; }
       """;
+
+  /** With this line the status file has its block, so that the others fit on a full disk. */
+  private static final String FIRST_LINE = "start\n";
+
+  private static final Pattern STATUS_LINE = Pattern.compile("(exit|copy) (\\d{1,3})\n");
+  private static final int STATUS_BYTES_MAX = 64;
 
   private static final int O_RDONLY = 0;
   private static final int O_RDWR = 2;
@@ -113,7 +122,7 @@ final class Supervisor {
     for (Path file : List.of(stdout(), stderr())) {
       Files.write(file, new byte[0], StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     }
-    Files.write(folder.resolve("status"), new byte[0]);
+    Files.writeString(folder.resolve("status"), FIRST_LINE);
     List<Integer> files = new ArrayList<>();
     try (Arena memory = Arena.ofShared()) {
       for (Path pipe : List.of(folder.resolve("stdin"), folder.resolve("control"))) {
@@ -261,11 +270,26 @@ final class Supervisor {
 
   /** The exit status of the command, 128 and more after a signal; empty while it runs. */
   OptionalInt status() throws IOException {
+    return statuses("exit").findFirst();
+  }
+
+  /** Whether a part of an output could not be written. */
+  boolean hasLostOutput() throws IOException {
+    return statuses("copy").anyMatch(status -> status != 0);
+  }
+
+  /** Whether both outputs have ended, and are written whole. */
+  boolean hasWholeOutput() throws IOException {
+    return statuses("copy").filter(status -> status == 0).count() == 2;
+  }
+
+  private IntStream statuses(String kind) throws IOException {
     try (InputStream file = new FileInputStream(folder.resolve("status").toFile())) {
-      String line = new String(file.readNBytes(4), UTF_8);
-      return line.matches("\\d+\n")
-          ? OptionalInt.of(Integer.parseInt(line.strip()))
-          : OptionalInt.empty();
+      return STATUS_LINE
+          .matcher(new String(file.readNBytes(STATUS_BYTES_MAX), UTF_8))
+          .results()
+          .filter(line -> line.group(1).equals(kind))
+          .mapToInt(line -> Integer.parseInt(line.group(2)));
     }
   }
 

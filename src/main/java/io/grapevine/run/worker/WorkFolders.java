@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,16 +27,14 @@ import org.slf4j.LoggerFactory;
  * for use by many threads.
  */
 final class WorkFolders {
-  /** Below this many free bytes on the disk, no command starts, and running ones end. */
-  static final long RESERVE = 256L << 20;
-
   private static final Logger LOG = LoggerFactory.getLogger(WorkFolders.class);
   private static final String HOME = "home";
   private static final Duration IDLE_MAX = Duration.ofDays(1);
   private static final Duration HOME_IDLE_MAX = Duration.ofDays(30);
 
   private final Path root;
-  private final LongSupplier freeBytes;
+  private final RunDisk disk;
+  private final ReentrantLock trimming = new ReentrantLock();
   private final Map<String, Use> used = new HashMap<>();
 
   private static final class Use {
@@ -45,9 +42,9 @@ final class WorkFolders {
     int count;
   }
 
-  WorkFolders(Path root, LongSupplier freeBytes) {
+  WorkFolders(Path root, RunDisk disk) {
     this.root = root;
-    this.freeBytes = freeBytes;
+    this.disk = disk;
   }
 
   /** Short, since the path of a socket in {@code TMPDIR} has at most 107 bytes. */
@@ -106,47 +103,62 @@ final class WorkFolders {
     }
     writing.lockInterruptibly();
     try {
-      Files.createDirectories(content(name));
-      if (freeBytes.getAsLong() < tree.size() + RESERVE) {
+      if (!disk.hasRoomFor(tree.size())) {
         trim(true);
       }
+      Files.createDirectories(content(name));
       folder(name).sync(tree, blocks);
     } finally {
       writing.unlock();
     }
   }
 
-  boolean isDiskFull() {
-    return freeBytes.getAsLong() < RESERVE;
+  RunDisk disk() {
+    return disk;
   }
 
   /**
-   * Removes folders that no run has used for a day, and homes after 30 days.
+   * Removes folders that no run has used for a day, and homes after 30 days. One thread does so at
+   * a time, so that the room is free when this returns.
    *
    * @param isUrgent to remove all that are not in use
+   * @return whether it has removed any
    */
-  void trim(boolean isUrgent) {
-    for (File requester :
-        list(root).stream().filter(it -> it.getName().matches("\\p{XDigit}+")).toList()) {
-      for (File folder : list(requester.toPath())) {
-        Duration idle = Duration.ofMillis(System.currentTimeMillis() - folder.lastModified());
-        Duration most = folder.getName().equals(HOME) ? HOME_IDLE_MAX : IDLE_MAX;
-        if (isUrgent || idle.compareTo(most) > 0) {
-          remove(requester.getName(), folder);
+  boolean trim(boolean isUrgent) {
+    boolean hasRemoved = false;
+    trimming.lock();
+    try {
+      for (File requester :
+          list(root).stream().filter(it -> it.getName().matches("\\p{XDigit}+")).toList()) {
+        for (File folder : list(requester.toPath())) {
+          Duration idle = Duration.ofMillis(System.currentTimeMillis() - folder.lastModified());
+          Duration most = folder.getName().equals(HOME) ? HOME_IDLE_MAX : IDLE_MAX;
+          if (isUrgent || idle.compareTo(most) > 0) {
+            hasRemoved |= remove(requester.getName(), folder);
+          }
         }
       }
+    } finally {
+      trimming.unlock();
     }
+    return hasRemoved;
   }
 
   /** Renames it first, so that the lock is not held while it is deleted. */
-  private void remove(String requester, File folder) {
+  private boolean remove(String requester, File folder) {
     File removed = new File(folder.getParentFile(), "removed-" + UUID.randomUUID());
     synchronized (this) {
-      if (used.containsKey(requester + "/" + folder.getName()) || !folder.renameTo(removed)) {
-        return;
+      if (used.containsKey(requester + "/" + folder.getName())) {
+        return false;
+      }
+      // A full disk may have no room even for the new name.
+      if (!folder.renameTo(removed)) {
+        delete(folder.toPath());
+        return !folder.exists();
       }
     }
     delete(removed.toPath());
+    return !removed.exists();
   }
 
   static List<File> list(Path folder) {

@@ -117,15 +117,14 @@ final class RunConsole {
   }
 
   private void feed(OutputStream stdin, Input input, long start, Path count) {
-    try (RandomAccessFile file = new RandomAccessFile(count.toFile(), "rw")) {
+    try {
       while (written < start + input.bytes().length) {
         int from = (int) (written - start);
         int length = Math.min(ATOMIC_WRITE, input.bytes().length - from);
         stdin.write(input.bytes(), from, length);
         stdin.flush();
         written += length;
-        file.write(ByteBuffer.allocate(Long.BYTES).putLong(written).array());
-        file.seek(0);
+        saveCount(count);
       }
       if (input.isLast()) {
         isInputClosed = true;
@@ -135,6 +134,16 @@ final class RunConsole {
       isInputClosed = true;
     } finally {
       turn.release();
+    }
+  }
+
+  /** Only a restart needs the count, so the input goes on if the disk is full. */
+  private void saveCount(Path count) {
+    try (RandomAccessFile file = new RandomAccessFile(count.toFile(), "rw")) {
+      file.write(ByteBuffer.allocate(Long.BYTES).putLong(written).array());
+    } catch (IOException full) {
+      // With an old count, a restart would repeat input.
+      boolean _ = count.toFile().delete();
     }
   }
 

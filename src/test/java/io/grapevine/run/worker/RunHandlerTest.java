@@ -3,6 +3,7 @@ package io.grapevine.run.worker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -13,12 +14,14 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
+import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Requirements;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.NoFiles;
 import io.grapevine.work.Console;
 import io.grapevine.work.JobContext;
+import io.grapevine.work.WorkException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -38,12 +41,13 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -52,6 +56,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -65,9 +70,11 @@ class RunHandlerTest {
   private static final PeerId STRANGER = PeerId.ofPublicKey(new byte[] {2});
   private static final JsonMapper JSON = JsonMapper.shared();
   private static final Duration LONG = Duration.ofHours(1);
+  private static final RunDisk.Free ROOMY = new RunDisk.Free(1L << 50, 1L << 30);
+  private static final RunDisk.Free FULL = new RunDisk.Free(0, 1L << 30);
 
   private final ExecutorService threads = Executors.newCachedThreadPool();
-  private final AtomicLong freeBytes = new AtomicLong(Long.MAX_VALUE / 2);
+  private volatile Supplier<RunDisk.Free> free = () -> ROOMY;
   private final Map<JobId, BlobId> checkpoints = new ConcurrentHashMap<>();
   private final AtomicBoolean isNextSaveStalled = new AtomicBoolean();
   private final List<RunHandler> handlers = new ArrayList<>();
@@ -89,7 +96,7 @@ class RunHandlerTest {
         JSON.writeValueAsString(
             Map.of("to", List.of(LAPTOP.toString()), "read", List.of(machine.toString()))));
     lending = new Lending(data.resolve("lending.json"), false, false, Optional::empty);
-    handler = handler(new RunResources.Times(LONG, LONG, LONG));
+    handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG));
   }
 
   @AfterEach
@@ -222,7 +229,7 @@ class RunHandlerTest {
 
   @Test
   void cancelEndsEveryProcessEvenIfItHidesAndIgnoresTheSignal() throws Exception {
-    handler = handler(new RunResources.Times(Duration.ofMillis(100), LONG, LONG));
+    handler = handler(new RunResources.Times(Duration.ofMillis(100), LONG, LONG, LONG));
     Context job =
         new Context(
             sh(
@@ -260,7 +267,7 @@ class RunHandlerTest {
     stdin(job).write("one ".getBytes(UTF_8));
     suspend(job, first);
 
-    handler = handler(new RunResources.Times(LONG, LONG, LONG));
+    handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG));
     job.isResumed = true;
     Future<JsonNode> second = start(job);
     lines(job, 1);
@@ -278,7 +285,7 @@ class RunHandlerTest {
     suspend(job, first);
     assertThat(isAlive(process)).isTrue();
 
-    handler = handler(new RunResources.Times(LONG, LONG, Duration.ZERO));
+    handler = handler(new RunResources.Times(LONG, LONG, Duration.ZERO, LONG));
 
     await().until(() -> !isAlive(process));
     job.isResumed = true;
@@ -295,7 +302,7 @@ class RunHandlerTest {
     Path attempt = WorkFolders.list(data.resolve("runs/attempts")).getFirst().toPath();
     await().until(() -> new Supervisor(attempt).status().isPresent());
 
-    handler = handler(new RunResources.Times(LONG, LONG, LONG));
+    handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG));
     job.isResumed = true;
 
     assertThatThrownBy(() -> handler.run(job)).hasMessageContaining("did not survive");
@@ -325,7 +332,7 @@ class RunHandlerTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void checkpointIsSavedRegularlyAndAtAStop(boolean isStop) throws Exception {
-    handler = handler(new RunResources.Times(LONG, isStop ? LONG : Duration.ZERO, LONG));
+    handler = handler(new RunResources.Times(LONG, isStop ? LONG : Duration.ZERO, LONG, LONG));
     ObjectNode payload = sh("mkdir saved; touch saved/step other; echo begun; exec sleep 999");
     payload.putArray("keep").add("saved/");
     Context job = new Context(payload);
@@ -356,16 +363,90 @@ class RunHandlerTest {
     assertThat(result.path("exitCode").asInt()).isEqualTo(137);
   }
 
-  @Test
-  void fullDiskLeavesTheJobToAnotherMachine() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"0, 9999, MiB", "200000000, 9999, MiB", "999999999, 100, inodes"})
+  void fullDiskLeavesTheJobToAnotherMachine(long bytes, long inodes, String word) throws Exception {
     Context job = new Context(sh("echo begun; exec sleep 999"));
     Future<?> run = start(job);
     lines(job, 1);
 
-    freeBytes.set(0);
+    free = () -> new RunDisk.Free(bytes, inodes);
 
-    assertThatThrownBy(run::get).hasMessageContaining("disk");
+    assertThat(diskFailure(run).detail()).contains(word);
     assertThat(handler.readiness(Requirements.NONE, LAPTOP).obstacle()).contains("full disk");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"stdout", "stderr"})
+  void outputThatTheDiskDidNotTakeIsNoSuccess(String output) throws Exception {
+    Context job = new Context(sh("echo short; echo short >&2; exit 0"));
+    String name = WorkFolders.nameOf(LAPTOP) + "-" + job.attempt.job() + "-1";
+    Path attempt = Files.createDirectories(data.resolve("runs/attempts").resolve(name));
+    Files.createSymbolicLink(attempt.resolve(output), Path.of("/dev/full"));
+
+    assertThat(diskFailure(start(job)).detail()).contains("did not take all output");
+  }
+
+  @Test
+  void commandThatFillsItsHomeIsNoSuccessAndLeavesTheMachineUsable() throws Exception {
+    free = () -> Files.exists(home().resolve("big")) ? FULL : ROOMY;
+
+    diskFailure(start(new Context(sh("touch ~/big"))));
+
+    assertThat(obstacle(sh("true"))).isNull();
+    assertThat(stdout(sh("echo again"))).isEqualTo("again\n");
+  }
+
+  @Test
+  void diskThatWasFullForAMomentFailsAllRunsOfThatTime() throws Exception {
+    Context job = new Context(sh("echo begun; exec sleep 999"));
+    Future<?> run = start(job);
+    lines(job, 1);
+    Thread observer = Thread.currentThread();
+    free = () -> Thread.currentThread().equals(observer) ? FULL : ROOMY;
+
+    assertThat(obstacle(sh("true"))).contains("full disk");
+
+    diskFailure(run);
+  }
+
+  @Test
+  void fullDiskIsCleanedUpWithoutARun() throws Exception {
+    run(sh("touch ~/big"));
+    free = () -> Files.exists(home().resolve("big")) ? FULL : ROOMY;
+    assertThat(obstacle(sh("true"))).contains("full disk");
+
+    handler = handler(new RunResources.Times(LONG, LONG, LONG, Duration.ofMillis(10)));
+
+    await().atMost(Duration.ofMinutes(1)).until(() -> obstacle(sh("true")) == null);
+  }
+
+  @Test
+  void diskThatTakesNoFileIsNamedAndRefusesRuns() throws Exception {
+    Files.delete(data.resolve("runs"));
+    Files.writeString(data.resolve("runs"), "no folder, so nothing can be written below it");
+
+    assertThat(diskFailure(start(new Context(sh("true")))).detail()).contains("quota");
+    assertThat(obstacle(sh("true"))).contains("full disk");
+  }
+
+  @Test
+  void resultReportsAFailureWithEachExitCodeButZero() throws Exception {
+    assertThat(handler.run(new Context(sh("exit 3"))).failure()).contains("exit code 3");
+    assertThat(handler.run(new Context(sh("exit 0"))).failure()).isNull();
+  }
+
+  private Path home() {
+    return data.resolve("runs").resolve(WorkFolders.nameOf(LAPTOP)).resolve("home/files");
+  }
+
+  /** The failure of a run, which names the disk and keeps the job from this machine. */
+  private static Failure diskFailure(Future<?> run) {
+    Throwable cause = catchThrowableOfType(ExecutionException.class, run::get).getCause();
+    assertThat(cause).isInstanceOf(WorkException.class).hasMessageStartingWith("The disk of");
+    Failure failure = ((WorkException) Objects.requireNonNull(cause)).failure();
+    assertThat(failure.rulesOutWorker()).isTrue();
+    return failure;
   }
 
   @Test
@@ -381,7 +462,7 @@ class RunHandlerTest {
 
   @Test
   void takingTheMachineBackEndsACommandWhoseCheckpointHangs() throws Exception {
-    handler = handler(new RunResources.Times(LONG, Duration.ZERO, LONG));
+    handler = handler(new RunResources.Times(LONG, Duration.ZERO, LONG, LONG));
     isNextSaveStalled.set(true);
     ObjectNode payload = sh("touch saved; exec sleep 999");
     payload.putArray("keep").add("saved");
@@ -461,7 +542,8 @@ class RunHandlerTest {
   }
 
   private RunHandler handler(RunResources.Times times) {
-    WorkFolders folders = new WorkFolders(data.resolve("runs"), freeBytes::get);
+    Path runs = data.resolve("runs");
+    WorkFolders folders = new WorkFolders(runs, new RunDisk(runs, () -> free.get()));
     Gpus gpus = new Gpus(() -> "0, 9\n1, 0\n2, 50\n");
     RunHandler started =
         new RunHandler(

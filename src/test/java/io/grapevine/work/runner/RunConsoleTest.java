@@ -108,6 +108,17 @@ class RunConsoleTest {
   }
 
   @Test
+  void inputGoesOnWhileTheDiskTakesNoFile() throws IOException {
+    Path nowhere = console.stdout().resolve("no-folder");
+    console = new Console(nowhere, nowhere, stdin);
+    RunConsole run = attached();
+
+    assertThat(write(run, 0, "abc")).isEqualTo(Intake.ACCEPTED);
+    assertThat(write(run, 3, "de")).isEqualTo(Intake.ACCEPTED);
+    assertThat(stdin.toString(UTF_8)).isEqualTo("abcde");
+  }
+
+  @Test
   void outputIsNotDiscardedBeforeAFollowerHasItAndNeverSentAsZeros() throws IOException {
     long kept = Console.KEPT_BYTES;
     try (var file = new RandomAccessFile(console.stdout().toFile(), "rw")) {
