@@ -20,12 +20,28 @@ class InstallerTest {
     FakeTerminal user = new FakeTerminal(home);
     Installer.install(Files.writeString(folder.resolve("download.jar"), "no jar"), user.in(home));
 
-    Process command = new ProcessBuilder(home.resolve(".local/bin/grapevine").toString()).start();
-
-    assertThat(command.errorReader().lines())
-        .anyMatch(
-            line -> line.endsWith("jarfile " + home + "/.local/share/grapevine/grapevine.jar"));
+    assertThat(jarOfCommand(home)).hasContent("no jar");
     assertThat(user.out()).contains("Your PATH lacks that folder");
+  }
+
+  @Test
+  void scriptRunsFromACopyThatANewJarDoesNotChange() throws Exception {
+    FakeTerminal user = new FakeTerminal(folder);
+    Installer.install(Files.writeString(folder.resolve("download.jar"), "old"), user.in(folder));
+    Path running = jarOfCommand(folder);
+
+    Files.writeString(folder.resolve(".local/share/grapevine/grapevine.jar"), "newer");
+
+    assertThat(running).hasContent("old");
+    assertThat(jarOfCommand(folder)).hasContent("newer");
+    assertThat(running).doesNotExist();
+  }
+
+  /** Java names the file that it was given, since that is no jar. */
+  private static Path jarOfCommand(Path home) throws IOException {
+    Process command = new ProcessBuilder(home.resolve(".local/bin/grapevine").toString()).start();
+    String errors = command.errorReader().readAllAsString();
+    return Path.of(errors.replaceAll("(?s).*jarfile ([^\n]*).*", "$1"));
   }
 
   @Test
