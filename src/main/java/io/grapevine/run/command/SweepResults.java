@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.Words;
 import io.grapevine.files.Blobs;
@@ -128,9 +129,11 @@ final class SweepResults {
     }
   }
 
+  /** An item that cannot be written holds back no other one. Its error is thrown at the end. */
   private void addAll(List<String> lines, JsonNode state) throws IOException {
     Map<Integer, Row> arrived = new TreeMap<>();
     int reached = last;
+    IOException first = null;
     long syncedAt = System.nanoTime();
     for (String text : lines) {
       JsonNode line = Json.read(text.getBytes(UTF_8));
@@ -141,9 +144,16 @@ final class SweepResults {
       int item = run.pending.get(number - 1);
       Row known = rows.get(item);
       if (known == null || !known.batch().equals(batch)) {
-        arrived.put(item, new Row(batch, bringBack(line, state, root.resolve(folders.get(item)))));
+        try {
+          arrived.put(item, new Row(batch, cells(line, state, root.resolve(folders.get(item)))));
+        } catch (IOException failed) {
+          first = first == null ? failed : first;
+          if (failed instanceof PeerException lost && lost.isTemporary()) {
+            break;
+          }
+        }
       }
-      reached = number;
+      reached = first == null ? number : reached;
       if (System.nanoTime() - syncedAt > SYNC_PAUSE_NANOS) {
         commit(arrived, reached);
         arrived.clear();
@@ -151,6 +161,24 @@ final class SweepResults {
       }
     }
     commit(arrived, reached);
+    if (first != null) {
+      if (!arrived.isEmpty()) {
+        writeTable("open");
+      }
+      throw first;
+    }
+  }
+
+  /** An item whose files no machine has any more counts as failed, so that retry runs it. */
+  private List<String> cells(JsonNode line, JsonNode state, Path folder) throws IOException {
+    try {
+      return bringBack(line, state, folder);
+    } catch (PeerException refused) {
+      if (refused.status() != 404) {
+        throw refused;
+      }
+      return List.of("failed", "", "", "", "No machine has its files any more.");
+    }
   }
 
   /** Syncs the folders of items, and then records that they are here. */

@@ -1,0 +1,87 @@
+package io.grapevine.run.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpServer;
+import io.grapevine.cli.client.Json;
+import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.Settings;
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Digest;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A sweep of two items that have succeeded. The peer refuses to give the files of the first. */
+class SweepResultsTest {
+  private static final String RESULTS =
+      """
+      {"item":1,"result":{"exitCode":0,"outputs":"%s"}}
+      {"item":2,"result":{"exitCode":0}}
+      """
+          .formatted(new BlobId(Digest.of(new byte[1]), 1));
+
+  @TempDir private Path folder;
+  private HttpServer server;
+  private SweepResults sweep;
+  private volatile int refusal;
+
+  @BeforeEach
+  void start() throws IOException {
+    server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    server.createContext(
+        "/",
+        call -> {
+          try (call) {
+            call.sendResponseHeaders(call.getRequestMethod().equals("GET") ? 200 : refusal, 0);
+            call.getResponseBody().write(RESULTS.getBytes(UTF_8));
+          }
+        });
+    server.start();
+    RunRecord run = new RunRecord(1, folder);
+    run.words = List.of("run", "echo", "{}");
+    run.folder = folder;
+    run.items = new Items(Map.of("", List.of("a", "b")));
+    run.pending = List.of(0, 1);
+    run.id = "batch";
+    String url = "http://127.0.0.1:" + server.getAddress().getPort();
+    Settings settings = new Settings(List.of(), Map.of(PeerClient.URL, url));
+    sweep = new SweepResults(new PeerClient(settings), run);
+  }
+
+  @AfterEach
+  void stop() {
+    server.stop(0);
+  }
+
+  @Test
+  void itemThatCannotBeBroughtBackHoldsBackNoOtherOne() {
+    refusal = 507;
+
+    assertThatThrownBy(this::collect).hasMessageContaining("507");
+
+    assertThat(folder.resolve("run-1/table.csv")).content().contains("a,open", "b,done");
+  }
+
+  @Test
+  void itemWhoseFilesAreGoneIsLeftToRetry() throws IOException {
+    refusal = 404;
+
+    collect();
+
+    assertThat(sweep.unfinished()).containsExactly(0);
+    assertThat(sweep.report()).contains("No machine has its files");
+  }
+
+  private void collect() throws IOException {
+    sweep.collect(Json.read(new byte[0]), true);
+  }
+}
