@@ -2,6 +2,7 @@ package io.grapevine.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.grapevine.rest.access.AccessRules;
@@ -189,12 +190,16 @@ public class ContractAgreementTest extends RestTest {
   }
 
   private void compareMembers(String place, ResolvableType type, JsonNode schema) {
-    List<RecordComponent> members = members(type.toClass()).toList();
+    List<RecordComponent> members = new ArrayList<>(members(type.toClass()).toList());
+    // A map of further members has no names in its type. ContractIT checks those of real answers.
+    boolean hasMore =
+        members.removeIf(it -> it.getAccessor().isAnnotationPresent(JsonAnyGetter.class));
+    List<String> names = members.stream().map(RecordComponent::getName).toList();
     softly
         .assertThat(schema.path("properties").propertyNames())
         .as(place)
-        .containsExactlyInAnyOrderElementsOf(
-            members.stream().map(RecordComponent::getName).toList());
+        .filteredOn(name -> !hasMore || names.contains(name))
+        .containsExactlyInAnyOrderElementsOf(names);
     for (RecordComponent member : members) {
       String at = place + "/" + member.getName();
       JsonNode property = schema.path("properties").path(member.getName());
@@ -202,7 +207,9 @@ public class ContractAgreementTest extends RestTest {
       if (member.getType() != RawJson.class
           && !ALSO_SUBMITTED.contains(member.getDeclaringRecord())) {
         boolean isNullable = member.getAnnotatedType().isAnnotationPresent(Nullable.class);
-        boolean omitsNull = member.getDeclaringRecord().isAnnotationPresent(JsonInclude.class);
+        boolean omitsNull =
+            member.getDeclaringRecord().isAnnotationPresent(JsonInclude.class)
+                || member.getAccessor().isAnnotationPresent(JsonInclude.class);
         softly
             .assertThat(texts(schema.path("required")).contains(member.getName()))
             .as(at + " is required")
