@@ -32,12 +32,12 @@ class SizeTest {
   /** Long files, each with its reason. */
   private static final Map<String, String> LONG_FILES =
       Map.of(
-          "PeerCoordination.java",
-          "the facade of a peer: it connects the parts, and each method only delegates to them",
           "Bidder.java",
           "one decision: which requester gets which slot",
           "JobAttempts.java",
-          "one decision: what follows from each way in which an attempt can end");
+          "one decision: what follows from each way in which an attempt can end",
+          "Scheduler.java",
+          "one decision: which jobs are in memory, as the journal admits, fails and returns them");
 
   private static final int METHOD_LINES_MAX = 60;
 

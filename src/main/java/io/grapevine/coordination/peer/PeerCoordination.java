@@ -44,7 +44,6 @@ import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.ledger.RecentWork;
 import io.grapevine.ledger.WorkTotals;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.limits.Comparables;
 import io.grapevine.scheduler.SchedulerEvent;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.scheduler.SchedulerLoad;
@@ -59,8 +58,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -78,15 +75,6 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   /** Pause between two announcements; shorter at the start. */
   private static final Duration ANNOUNCE_INTERVAL = Duration.ofSeconds(10);
-
-  /**
-   * How often a wait for an outcome reads the journal. This peer gets no event when another one on
-   * the same database ends the job, or when the job is handed over.
-   */
-  private static final Duration RECHECK_INTERVAL = Duration.ofMillis(500);
-
-  /** Longest wait of a client for the write of a cancelled job's outcome. */
-  private static final Duration CANCEL_LIMIT = Duration.ofSeconds(8);
 
   /** Other peers that are remembered. */
   private static final int DIRECTORY_SIZE = 1_000;
@@ -112,8 +100,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   private final RecentWork recentWork;
   private final PeerDirectory directory;
   private final Set<WorkType> ownTypes;
-  private final Set<JobId> cancelling = ConcurrentHashMap.newKeySet();
   private final GracefulShutdown shutdown;
+  private final OutcomeWaits outcomes;
   private final Announcer announcer;
   private final AtomicBoolean closing = new AtomicBoolean();
   private volatile boolean isStopping;
@@ -158,6 +146,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
         new Announcer(this::announcement, this::announce, ANNOUNCE_INTERVAL, clock.instant());
     this.shutdown =
         new GracefulShutdown(components, loop, scheduler, worker, () -> others.handOverToReplica());
+    this.outcomes = new OutcomeWaits(components.journal(), scheduler, loop, watches, shutdown);
   }
 
   /**
@@ -268,33 +257,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   @Override
   public Optional<Cancellation> cancel(JobId id, String reason) {
-    Optional<Job> job = journal().find(id);
-    if (job.isPresent() && !job.get().status().isFinal() && cancelling.add(id)) {
-      loop.post(
-          EventPriority.COMMANDS,
-          () -> {
-            cancelling.remove(id);
-            scheduler.handle(new SchedulerEvent.CancelRequested(id, reason));
-          });
-    }
-    if (job.isPresent() && !job.get().status().isFinal() && !job.get().spec().isLive()) {
-      awaitCancellation(id);
-    }
-    return job.map(found -> new Cancellation(found, found.status().isFinal()));
-  }
-
-  /** Until the outcome is durable, a restart would run the job that its client has cancelled. */
-  private void awaitCancellation(JobId id) {
-    try {
-      Duration limit = components.journal().health().works() ? CANCEL_LIMIT : RECHECK_INTERVAL;
-      if (await(id, limit).filter(job -> !job.status().isFinal()).isEmpty()) {
-        return;
-      }
-    } catch (InterruptedException stopping) {
-      Thread.currentThread().interrupt();
-    }
-    throw new JournalException(
-        scheduler.trouble(), "the cancellation of job " + id + " is not stored yet", null);
+    return outcomes.cancel(id, reason);
   }
 
   @Override
@@ -323,25 +286,7 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
 
   @Override
   public Optional<Job> await(JobId id, Duration limit) throws InterruptedException {
-    CountDownLatch over = new CountDownLatch(1);
-    Consumer<JobEvent> consumer =
-        event -> {
-          if (event instanceof JobEvent.Concluded) {
-            over.countDown();
-          }
-        };
-    try (Watch _ = watch(id, consumer)) {
-      long deadline = System.nanoTime() + limit.toNanos();
-      boolean mayWait = true;
-      while (true) {
-        Optional<Job> job = journal().find(id);
-        Duration left = Duration.ofNanos(deadline - System.nanoTime());
-        if (job.isEmpty() || job.get().status().isFinal() || !left.isPositive() || !mayWait) {
-          return job;
-        }
-        mayWait = !shutdown.awaitUnlessOver(over, Comparables.min(left, RECHECK_INTERVAL));
-      }
-    }
+    return outcomes.await(id, limit);
   }
 
   /**

@@ -1,0 +1,109 @@
+package io.grapevine.coordination.peer;
+
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.CoordinationService.Cancellation;
+import io.grapevine.coordination.CoordinationService.Watch;
+import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.loop.EventLoop;
+import io.grapevine.coordination.loop.EventPriority;
+import io.grapevine.job.Job;
+import io.grapevine.job.JobEvent;
+import io.grapevine.job.JobId;
+import io.grapevine.limits.Comparables;
+import io.grapevine.scheduler.SchedulerEvent;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
+
+/** Lets clients wait until the outcome of a job is durable, also after they have cancelled it. */
+final class OutcomeWaits {
+  /**
+   * How often a wait for an outcome reads the journal. This peer gets no event when another one on
+   * the same database ends the job, or when the job is handed over.
+   */
+  private static final Duration RECHECK_INTERVAL = Duration.ofMillis(500);
+
+  /** Longest wait of a client for the write of a cancelled job's outcome. */
+  private static final Duration CANCEL_LIMIT = Duration.ofSeconds(8);
+
+  private final JobJournal journal;
+  private final SchedulerDriver scheduler;
+  private final EventLoop loop;
+  private final JobWatches watches;
+  private final GracefulShutdown shutdown;
+
+  /** Jobs whose cancellation waits for the loop thread, so that repeated ones do not pile up. */
+  private final Set<JobId> cancelling = ConcurrentHashMap.newKeySet();
+
+  OutcomeWaits(
+      JobJournal journal,
+      SchedulerDriver scheduler,
+      EventLoop loop,
+      JobWatches watches,
+      GracefulShutdown shutdown) {
+    this.journal = journal;
+    this.scheduler = scheduler;
+    this.loop = loop;
+    this.watches = watches;
+    this.shutdown = shutdown;
+  }
+
+  /** See {@link CoordinationService#cancel}. */
+  Optional<Cancellation> cancel(JobId id, String reason) {
+    Optional<Job> job = journal.find(id);
+    boolean isOpen = job.isPresent() && !job.get().status().isFinal();
+    if (isOpen && cancelling.add(id)) {
+      loop.post(
+          EventPriority.COMMANDS,
+          () -> {
+            cancelling.remove(id);
+            scheduler.handle(new SchedulerEvent.CancelRequested(id, reason));
+          });
+    }
+    if (isOpen && !job.orElseThrow().spec().isLive()) {
+      awaitCancellation(id);
+    }
+    return job.map(found -> new Cancellation(found, found.status().isFinal()));
+  }
+
+  /** Until the outcome is durable, a restart would run the job that its client has cancelled. */
+  private void awaitCancellation(JobId id) {
+    try {
+      Duration limit = journal.health().works() ? CANCEL_LIMIT : RECHECK_INTERVAL;
+      if (await(id, limit).filter(job -> !job.status().isFinal()).isEmpty()) {
+        return;
+      }
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+    }
+    throw new JournalException(
+        scheduler.trouble(), "the cancellation of job " + id + " is not stored yet", null);
+  }
+
+  /** See {@link CoordinationService#await}. */
+  Optional<Job> await(JobId id, Duration limit) throws InterruptedException {
+    CountDownLatch over = new CountDownLatch(1);
+    Consumer<JobEvent> consumer =
+        event -> {
+          if (event instanceof JobEvent.Concluded) {
+            over.countDown();
+          }
+        };
+    try (Watch _ = watches.add(id, consumer)) {
+      long deadline = System.nanoTime() + limit.toNanos();
+      boolean mayWait = true;
+      while (true) {
+        Optional<Job> job = journal.find(id);
+        Duration left = Duration.ofNanos(deadline - System.nanoTime());
+        if (job.isEmpty() || job.get().status().isFinal() || !left.isPositive() || !mayWait) {
+          return job;
+        }
+        mayWait = !shutdown.awaitUnlessOver(over, Comparables.min(left, RECHECK_INTERVAL));
+      }
+    }
+  }
+}
