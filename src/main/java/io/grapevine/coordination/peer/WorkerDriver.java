@@ -310,6 +310,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
         var _ =
             results
                 .load(assignment)
+                .thenApply(result -> offered(assignment, result))
                 .whenComplete((result, fault) -> post(loaded(assignment, result, fault)));
       }
       case WorkerEffect.DeleteResult(Assignment assignment) -> {
@@ -333,10 +334,15 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     }
   }
 
+  /** Shares the files of a stored result. That reads the result, and fails if it is damaged. */
+  private Content offered(Assignment assignment, Content result) {
+    files.offerAgain(assignment, result);
+    return result;
+  }
+
   private WorkerEvent loaded(
       Assignment assignment, @Nullable Content result, @Nullable Throwable fault) {
     if (result != null) {
-      files.offerAgain(assignment, result);
       return new WorkerEvent.ResultLoaded(assignment, result);
     }
     LOG.warn("the result of {} cannot be read", assignment, fault);
