@@ -25,6 +25,9 @@ final class Attempt {
   /** Whether the payload is sent before the worker confirms, so that it may begin unheard. */
   boolean isEarly;
 
+  /** Whether the payload has left. It waits until the award is durable, which can take long. */
+  boolean isPayloadSent;
+
   /** When the worker began, or may have; absent if the attempt does not count as a start. */
   @Nullable Instant startedAt;
 
@@ -81,7 +84,7 @@ final class Attempt {
 
   /** Whether the worker may have the payload. */
   boolean mayHaveBegun() {
-    return phase != Phase.DIALING || isEarly;
+    return phase != Phase.DIALING || isPayloadSent;
   }
 
   /** When the requester acts on this attempt without an event. */

@@ -121,7 +121,10 @@ final class Outbox {
 
   void sendPayload(Attempt attempt) {
     afterAwards(
-        () -> sendIfLive(attempt, new SchedulerEffect.SendPayload(attempt.id, spec.payload())));
+        () -> {
+          attempt.isPayloadSent |= attempt.isLive();
+          sendIfLive(attempt, new SchedulerEffect.SendPayload(attempt.id, spec.payload()));
+        });
   }
 
   /** The attempt may have ended while its dial or payload waited for the journal. */

@@ -329,6 +329,21 @@ class SchedulerTest {
   }
 
   @Test
+  void workerThatLeavesWhileTheDiskHoldsThePayloadBackCostsNoAttempt() {
+    fixture.submit(1);
+    fixture.run(SECOND);
+    Bid bid = SchedulerFixture.bid(fixture.offers.getLast().id(), 1, 1);
+    List<SchedulerEffect> award =
+        fixture.scheduler.handle(new SchedulerEvent.BidReceived(bid), fixture.now);
+    var lost =
+        new SchedulerEvent.AttemptEvent.ConnectionLost(
+            only(award, SchedulerEffect.Dial.class).attempt(), "it has waited long enough");
+    List<SchedulerEffect> effects = fixture.scheduler.handle(lost, fixture.now);
+    assertThat(only(effects, SchedulerEffect.Write.class).event())
+        .isInstanceOf(JobEvent.AttemptEnded.class);
+  }
+
+  @Test
   void resultIsAcknowledgedAfterItsOutcomeIsStored() {
     fixture.worker(1, 1, SECOND);
     fixture.submit(1);
