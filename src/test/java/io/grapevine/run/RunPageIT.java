@@ -49,7 +49,7 @@ class RunPageIT extends PageFixture {
         """);
     browser.open(page("garage-pc") + "#key=" + KEY);
     browser.click("New job");
-    browser.click("Run a command");
+    browser.script("location.hash += '?type=run'");
     browser.see("You lack the right \"run\".");
 
     browser.open("about:blank");
@@ -77,7 +77,7 @@ class RunPageIT extends PageFixture {
     browser.see("Exit code 3 after");
     browser.see("Download all as .tar list 16 B");
     assertThat(browser.text())
-        .contains("run: ./go 'a b.txt'", "TOKEN=***")
+        .contains("Failed", "run: ./go 'a b.txt'", "TOKEN=***")
         .doesNotContain("hunter2", "Succeeded");
     browser.script("URL.createObjectURL = blob => { window.saved = blob; return location.hash; }");
     browser.click("list");
