@@ -110,6 +110,8 @@ public final class CallbackSender implements CallbackAdmission, AutoCloseable {
     try {
       return webhooks
           .objection(url)
+          // The detail becomes part of a sentence, which gets its own full stop.
+          .map(reason -> reason.replaceFirst("\\.$", ""))
           .map(reason -> new Submission.OutOfRange("callback", "cannot be used: " + reason));
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
