@@ -2,6 +2,7 @@ package io.grapevine.run.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grapevine.files.DiskException;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Attributes;
@@ -398,16 +399,15 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     if (job.isCancelled()) {
       throw new InterruptedException("the run was stopped");
     }
+    String detail =
+        failed instanceof DiskException
+            ? "The disk of this machine has failed. Its log says how."
+            : "This machine cannot move the files or start the command. Its log says why.";
     return machine
         .folders()
         .disk()
         .causeOf(failed)
-        .orElseThrow(
-            () ->
-                WorkException.retryable(
-                        "This machine cannot move the files or start the command. Its log says"
-                            + " why.")
-                    .causedBy(failed));
+        .orElseThrow(() -> WorkException.retryable(detail).causedBy(failed));
   }
 
   /**
