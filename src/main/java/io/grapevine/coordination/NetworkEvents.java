@@ -45,6 +45,13 @@ public interface NetworkEvents {
       throws IOException, InterruptedException {}
 
   /**
+   * Whether this peer still wants a result of an attempt from a worker. Waits for the journal.
+   *
+   * @throws JournalException if the journal cannot be read
+   */
+  boolean awaits(AttemptId attempt, PeerId worker);
+
+  /**
    * Something happened to this peer's worker.
    *
    * @return false if the mailbox is full

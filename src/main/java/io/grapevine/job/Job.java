@@ -64,6 +64,15 @@ public record Job(
     return attempts.reversed().stream().filter(attempt -> attempt.end() == null).findFirst();
   }
 
+  /** Whether the requester still wants a result of this attempt from this worker. */
+  public boolean awaits(AttemptId attempt, PeerId worker) {
+    return outcome == null
+        && attempts.stream()
+            .filter(each -> each.id().equals(attempt) && each.worker().equals(worker))
+            // A result is fetched again if the requester stopped before it had stored the outcome.
+            .anyMatch(each -> each.end() == null || each.end().hasResult());
+  }
+
   /**
    * The job after one more entry of its history.
    *

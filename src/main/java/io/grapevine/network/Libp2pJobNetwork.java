@@ -40,6 +40,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
       BidSenders bidSenders,
       OutgoingAttempts outgoing,
       IncomingAttempts incoming,
+      AttemptChecks checks,
       GossipPublisher publisher) {}
 
   /**
@@ -80,6 +81,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
                         : new StreamChannel(
                             network.host().open(worker, List.of(Topics.WORK_PROTOCOL), limit))),
             incoming,
+            new AttemptChecks(context),
             new GossipPublisher(context, ownTypes));
     parts = started;
     network
@@ -98,6 +100,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
             });
     started.bidReceiver().start();
     incoming.start();
+    started.checks().start();
     new GossipSubscriber(context).start(ownTypes);
   }
 
@@ -157,6 +160,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
           incoming.with(to, attempt -> attempt.decline(reason, detail));
       case WorkerEffect.SendHeartbeat(var to, var progress) ->
           incoming.with(to, attempt -> attempt.sendHeartbeat(progress));
+      case WorkerEffect.CheckAttempt(var attempt) -> parts().checks().check(attempt);
       case WorkerEffect.SendResult result ->
           incoming.with(result.assignment(), attempt -> attempt.sendResult(result));
       case WorkerEffect.SendFailure(var to, var failure, var started, var slotFor) ->

@@ -17,6 +17,9 @@ public final class Topics {
   /** Stream of one attempt. */
   public static final String WORK_PROTOCOL = "/grapevine/1/work";
 
+  /** Stream that asks whether an attempt is still wanted, see {@link AttemptChecks}. */
+  public static final String ATTEMPT_PROTOCOL = "/grapevine/1/attempt";
+
   /** Stream that reads the ledger of another peer. */
   public static final String LEDGER_PROTOCOL = "/grapevine/1/ledger";
 
@@ -43,6 +46,7 @@ public final class Topics {
       List.of(
           BID_PROTOCOL,
           WORK_PROTOCOL,
+          ATTEMPT_PROTOCOL,
           LEDGER_PROTOCOL,
           PACE_PROTOCOL,
           BLOCKS_PROTOCOL,

@@ -24,6 +24,9 @@ final class LiveAttempt {
   /** Shortest time between two heartbeats because of progress; a shorter run reports none. */
   private static final Duration PROGRESS_PAUSE = Duration.ofMillis(500);
 
+  /** Pause between two checks whether a requester without a stream still wants the attempt. */
+  static final Duration CHECK_PAUSE = Duration.ofSeconds(3);
+
   private static final int HEARTBEATS_PER_LEASE = 3;
 
   final Assignment assignment;
@@ -79,15 +82,15 @@ final class LiveAttempt {
     heard(now);
   }
 
-  /** The requester has had a sign of life. */
+  /** The requester was sent a sign of life, or a check. */
   void heard(Instant now) {
     heardAt = now;
   }
 
-  /** When the wait for the payload ends, a heartbeat is due, or the job's time is over. */
+  /** When the wait for the payload ends, a heartbeat or check is due, or the job's time is over. */
   Instant nextDeadline() {
     Duration silence = isRunning() ? lease.dividedBy(HEARTBEATS_PER_LEASE) : lease;
     Instant next = heardAt.plus(progress == null ? silence : min(silence, PROGRESS_PAUSE));
-    return isConnected ? min(next, endsAt) : endsAt;
+    return min(isConnected ? next : heardAt.plus(CHECK_PAUSE), endsAt);
   }
 }

@@ -36,6 +36,9 @@ import java.util.stream.Stream;
  * start, and which it forgets together with the attempts on it. An attempt of a long-running work
  * type is stored, and resumed after a restart.
  *
+ * <p>A requester cannot cancel an attempt whose stream is broken. So the worker asks about such an
+ * attempt every few seconds, and stops it as soon as the two meet again and it is not wanted.
+ *
  * <p>No message of a requester makes the worker throw: an invalid one is declined or ignored.
  */
 public final class Worker {
@@ -338,6 +341,7 @@ public final class Worker {
   /** The requester cannot be reached. A running attempt continues. */
   private void requesterLost(LiveAttempt attempt) {
     attempt.isConnected = false;
+    attempt.heard(context.now());
     if (!attempt.isRunning()) {
       free(attempt);
     }
@@ -365,7 +369,7 @@ public final class Worker {
 
   // End
 
-  /** Sends a heartbeat that is due, or ends an attempt whose time is over. */
+  /** Sends a heartbeat or check that is due, or ends an attempt whose time is over. */
   private void timeUp(LiveAttempt attempt) {
     if (!attempt.isRunning()) {
       free(attempt);
@@ -378,8 +382,11 @@ public final class Worker {
       Failure late =
           Failure.transientFailure(FailureCode.DEADLINE_EXCEEDED, "the job's time is over");
       sendFailure(attempt, late, Duration.ZERO);
-    } else {
+    } else if (attempt.isConnected) {
       sendHeartbeat(attempt);
+    } else {
+      context.emit(new WorkerEffect.CheckAttempt(attempt.assignment));
+      attempt.heard(context.now());
     }
   }
 

@@ -52,6 +52,12 @@ public sealed interface WorkerEffect {
   /** Interrupt the handler; its result is ignored. */
   record StopRun(Assignment assignment) implements WorkerEffect {}
 
+  /**
+   * Ask a requester that has lost its stream whether it still wants an attempt. Only a no is
+   * answered, by {@link WorkerEvent.CancelReceived}.
+   */
+  record CheckAttempt(Assignment assignment) implements ToRequester {}
+
   /** Renew the lease, with the latest progress if the requester does not know it. */
   record SendHeartbeat(Assignment assignment, @Nullable Progress progress) implements ToRequester {}
 

@@ -57,6 +57,11 @@ final class RecordedEvents implements NetworkEvents {
   }
 
   @Override
+  public boolean awaits(AttemptId attempt, PeerId worker) {
+    return true;
+  }
+
+  @Override
   public boolean workerEvent(WorkerEvent event) {
     return workerEvents.add(event);
   }

@@ -8,6 +8,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.ItemResult;
+import io.grapevine.job.Job;
 import io.grapevine.job.Load;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
@@ -28,6 +29,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Carries out what the desk of one peer wants, as far as the peer's behaviour allows. */
 final class SimulatedWorker {
@@ -119,6 +121,7 @@ final class SimulatedWorker {
       case WorkerEffect.StoreAttempt(StoredAttempt one) -> attempts.put(one.assignment(), one);
       case WorkerEffect.DeleteAttempt(Assignment assignment) -> attempts.remove(assignment);
       case WorkerEffect.StopRun stop -> stopped(stop.assignment());
+      case WorkerEffect.CheckAttempt(Assignment assignment) -> check(assignment);
       case WorkerEffect.SendHeartbeat heartbeat -> {
         if (behaviour != Behaviour.SILENT) {
           send(
@@ -150,6 +153,22 @@ final class SimulatedWorker {
       }
       case WorkerEffect.Report _ -> {}
     }
+  }
+
+  /** The requester answers from its journal. */
+  private void check(Assignment assignment) {
+    SimulatedPeer requester = network.peer(assignment.requester());
+    network.send(
+        peer,
+        requester,
+        () -> {
+          Optional<Job> job =
+              requester.requester().store().journal().find(assignment.attempt().job());
+          if (job.filter(one -> one.awaits(assignment.attempt(), peer.id())).isEmpty()) {
+            network.send(
+                requester, peer, () -> peer.tellWorker(new WorkerEvent.CancelReceived(assignment)));
+          }
+        });
   }
 
   private void store(StoredResult about, Content result) {

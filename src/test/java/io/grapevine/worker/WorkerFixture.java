@@ -342,6 +342,7 @@ final class WorkerFixture {
       case WorkerEffect.StoreAttempt store -> "store attempt " + name(store.attempt().assignment());
       case WorkerEffect.DeleteAttempt delete -> "delete attempt " + name(delete.assignment());
       case WorkerEffect.StopRun stop -> "stop " + name(stop.assignment());
+      case WorkerEffect.CheckAttempt check -> "check " + name(check.assignment());
       case WorkerEffect.SendHeartbeat heartbeat ->
           "heartbeat " + name(heartbeat.assignment()) + percent(heartbeat);
       case WorkerEffect.SendResult result ->

@@ -7,7 +7,6 @@ import static io.grapevine.testing.JobSamples.usage;
 import static io.grapevine.worker.WorkerFixture.LEASE;
 import static io.grapevine.worker.WorkerFixture.OTHER;
 import static io.grapevine.worker.WorkerFixture.RESULT;
-import static io.grapevine.worker.WorkerFixture.TIME_LEFT;
 import static io.grapevine.worker.WorkerFixture.former;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -55,7 +54,7 @@ class WorkerRunTest {
   @Test
   void progressIsSentToARequesterThatReconnects() {
     WorkerFixture fixture = WorkerFixture.running().lost(1).progress(1, 1, 10);
-    assertThat(fixture.worker.nextDeadline()).contains(START.plus(TIME_LEFT));
+    assertThat(fixture.worker.nextDeadline()).contains(START.plus(LiveAttempt.CHECK_PAUSE));
     assertThat(fixture.award(1).lines()).containsExactly("confirm #1");
     assertThat(fixture.whenDue().lines()).containsExactly("heartbeat #1 at 10");
     assertThat(fixture.now).isEqualTo(START.plusMillis(500));
@@ -136,8 +135,17 @@ class WorkerRunTest {
   void runContinuesWithoutHeartbeatsForALostRequester() {
     WorkerFixture fixture = WorkerFixture.running().lost(1);
     assertThat(fixture.lines()).isEmpty();
-    assertThat(fixture.worker.nextDeadline()).contains(START.plus(TIME_LEFT));
     assertThat(fixture.failed(1).lines()).isEmpty();
+  }
+
+  @Test
+  void workerAsksAboutAnAttemptWithoutAStreamUntilItIsCancelled() {
+    WorkerFixture fixture = WorkerFixture.running().lost(1);
+
+    assertThat(fixture.after(LiveAttempt.CHECK_PAUSE).lines()).containsExactly("check #1");
+    assertThat(fixture.after(LiveAttempt.CHECK_PAUSE).lines()).containsExactly("check #1");
+    assertThat(fixture.cancelled(1).lines()).containsExactly("stop #1");
+    assertThat(fixture.after(LiveAttempt.CHECK_PAUSE).lines()).isEmpty();
   }
 
   @Test

@@ -536,6 +536,11 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     }
 
     @Override
+    public boolean awaits(AttemptId attempt, PeerId from) {
+      return journal().find(attempt.job()).filter(job -> job.awaits(attempt, from)).isPresent();
+    }
+
+    @Override
     public boolean workerEvent(WorkerEvent event) {
       return post(EventPriority.ATTEMPTS, () -> worker.handle(event));
     }

@@ -1,0 +1,124 @@
+package io.grapevine.network;
+
+import io.grapevine.coordination.JournalException;
+import io.grapevine.job.AttemptId;
+import io.grapevine.libp2p.host.ProtocolBinding;
+import io.grapevine.libp2p.host.Stream;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.network.wire.AttemptAnswer;
+import io.grapevine.network.wire.AttemptRequest;
+import io.grapevine.network.wire.WireFields;
+import io.grapevine.worker.Assignment;
+import io.grapevine.worker.WorkerEvent;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Both ends of a worker's question whether an attempt is still wanted. A cancellation needs the
+ * work stream, so it is lost when the worker is out of reach. The worker asks instead of the
+ * requester repeating it, because the answer comes from the journal: it holds after any restart,
+ * and the requester need not remember workers that may never come back.
+ *
+ * <p>Safe for use by many threads. One thread and one stream serve all questions to a requester.
+ */
+final class AttemptChecks {
+  private static final Logger LOG = LoggerFactory.getLogger(AttemptChecks.class);
+  private static final int FRAME_MAX = 64;
+  private static final int STREAMS_PER_PEER = 2;
+  private static final int REQUESTS_PER_SECOND = 100;
+  private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
+
+  private final NetworkContext context;
+
+  /** The attempts that wait for their turn, for each requester that is being asked. */
+  private final Map<PeerId, SequencedSet<Assignment>> waiting = new HashMap<>();
+
+  AttemptChecks(NetworkContext context) {
+    this.context = context;
+  }
+
+  /** Begins to answer workers. */
+  void start() {
+    var server =
+        new FrameServer(
+            FRAME_MAX, REQUESTS_PER_SECOND, ANSWER_LIMIT, context.observer(), this::answer);
+    context.host().register(new ProtocolBinding(Topics.ATTEMPT_PROTOCOL, STREAMS_PER_PEER, server));
+  }
+
+  private AttemptAnswer answer(byte[] frame, PeerId worker) throws IOException {
+    AttemptRequest request = WireFields.parse(AttemptRequest.parser(), frame);
+    AttemptId attempt = WireFields.attemptId(request.getJobId(), request.getAttempt());
+    return AttemptAnswer.newBuilder().setOver(isOver(attempt, worker)).build();
+  }
+
+  private boolean isOver(AttemptId attempt, PeerId worker) throws IOException {
+    try {
+      return !context.events().awaits(attempt, worker);
+    } catch (JournalException unreadable) {
+      throw new IOException("the journal cannot be read", unreadable);
+    }
+  }
+
+  /** Asks the requester if it is connected, and cancels the attempt if it is over. Never waits. */
+  synchronized void check(Assignment assignment) {
+    PeerId requester = assignment.requester();
+    if (isSelf(requester) || context.host().isConnected(requester)) {
+      boolean isFirst = !waiting.containsKey(requester);
+      waiting.computeIfAbsent(requester, _ -> new LinkedHashSet<>()).add(assignment);
+      if (isFirst) {
+        Thread.ofVirtual().name("grapevine-attempt-check").start(() -> askAll(requester));
+      }
+    }
+  }
+
+  private boolean isSelf(PeerId peer) {
+    return peer.equals(context.host().peerId());
+  }
+
+  private synchronized @Nullable Assignment next(PeerId requester) {
+    SequencedSet<Assignment> left = waiting.get(requester);
+    return left == null || left.isEmpty() ? null : left.removeFirst();
+  }
+
+  /** The worker repeats a check that is dropped here. */
+  private synchronized void finished(PeerId requester) {
+    waiting.remove(requester);
+  }
+
+  private void askAll(PeerId requester) {
+    try (Stream stream = isSelf(requester) ? null : open(requester)) {
+      for (Assignment each = next(requester); each != null; each = next(requester)) {
+        if (stream == null ? isOver(each.attempt(), requester) : ask(stream, each.attempt())) {
+          context.events().workerEvent(new WorkerEvent.CancelReceived(each));
+        }
+      }
+    } catch (IOException unanswered) {
+      LOG.debug("Peer {} does not say whether it still wants its attempts", requester, unanswered);
+    } finally {
+      finished(requester);
+    }
+  }
+
+  private Stream open(PeerId requester) throws IOException {
+    Stream stream = context.host().open(requester, List.of(Topics.ATTEMPT_PROTOCOL), ANSWER_LIMIT);
+    stream.readTimeout(ANSWER_LIMIT);
+    return stream;
+  }
+
+  private static boolean ask(Stream stream, AttemptId attempt) throws IOException {
+    WireFields.send(
+        stream.output(),
+        AttemptRequest.newBuilder()
+            .setJobId(WireFields.jobId(attempt.job()))
+            .setAttempt(attempt.number()));
+    return WireFields.read(stream.input(), AttemptAnswer.parser(), FRAME_MAX).getOver();
+  }
+}
