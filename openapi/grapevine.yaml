@@ -1322,7 +1322,8 @@ paths:
       summary: Leave the network
       description: >-
         This peer accepts no more jobs, waits for running work, hands its unfinished jobs to an administrator and has
-        itself removed from the members. That can take a minute.
+        itself removed from the members. That can take a minute. It refuses while a job is unfinished whose result may
+        name files, since only members can fetch them.
       security: [{key: [admin]}]
       responses:
         "200":

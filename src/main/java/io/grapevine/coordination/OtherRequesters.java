@@ -70,7 +70,8 @@ public interface OtherRequesters {
   }
 
   /**
-   * Drains this peer, hands its unfinished jobs over, and has it removed from the members.
+   * Drains this peer, hands its unfinished jobs over, and has it removed from the members. It
+   * refuses while a job is unfinished whose files could then no longer come back.
    *
    * @return how many jobs and batches were handed over
    * @throws HandOverException if this peer is still a member
@@ -91,6 +92,9 @@ public interface OtherRequesters {
      * @throws FilesArrivingException if the files need longer
      */
     Optional<String> refusal(List<JobSpec> jobs, PeerId sender) throws FilesArrivingException;
+
+    /** Whether the result of this job may name files, which only members can fetch. */
+    boolean hasFiles(JobId job);
 
     /** Another peer has these jobs and their files now. */
     void handedOver(List<JobId> jobs);

@@ -266,6 +266,17 @@ class HandOverIT {
     assertThat(send("laptop", "POST", "jobs/" + calls + "/cancel", ANN).statusCode())
         .isEqualTo(202);
 
+    String command =
+        waits.replace("\"echo\",\"payload\":1", "\"run\",\"payload\":{\"command\":[\"true\"]}");
+    String withFiles = id(post("laptop", "jobs", ADMIN, "files", command, ""));
+    assertThat(send("laptop", "POST", "network/leave", ADMIN).body())
+        .contains("could not reach this machine", withFiles);
+    assertThat(send("laptop", "POST", "jobs/" + withFiles + "/cancel", ADMIN).statusCode())
+        .isEqualTo(202);
+    await()
+        .atMost(PATIENCE)
+        .until(() -> get("laptop", "jobs/" + withFiles, ADMIN).hasNonNull("finishedAt"));
+
     assertThat(run("laptop", "leave")).contains("handed over: 1");
 
     assertThat(context("first").getBean(NetworkMembers.class).members()).doesNotContain(laptop);

@@ -242,6 +242,16 @@ class RunCommandIT {
   }
 
   @Test
+  void leaveRefusesWhileTheFilesOfARunAreStillToCome() throws Exception {
+    String number = run("run", "-d", "sleep", "600").out().strip();
+
+    Ended refused = run("leave");
+    run("cancel", number);
+
+    assertThat(refused.errors()).contains("run " + number, "could not reach this machine");
+  }
+
+  @Test
   void sweepGivesEachItemItsFileAndRetriesOnlyTheFailedOne() throws Exception {
     Files.writeString(folder.resolve("a.in"), "good");
     Files.writeString(folder.resolve("b.in"), "bad");

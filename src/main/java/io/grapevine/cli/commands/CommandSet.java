@@ -1,5 +1,6 @@
 package io.grapevine.cli.commands;
 
+import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.Terminal;
 import java.io.IOException;
 import java.util.List;
@@ -25,6 +26,13 @@ public interface CommandSet {
   default List<String> complete(String kind, Terminal terminal) throws IOException {
     return List.of();
   }
+
+  /**
+   * Called before the command {@code leave} asks the peer.
+   *
+   * @throws IOException with the remedy, if the user would lose something by leaving now
+   */
+  default void beforePeerLeaves(PeerClient peer, Terminal terminal) throws IOException {}
 
   /** Called before a peer starts from the jar. It reports its own failures to the terminal. */
   default void beforePeerStarts(List<String> settings, Terminal terminal) {}

@@ -1,6 +1,7 @@
 package io.grapevine.cli.commands;
 
 import io.grapevine.cli.client.CommandException;
+import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerFolders;
 import io.grapevine.cli.client.Settings;
 import io.grapevine.cli.client.Terminal;
@@ -57,15 +58,20 @@ public enum ServiceCommand implements Command {
   @Override
   public int run(Arguments arguments, Terminal terminal) throws IOException {
     List<String> given = arguments.operands();
-    MemberCommands members =
-        new MemberCommands(terminal.peer(arguments.settings()), terminal.out());
+    PeerClient peer = terminal.peer(arguments.settings());
+    MemberCommands members = new MemberCommands(peer, terminal.out());
     switch (this) {
       case START -> {}
       case INVITE -> members.invite();
       case JOIN ->
           Joining.join(given, new Settings(arguments.settings(), terminal.environment()), terminal);
       case MEMBERS -> members.list();
-      case LEAVE -> members.leave();
+      case LEAVE -> {
+        for (CommandSet set : CommandTable.sets()) {
+          set.beforePeerLeaves(peer, terminal);
+        }
+        members.leave();
+      }
       case APPOINT -> members.appoint(String.join(" ", given));
       case REMOVE -> members.remove(String.join(" ", given));
       case DOCTOR -> members.doctor();

@@ -475,6 +475,14 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     }
 
     @Override
+    public boolean hasFiles(JobId id) {
+      return journal()
+          .find(id)
+          .filter(job -> components.files().mayHaveTrees(job.spec().type()))
+          .isPresent();
+    }
+
+    @Override
     public void handedOver(List<JobId> jobs) {
       jobs.forEach(components.files()::release);
     }

@@ -500,6 +500,7 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
   @Override
   public int leave() throws HandOverException, InterruptedException {
     PeerId administrator = administrator();
+    requireNoFilesAwaited();
     Calls.await(greetAll(true), Calls.LIMIT);
     List<PeerId> successors =
         candidates(other -> other.isReplica || members.administrators().contains(other.peer));
@@ -512,6 +513,8 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
     receiver.awaitTransfer();
     int jobs = isStoreShared() ? 0 : store.unfinished().size();
     try {
+      // Such a job may have come just before the drain.
+      requireNoFilesAwaited();
       if (jobs > 0) {
         var _ = handOverAll(successors, context.clock().instant().plus(COMMAND_LIMIT));
       }
@@ -524,6 +527,17 @@ public final class Requesters implements OtherRequesters, AutoCloseable {
       throw new HandOverException(
           failed.getMessage()
               + " This peer accepts no jobs any more: run leave again, or restart it to stay.");
+    }
+  }
+
+  private void requireNoFilesAwaited() throws HandOverException {
+    List<JobId> jobs =
+        store.unfinished().stream().map(SizedJob::id).filter(context.local()::hasFiles).toList();
+    if (!jobs.isEmpty()) {
+      throw new HandOverException(
+          ("The files of unfinished jobs (%d, such as %s) could not reach this machine after it has"
+                  + " left. Wait for these jobs or cancel them, and leave again.")
+              .formatted(jobs.size(), jobs.getFirst()));
     }
   }
 

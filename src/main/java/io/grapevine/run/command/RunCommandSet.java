@@ -45,6 +45,20 @@ public final class RunCommandSet implements CommandSet {
     return runs;
   }
 
+  /**
+   * The peer does not know of runs that it has handed over, whose files only a member can fetch.
+   */
+  @Override
+  public void beforePeerLeaves(PeerClient peer, Terminal terminal) throws IOException {
+    List<String> open = new Runs(terminal).open(peer).stream().map(RunRecord::toString).toList();
+    if (!open.isEmpty()) {
+      throw new CommandException(
+          ("The files of %s could not reach this machine after it has left. Wait for them with"
+                  + " grapevine fetch, or use grapevine cancel. Then leave again.")
+              .formatted(String.join(", ", open)));
+    }
+  }
+
   /** After a restart of the machine, the files of open runs come back without a command. */
   @Override
   public void beforePeerStarts(List<String> settings, Terminal terminal) {
