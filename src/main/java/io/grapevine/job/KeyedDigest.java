@@ -3,6 +3,7 @@ package io.grapevine.job;
 import java.io.IOException;
 import java.security.MessageDigest;
 import java.util.Arrays;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +71,20 @@ public final class KeyedDigest {
   /** Number of bytes so far. */
   public long size() {
     return size;
+  }
+
+  /**
+   * The digest that {@link #finish} would give after this piece, which is not added. It can be
+   * empty unless it was also called before the first piece, since the faster digest cannot be
+   * copied.
+   */
+  public Optional<Digest> peek(Bytes piece) {
+    try {
+      MessageDigest copy = (MessageDigest) inner(0).clone();
+      return Optional.of(Digest.ofDigest(begin(OUTER_PAD, 0).digest(copy.digest(piece.array()))));
+    } catch (CloneNotSupportedException _) {
+      return Optional.empty();
+    }
   }
 
   /** The digest of all pieces. Called once, at the end. */

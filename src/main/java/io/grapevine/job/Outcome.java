@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param worker that delivered, or whose failure was final; absent if no worker had the job last
  * @param attempts number of awards
  * @param failure absent exactly on success
- * @param receipt signed by the worker; present on success, and with a result that reports a failure
+ * @param receipt signed by the worker; present with a result, and for the items that a share had
+ *     finished before it failed
  */
 public record Outcome(
     JobId job,
@@ -35,11 +36,6 @@ public record Outcome(
       throw new IllegalArgumentException(
           "a success has a receipt, and any other outcome a failure");
     }
-    if (failure != null
-        && receipt != null
-        && (status != JobStatus.FAILED || failure.code() != FailureCode.FAILED_RESULT)) {
-      throw new IllegalArgumentException("a failure has a receipt only if a result reports it");
-    }
     if (receipt != null
         && !(receipt.attempt().job().equals(job) && Objects.equals(receipt.worker(), worker))) {
       throw new IllegalArgumentException("the receipt is for another job or worker");
@@ -51,6 +47,11 @@ public record Outcome(
 
   /** Whether a worker delivered a result, which may report a failure. */
   public boolean hasResult() {
-    return receipt != null;
+    return receipt != null && (failure == null || failure.code() == FailureCode.FAILED_RESULT);
+  }
+
+  /** The same outcome with the receipt of its worker for a part of the work. */
+  public Outcome withReceipt(Receipt part) {
+    return new Outcome(job, type, status, requester, worker, attempts, failure, part);
   }
 }

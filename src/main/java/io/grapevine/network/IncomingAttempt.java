@@ -8,12 +8,14 @@ import io.grapevine.files.FileExchange;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
+import io.grapevine.job.Digest;
 import io.grapevine.job.Failure;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.KeyedDigest;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.Usage;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.network.wire.ReceiptCodec;
@@ -27,6 +29,7 @@ import io.grapevine.worker.WorkerEvent;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -103,6 +106,9 @@ final class IncomingAttempt {
 
   /** When a large payload or result has last renewed the lease. */
   private volatile long renewedAt = System.nanoTime();
+
+  /** When the handler got the payload, by {@link System#nanoTime}. */
+  private volatile long startedAt = System.nanoTime();
 
   /** Whether another channel has taken the place of this one; guarded by this. */
   private boolean replaced;
@@ -268,6 +274,7 @@ final class IncomingAttempt {
     if (payload.trace() != null) {
       context.tracing().awarded(assignment, payload.trace());
     }
+    startedAt = System.nanoTime();
     report(new WorkerEvent.PayloadReceived(assignment, content));
   }
 
@@ -343,8 +350,29 @@ final class IncomingAttempt {
     if (!confirmed || position != digest.size()) {
       throw new IOException("the output began on another stream");
     }
-    channel.sendOutput(new WorkMessage.Output(mediaType, piece));
+    channel.sendOutput(
+        new WorkMessage.Output(mediaType, piece, isLive() ? null : receiptAfter(piece)));
     digest.add(piece);
+  }
+
+  /**
+   * Signs for the lines of a share up to this piece, so that the ledger counts them even if this
+   * worker is lost. Null if the piece ends within a line.
+   */
+  private @Nullable Bytes receiptAfter(Bytes piece) {
+    Optional<Digest> lines = digest.peek(piece);
+    byte[] bytes = piece.array();
+    if (bytes.length == 0 || bytes[bytes.length - 1] != '\n') {
+      return null;
+    }
+    Duration runTime = Duration.ofNanos(System.nanoTime() - startedAt);
+    Usage usage = new Usage(runTime, award.payloadSize(), digest.size() + bytes.length);
+    return lines.map(all -> sign(all, usage).envelope()).orElse(null);
+  }
+
+  private Receipt sign(Digest result, Usage usage) {
+    return ReceiptCodec.seal(
+        context.host().keyPair(), assignment.attempt(), requester, result, usage);
   }
 
   /**
@@ -426,13 +454,7 @@ final class IncomingAttempt {
 
   private WorkChannel.Outbound withReceipt(
       Content result, WorkerEffect.SendResult done, @Nullable Bytes index) {
-    Receipt receipt =
-        ReceiptCodec.seal(
-            context.host().keyPair(),
-            assignment.attempt(),
-            requester,
-            digest.finish(),
-            done.usage());
+    Receipt receipt = sign(digest.finish(), done.usage());
     return new WorkChannel.Outbound(
         new WorkMessage.Result(
             result.mediaType(),

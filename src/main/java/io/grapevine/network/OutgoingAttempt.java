@@ -30,8 +30,10 @@ import java.nio.file.NoSuchFileException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -314,10 +316,25 @@ final class OutgoingAttempt {
       lines = new ShareOutput(spool(), ShareFormat.count(job.payload()));
     }
     renewLease(leasePart(), null);
+    Bytes signed = output.receipt();
+    Digest expected = digest.peek(output.piece()).orElse(null);
     digest.add(output.piece());
-    lines
-        .add(output.piece().array())
-        .ifPresent(all -> report(new AttemptEvent.LinesReceived(award.attempt(), all)));
+    Bytes all = lines.add(output.piece().array()).orElse(null);
+    if (all != null) {
+      Supplier<Optional<Receipt>> receipt =
+          signed == null || expected == null ? null : () -> open(signed, expected, all.size());
+      report(new AttemptEvent.LinesReceived(award.attempt(), all, receipt));
+    }
+  }
+
+  /** The receipt for the first lines of a share; empty if it is forged or for other bytes. */
+  private static Optional<Receipt> open(Bytes signed, Digest lines, long size) {
+    try {
+      return Optional.of(ReceiptCodec.open(signed.array()))
+          .filter(one -> one.result().equals(lines) && one.usage().resultSize() == size);
+    } catch (MalformedException _) {
+      return Optional.empty();
+    }
   }
 
   private void receiveResult(WorkChannel open, WorkMessage.Result result, Consumer<Duration> onLast)

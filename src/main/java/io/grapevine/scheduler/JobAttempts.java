@@ -18,6 +18,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Kind;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.Progress;
+import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ScoredBid;
@@ -30,8 +31,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -94,6 +97,9 @@ final class JobAttempts extends ActiveJob {
    * as a partial result.
    */
   private @Nullable Bytes lines;
+
+  /** The worker's receipt for these lines, with which the ledger counts them. */
+  private Supplier<Optional<Receipt>> linesReceipt = Optional::empty;
 
   /**
    * A job without attempts.
@@ -234,9 +240,7 @@ final class JobAttempts extends ActiveJob {
       case AttemptEvent.DialFailed it ->
           detector.dialFailed(attempt, it.detail()).ifPresent(this::failOver);
       case AttemptEvent.HeartbeatReceived it -> heartbeat(attempt, it.progress());
-      // A new stream begins with the first line again.
-      case AttemptEvent.LinesReceived(var _, Bytes all) ->
-          lines = lines == null || all.size() > lines.size() ? all : lines;
+      case AttemptEvent.LinesReceived it -> linesReceived(attempt, it);
       case AttemptEvent.InvalidResultReceived it -> invalidResult(attempt, it.detail());
       case AttemptEvent.WorkFailed failed -> workFailed(attempt, failed);
       case AttemptEvent.ConnectionLost it ->
@@ -329,7 +333,13 @@ final class JobAttempts extends ActiveJob {
   }
 
   private void end(Outcome outcome, @Nullable Content result) {
-    outbox.conclude(outcome, result == null && lines != null ? ShareFormat.result(lines) : result);
+    if (result != null || lines == null) {
+      outbox.conclude(outcome, result);
+      return;
+    }
+    Optional<Receipt> part =
+        linesReceipt.get().filter(it -> Objects.equals(it.worker(), outcome.worker()));
+    outbox.conclude(part.map(outcome::withReceipt).orElse(outcome), ShareFormat.result(lines));
   }
 
   // Time
@@ -438,6 +448,17 @@ final class JobAttempts extends ActiveJob {
           .ifPresent(
               next ->
                   outbox.record(new JobEvent.ProgressReported(spec.id(), now(), attempt.id, next)));
+    }
+  }
+
+  private void linesReceived(Attempt attempt, AttemptEvent.LinesReceived event) {
+    // A new stream begins with the first line again.
+    if (lines == null || event.lines().size() > lines.size()) {
+      lines = event.lines();
+      Supplier<Optional<Receipt>> receipt = event.receipt();
+      if (receipt != null) {
+        linesReceipt = () -> receipt.get().filter(it -> attempt.isProvenBy(it, config.self()));
+      }
     }
   }
 

@@ -18,7 +18,9 @@ import io.grapevine.scheduler.batch.ShareResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** An event for a {@link Scheduler}. Events for unknown jobs are ignored. */
@@ -141,8 +143,21 @@ public sealed interface SchedulerEvent {
     /** The first output of a live job is about to leave for the client. */
     record OutputBegun(AttemptId attempt) implements AttemptEvent {}
 
-    /** The whole lines that the worker of a share has sent ahead of its result on one stream. */
-    record LinesReceived(AttemptId attempt, Bytes lines) implements AttemptEvent {}
+    /**
+     * The whole lines that the worker of a share has sent ahead of its result on one stream.
+     *
+     * @param receipt checks the worker's receipt for them, and gives it if it is valid; absent if
+     *     there is none. It is a pure function, and only called if the share fails, since checking
+     *     each signature would be costly
+     */
+    record LinesReceived(
+        AttemptId attempt, Bytes lines, @Nullable Supplier<Optional<Receipt>> receipt)
+        implements AttemptEvent {
+      /** Lines without a receipt. */
+      public LinesReceived(AttemptId attempt, Bytes lines) {
+        this(attempt, lines, null);
+      }
+    }
 
     /**
      * The worker delivered a result; its receipt matches the content and the worker's key.

@@ -150,6 +150,25 @@ class BatchNetworkTest {
         .until(() -> requester.coordination.snapshot().activeJobs() == 0);
   }
 
+  /** A cancellation can come before the first line of each share, so it may take several. */
+  @Test
+  void ledgerCountsTheItemsThatAShareHadFinishedBeforeItEnded() {
+    Awaitility.await()
+        .atMost(BatchClient.PATIENCE)
+        .until(
+            () -> {
+              JobId batch =
+                  client.submit(2_000, Delivery.AT_LEAST_ONCE, _ -> "{\"delay\":\"PT0.03S\"}");
+              Awaitility.await()
+                  .atMost(BatchClient.PATIENCE)
+                  .until(() -> client.progress(batch).succeeded() > 50);
+              requester.coordination.cancel(batch, "enough");
+              client.finished(batch);
+              return workers.getFirst().outcomes().stream()
+                  .anyMatch(one -> one.status() == JobStatus.CANCELLED && one.receipt() != null);
+            });
+  }
+
   private static JobQuery all() {
     return JobQuery.of(new JobQuery.Scope.Jobs(), null, 10);
   }

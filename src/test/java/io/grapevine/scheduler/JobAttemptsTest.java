@@ -490,6 +490,17 @@ class JobAttemptsTest {
     assertThat(share.result()).isEqualTo(ShareFormat.result(JobSamples.content("a\nb\n").bytes()));
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void lostShareHasTheReceiptForItsLinesIfItsOwnWorkerSignedIt(int signer) {
+    JobFixture share = JobFixture.of(1, Delivery.AT_LEAST_ONCE).award(1).confirmed(1);
+
+    share.signedLinesReceived(1, "a\n", signer).during(Duration.ofMinutes(1));
+
+    assertThat(share.outcome().receipt() != null).isEqualTo(signer == 1);
+    assertThat(share.outcome().hasResult()).isFalse();
+  }
+
   @Test
   void linesOfAWorkerWithAnInvalidResultAreDropped() {
     JobFixture share = JobFixture.of(1, Delivery.AT_LEAST_ONCE).award(1).confirmed(1);

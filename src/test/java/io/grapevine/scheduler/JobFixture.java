@@ -29,6 +29,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,6 +144,15 @@ final class JobFixture {
 
   JobFixture outputBegun(int attempt) {
     return send(new AttemptEvent.OutputBegun(attempt(attempt)));
+  }
+
+  JobFixture signedLinesReceived(int attempt, String lines, int signer) {
+    var receipt =
+        JobSamples.receipt(
+            attempt(attempt), JobSamples.peer(REQUESTER), JobSamples.peer(signer), content(lines));
+    return send(
+        new AttemptEvent.LinesReceived(
+            attempt(attempt), content(lines).bytes(), () -> Optional.of(receipt)));
   }
 
   JobFixture linesReceived(int attempt, String lines) {

@@ -37,6 +37,7 @@ final class TokenCount {
   private boolean hasEnded;
   private long size;
   private long events;
+  private int laterItems;
   private long input;
   private long cached;
   private long output;
@@ -63,6 +64,7 @@ final class TokenCount {
         // Clients hang up at the last event, before the job is over.
         hasEnded |= news.group("end") != null;
         if (news.group("item") != null) {
+          laterItems++;
           earlierInput += input + cached;
           earlierOutput += output;
           input = cached = output = 0;
@@ -76,6 +78,11 @@ final class TokenCount {
     return news.group(figure) == null
         ? known
         : Math.max(known, Long.parseLong(news.group("count")));
+  }
+
+  /** The number of lines, if the answer is that of a share. */
+  int items() {
+    return size == 0 ? 0 : 1 + laterItems;
   }
 
   /** The tokens of requests with so many bytes; at least an estimate for a broken answer. */

@@ -30,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.MediaType;
@@ -137,8 +138,10 @@ final class UsageController {
 
   /** Records what the latest worker of a job has answered to this payload. */
   void record(Job job, Content payload, TokenCount answer) {
-    boolean isWhole = job.status() == JobStatus.SUCCEEDED;
-    int requests = job.spec().batch() == null ? 1 : ShareFormat.count(payload);
+    // The line of an item is whole, also if its share has failed later.
+    boolean isShare = job.spec().batch() != null;
+    boolean isWhole = isShare || job.status() == JobStatus.SUCCEEDED;
+    int requests = isShare ? Math.min(answer.items(), ShareFormat.count(payload)) : 1;
     // Clients choose the spelling of a model, and without keys their own names.
     String client = access.isOpen() ? Access.EVERYONE : String.valueOf(job.spec().client());
     String model =
@@ -156,7 +159,7 @@ final class UsageController {
   private void changed(JobEvent event) {
     if (event instanceof JobEvent.Concluded end
         && end.outcome().type().equals(InferenceHandler.TYPE)
-        && end.outcome().receipt() != null) {
+        && end.outcome().worker() != null) {
       Thread.startVirtualThread(
           () -> service.journal().find(end.job()).ifPresent(this::recordStored));
     }
@@ -165,9 +168,13 @@ final class UsageController {
   /** Jobs and the shares of batches. The output of a live job is counted while it passes. */
   private void recordStored(Job job) {
     if (!job.spec().isLive() && !job.spec().isBatch()) {
-      TokenCount answer = new TokenCount();
-      service.journal().result(job.id()).map(Content::bytes).ifPresent(answer::add);
-      service.payload(job.id()).ifPresent(payload -> record(job, payload, answer));
+      // A share that has failed has the lines of the items that it had finished.
+      Optional<Content> result = service.journal().result(job.id());
+      if (result.isPresent()) {
+        TokenCount answer = new TokenCount();
+        answer.add(result.get().bytes());
+        service.payload(job.id()).ifPresent(payload -> record(job, payload, answer));
+      }
     }
   }
 

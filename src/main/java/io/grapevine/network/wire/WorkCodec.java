@@ -62,7 +62,8 @@ public final class WorkCodec {
           frame
               .getOutputBuilder()
               .setMediaType(output.mediaType())
-              .setPiece(ByteString.copyFrom(output.piece().array()));
+              .setPiece(ByteString.copyFrom(output.piece().array()))
+              .setReceipt(optional(output.receipt()));
       case WorkMessage.Result result ->
           frame
               .getResultBuilder()
@@ -129,10 +130,7 @@ public final class WorkCodec {
               trace(frame.getPayload().getTraceparent()),
               frame.getPayload().getInBlocks());
       case HEARTBEAT -> decode(frame.getHeartbeat());
-      case OUTPUT ->
-          new WorkMessage.Output(
-              mediaType(frame.getOutput().getMediaType()),
-              Bytes.wrap(frame.getOutput().getPiece().toByteArray()));
+      case OUTPUT -> decode(frame.getOutput());
       case RESULT -> decode(frame.getResult());
       case FAILURE ->
           new WorkMessage.WorkFailure(
@@ -162,6 +160,17 @@ public final class WorkCodec {
         WireFields.between(award.getWaiting(), 0, io.grapevine.job.Offer.JOBS_MAX, "waiting"),
         award.getSubmitter().isEmpty() ? null : submitter(award),
         award.getTakesBlocks());
+  }
+
+  private static ByteString optional(@Nullable Bytes bytes) {
+    return bytes == null ? ByteString.EMPTY : ByteString.copyFrom(bytes.array());
+  }
+
+  private static WorkMessage.Output decode(Output output) throws MalformedException {
+    return new WorkMessage.Output(
+        mediaType(output.getMediaType()),
+        Bytes.wrap(output.getPiece().toByteArray()),
+        output.getReceipt().isEmpty() ? null : Bytes.wrap(output.getReceipt().toByteArray()));
   }
 
   private static SignedSubmitter submitter(Award award) throws MalformedException {

@@ -53,8 +53,17 @@ public sealed interface WorkMessage {
   /** The attempt is still running; from the requester, it still makes the payload's index. */
   record Heartbeat(@Nullable Progress progress) implements WorkMessage {}
 
-  /** From the worker: the next piece of the result of a live job. */
-  record Output(String mediaType, Bytes piece) implements WorkMessage {}
+  /**
+   * From the worker: the next piece of the result of a live job or a share.
+   *
+   * @param receipt the signed receipt for all pieces of a share so far; may be absent
+   */
+  record Output(String mediaType, Bytes piece, @Nullable Bytes receipt) implements WorkMessage {
+    /** A piece without a receipt. */
+    public Output(String mediaType, Bytes piece) {
+      this(mediaType, piece, null);
+    }
+  }
 
   /**
    * From the worker, with its signed receipt, before the bytes of the result or its index.

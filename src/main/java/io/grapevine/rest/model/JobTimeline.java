@@ -166,7 +166,7 @@ public final class JobTimeline {
    */
   private void concluded(Outcome outcome, Instant at) {
     if (!submission.spec().isBatch()) {
-      if (outcome.receipt() != null) {
+      if (outcome.hasResult() && outcome.receipt() != null) {
         add(EventKind.RESULT_ACKNOWLEDGED, at).attempt(outcome.receipt().attempt());
       }
       add(EventKind.OUTCOME_BROADCAST, at).put("status", outcome.status());

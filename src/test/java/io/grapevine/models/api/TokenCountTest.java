@@ -64,6 +64,15 @@ class TokenCountTest {
   }
 
   @Test
+  void itemsOfAShareAreItsLines() {
+    TokenCount share = new TokenCount();
+    share.add(Bytes.wrap("{\"item\":1}\n{\"item\":2}\n".getBytes(UTF_8)));
+
+    assertThat(share.items()).isEqualTo(2);
+    assertThat(new TokenCount().items()).isZero();
+  }
+
+  @Test
   void workerCannotStateMoreThanTheSizesAllow() {
     String answer =
         "{'prompt_tokens':99999999999999999999,'completion_tokens':999999999,'eval_count':-5}";
