@@ -11,6 +11,7 @@ import io.grapevine.cli.client.Settings;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,7 +37,7 @@ class SweepResultsTest {
 
   @BeforeEach
   void start() throws IOException {
-    server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
     server.createContext(
         "/",
         call -> {
