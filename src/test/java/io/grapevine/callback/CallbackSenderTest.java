@@ -229,6 +229,23 @@ class CallbackSenderTest {
         .isEqualTo(CallbackSender.REQUESTS_PER_RECEIVER);
   }
 
+  /** The receiver is stored, logged and limited, so it must have nothing of the path. */
+  @ParameterizedTest
+  @CsvSource({
+    "http://hooks.example\\a-token, hooks.example:80",
+    "HTTP://Hooks.example:/a, hooks.example:80",
+    "http://hooks.example:00080?a, hooks.example:80",
+    "'https://hooks.example ', hooks.example:443",
+    "https://[2001:db8::1]:8443#a, [2001:db8::1]:8443"
+  })
+  void receiverOfACallbackIsItsHostAndPortInAnySpelling(String url, String expected) {
+    sender.close();
+    finish(1, url);
+
+    assertThat(journal.callbacks().pending(Set.of(), Set.of(), 1).getFirst().receiver())
+        .isEqualTo(expected);
+  }
+
   private CallbackSender startSender() throws Exception {
     TargetPolicy policy = new TargetPolicy(List.of(AllowedTarget.parse("127.0.0.1/32")), Set::of);
     WebhookClient webhooks =

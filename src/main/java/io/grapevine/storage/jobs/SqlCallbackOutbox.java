@@ -18,9 +18,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.RowMapper;
@@ -41,6 +44,10 @@ final class SqlCallbackOutbox implements CallbackOutbox {
       "UPDATE callbacks SET state = ?, attempts = ?, last_attempt_at = ?, last_error = ?,"
           + " next_attempt_at = ? WHERE job = ? AND attempts = ? AND next_attempt_at IS NOT NULL"
           + " RETURNING attempts";
+
+  /** Scheme, host and port. A backslash begins the path, as it does when the URL is called. */
+  private static final Pattern ORIGIN =
+      Pattern.compile("(https?)://(\\[[^\\]]*]|[^:/?#\\\\]*)(?::0*([0-9]+))?");
 
   private final PeerId self;
   private final Database database;
@@ -63,11 +70,15 @@ final class SqlCallbackOutbox implements CallbackOutbox {
         row(status, Columns.id(job.id()), self.toString(), job.client(), receiver(job)));
   }
 
-  /** The authority of the URL: the text between {@code ://} and the path. */
+  /** The host and port of the URL, such as {@code hooks.example:443}; empty if it has none. */
   private static String receiver(JobSpec job) {
-    return String.valueOf(job.options().callback())
-        .replaceFirst("(?s)^[^/]*//([^/?#]*).*", "$1")
-        .toLowerCase(Locale.ROOT);
+    Matcher url =
+        ORIGIN.matcher(String.valueOf(job.options().callback()).strip().toLowerCase(Locale.ROOT));
+    if (!url.lookingAt()) {
+      return "";
+    }
+    String defaultPort = url.group(1).equals("https") ? "443" : "80";
+    return url.group(2) + ":" + Objects.requireNonNullElse(url.group(3), defaultPort);
   }
 
   void added() {
