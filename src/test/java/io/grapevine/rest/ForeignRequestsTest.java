@@ -43,6 +43,8 @@ class ForeignRequestsTest extends RestTest {
         "localhost.evil.example",
         "127.0.0.1.nip.io",
         "grapevine.default.svc.cluster.local.evil.example",
+        "evil_host.example",
+        "imagexresizer",
         "evil",
         "evil.localhost",
         "evil.local",
@@ -75,6 +77,7 @@ class ForeignRequestsTest extends RestTest {
         "192.168.1.7",
         "[::1]:8080",
         "[2001:db8::1]",
+        "image_resizer:9000",
         "peer.example.com",
         "PEER.example.com:443"
       })
@@ -82,11 +85,10 @@ class ForeignRequestsTest extends RestTest {
     assertThat(rawAnswer("GET /api/v1/jobs", "Host: " + host)).startsWith("HTTP/1.1 200");
   }
 
-  @Test
-  void hostWithAnUnderscoreIsRefusedWithAdvice() throws Exception {
-    assertThat(rawAnswer("GET /api/v1/jobs", "Host: image_resizer:9000"))
-        .startsWith("HTTP/1.1 400")
-        .contains("application/problem+json", "underscore", "network alias");
+  @ParameterizedTest
+  @ValueSource(strings = {"image_resizer:x", "image_resizer/x", "image_resizer@localhost"})
+  void malformedHostWithAnUnderscoreIsRefused(String host) throws Exception {
+    assertThat(rawAnswer("GET /api/v1/jobs", "Host: " + host)).startsWith("HTTP/1.1 400");
   }
 
   @ParameterizedTest
@@ -118,7 +120,7 @@ class ForeignRequestsTest extends RestTest {
           localhost:80        |             | http://localhost         | 200
           localhost:81        |             | http://localhost:81      | 200
           localhost:81        |             | http://localhost:82      | 403
-          localhost:81        |             | http://LOCALhost:81      | 200
+          image_resizer:81    |             | http://IMAGE_resizer:81  | 200
           [::1]:81            |             | http://[::1]:81          | 200
           127.0.0.1           |             | https://peer.example.com | 200
           localhost:80        |             | null                     | 403

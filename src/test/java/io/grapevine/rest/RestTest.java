@@ -47,7 +47,7 @@ import tools.jackson.databind.json.JsonMapper;
     properties = {
       "grapevine.rest.wait-max=3s",
       "grapevine.access.key-file=" + RestTest.KEY_FILE,
-      "grapevine.rest.allowed-hosts=Peer.example.com",
+      "grapevine.rest.allowed-hosts=Peer.example.com,image_resizer",
       "grapevine.rest.event-streams-max=2",
       "grapevine.rest.event-stream-heartbeat=50ms"
     })

@@ -34,7 +34,7 @@ public final class ProblemErrorReportValve extends ErrorReportValve {
       return;
     }
     try {
-      Problem problem = problemOf(status, request.getHeader("Host"));
+      Problem problem = Problem.ofStatus(status);
       Optional<ServletContext> application = application();
       ProblemWriter.write(
           application.flatMap(context -> CompatibleApis.of(request, context)).orElse(null),
@@ -44,15 +44,5 @@ public final class ProblemErrorReportValve extends ErrorReportValve {
     } catch (IOException gone) {
       log.debug("the client left before its error was sent", gone);
     }
-  }
-
-  /** Compose allows underscores in the names of services, and Tomcat has no setting for them. */
-  private static Problem problemOf(int status, @Nullable String host) {
-    return status == 400 && host != null && host.contains("_")
-        ? Problem.of(
-            ProblemType.ofStatus(status),
-            "A host name must not have an underscore. Use the IP address of this peer, or give it"
-                + " another name, such as a network alias in Compose.")
-        : Problem.ofStatus(status);
   }
 }

@@ -129,10 +129,12 @@ class ServerConfiguration {
 
   /**
    * Turns errors of the connector into problems, answers {@code Expect: 100-continue} only when the
-   * body is read, and begins requests in the order of their arrival.
+   * body is read, accepts host names with underscores, and begins requests in the order of their
+   * arrival.
    */
   static void customize(TomcatServletWebServerFactory factory) {
     factory.setDocumentRoot(emptyDirectory());
+    factory.setProtocol(UnderscoreHostProtocol.class.getName());
     factory.addContextCustomizers(
         context -> {
           if (context.getParent() instanceof StandardHost host) {

@@ -1,0 +1,41 @@
+package io.grapevine.rest.server;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import org.apache.coyote.Processor;
+import org.apache.coyote.http11.Http11NioProtocol;
+import org.apache.coyote.http11.Http11Processor;
+import org.apache.tomcat.util.buf.MessageBytes;
+
+/**
+ * Tomcat's HTTP/1.1, which also accepts a {@code Host} with underscores, such as {@code
+ * image_resizer}. Compose allows such names for services, and Tomcat has no setting for them. All
+ * its other checks of the header still apply.
+ *
+ * <p>Spring Boot creates this class by its name, so it is public and has no arguments.
+ */
+public final class UnderscoreHostProtocol extends Http11NioProtocol {
+
+  @Override
+  protected Processor createProcessor() {
+    return new Http11Processor(this, getAdapter()) {
+      @Override
+      protected void parseHost(MessageBytes host) {
+        String text = host == null || host.isNull() ? "" : host.toString();
+        if (text.indexOf('_') < 0) {
+          super.parseHost(host);
+          return;
+        }
+        // Tomcat checks the name with a letter instead of the underscore.
+        byte[] checked = text.replace('_', 'x').getBytes(ISO_8859_1);
+        MessageBytes replaced = MessageBytes.newInstance();
+        replaced.setBytes(checked, 0, checked.length);
+        super.parseHost(replaced);
+        MessageBytes name = request.serverName();
+        if (!name.isNull()) {
+          name.setString(text.substring(0, name.getLength()));
+        }
+      }
+    };
+  }
+}
