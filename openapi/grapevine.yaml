@@ -1998,6 +1998,10 @@ components:
             detail: The resource is not available in any media type named in Accept.
     IdempotencyConflict:
       description: "Idempotency key was used before: `idempotency-conflict`."
+      headers:
+        Location:
+          description: The address of the job that has the key.
+          schema: {type: string}
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}

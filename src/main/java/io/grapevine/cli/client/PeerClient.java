@@ -15,6 +15,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -234,6 +235,7 @@ public final class PeerClient {
     return new PeerException(
         status,
         problem.path("type").asString(""),
+        Objects.requireNonNullElse(call.getHeaderField("Location"), ""),
         REFUSALS.contains(status) && !detail.isEmpty()
             ? detail
             : "The peer at %s answered with status %d. %s".formatted(service, status, detail));

@@ -9,13 +9,15 @@ public final class PeerException extends CommandException {
 
   private final int status;
   private final String type;
+  private final String location;
 
   public PeerException(int status, String message) {
-    this(status, "", message);
+    this(status, "", "", message);
   }
 
-  PeerException(int status, String type, String message) {
+  PeerException(int status, String type, String location, String message) {
     super(message);
+    this.location = location;
     this.type = type;
     this.status = status;
   }
@@ -23,6 +25,11 @@ public final class PeerException extends CommandException {
   /** The HTTP status, or {@link #NO_ANSWER}. */
   public int status() {
     return status;
+  }
+
+  /** The address of the resource that causes the problem; empty if the peer names none. */
+  public String location() {
+    return location;
   }
 
   /** Whether the peer answered with the problem of this name, such as {@code queue-full}. */

@@ -238,9 +238,10 @@ public final class Submissions {
       case Submission.Repeated(Job job) -> job;
       case Submission.KeyConflict conflict ->
           throw ProblemException.of(
-              ProblemType.IDEMPOTENCY_CONFLICT,
-              "Job %s used this Idempotency-Key for another request. Use a new one."
-                  .formatted(conflict.existing()));
+                  ProblemType.IDEMPOTENCY_CONFLICT,
+                  "Job %s used this Idempotency-Key for another request. Use a new one."
+                      .formatted(conflict.existing()))
+              .at(JobController.PATH + "/" + conflict.existing());
       case Submission.InvalidPayload(List<PayloadError> errors) ->
           throw invalid(request.payload(), errors);
       case Submission.OutOfRange range ->

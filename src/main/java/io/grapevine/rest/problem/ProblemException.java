@@ -13,6 +13,7 @@ public final class ProblemException extends RuntimeException {
   private final ProblemType type;
   private final Problem problem;
   private final @Nullable Duration retryAfter;
+  private @Nullable String location;
 
   private ProblemException(
       ProblemType type,
@@ -76,6 +77,20 @@ public final class ProblemException extends RuntimeException {
    */
   public static ProblemException temporary(ProblemType type, String detail, Duration retryAfter) {
     return new ProblemException(type, detail, List.of(), retryAfter);
+  }
+
+  /**
+   * Names the resource that causes the problem, in the header {@code Location}.
+   *
+   * @param path below the context path
+   */
+  public ProblemException at(String path) {
+    location = path;
+    return this;
+  }
+
+  @Nullable String location() {
+    return location;
   }
 
   public ProblemType type() {

@@ -28,6 +28,9 @@ public final class ProblemWriter {
     if (cause.retryAfterSeconds() > 0) {
       response.setHeader(HttpHeaders.RETRY_AFTER, Long.toString(cause.retryAfterSeconds()));
     }
+    if (cause.location() != null) {
+      response.setHeader(HttpHeaders.LOCATION, request.getContextPath() + cause.location());
+    }
     if (cause.type() == ProblemType.UNAUTHENTICATED
         && !response.containsHeader(HttpHeaders.WWW_AUTHENTICATE)) {
       response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer");

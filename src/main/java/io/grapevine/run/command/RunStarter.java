@@ -18,17 +18,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 
 /** Uploads the files of a run, and submits it: as a job, or as a batch if it has items. */
 record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
   /** Held while a request is stored, so that Ctrl+C either prevents that or sees it. */
   static final Object SUBMITTING = new Object();
-
-  /** The peer's answer to a key that another request has used. */
-  private static final Pattern HOLDER = Pattern.compile("Job ([\\w-]+) used");
 
   /** Fewer bytes arrive too soon to be worth waiting for the machine that has them. */
   private static final long BYTES_FOR_AFFINITY = 50_000_000;
@@ -172,8 +167,8 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
    */
   private void yieldName(RunRecord run, RunSubmission request, PeerException conflict)
       throws IOException {
-    Matcher holder = HOLDER.matcher(String.valueOf(conflict.getMessage()));
-    JsonNode job = holder.find() ? jobOrBatch(holder.group(1)) : Json.read(new byte[0]);
+    String holder = conflict.location().substring(conflict.location().lastIndexOf('/') + 1);
+    JsonNode job = holder.isEmpty() ? Json.read(new byte[0]) : jobOrBatch(holder);
     if (RunWatch.isFinal(job) && !RunWatch.hasBegun(job)) {
       run.submission = request.withNextKey();
       run.save();

@@ -382,13 +382,12 @@ class SubmitJobTest extends RestTest {
     JobId other = JobId.at(1, 2, 3);
     service.answerNext(new Submission.KeyConflict(other));
 
+    HttpResponse<String> answer = submit(ECHO, "Idempotency-Key", "k");
+
     JsonNode problem =
-        problem(
-            submit(ECHO, "Idempotency-Key", "k"),
-            409,
-            "idempotency-conflict",
-            "Idempotency key was used before");
+        problem(answer, 409, "idempotency-conflict", "Idempotency key was used before");
     assertThat(problem.path("detail").asString("")).contains(other.toString());
+    assertThat(header(answer, "Location")).isEqualTo("/api/v1/jobs/" + other);
   }
 
   @ParameterizedTest
