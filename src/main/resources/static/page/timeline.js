@@ -103,7 +103,7 @@ function step(job, event, title, { tone, body, numbers = event.step } = {}) {
 function offer(job, event) {
   const to = event.recipients ? ` to ${plural(event.recipients, 'machine')}` : '';
   return event.earlier
-    ? step(job, event, `An earlier offer${to} had won a slot`, { body: h('p', { class: 'quiet' }, 'This job needed no offer of its own.') })
+    ? step(job, event, `An earlier offer${to} had won a slot`, { body: h('p', { class: 'quiet' }, 'The job could take that slot without a new offer.') })
     : step(job, event, `Offered${to}`);
 }
 

@@ -20,9 +20,9 @@ final class WaitPreference {
 
   private static final Pattern WAIT = Pattern.compile("wait\\s*=\\s*\"?(\\d{1,9})\"?(\\s*;.*)?");
 
-  /** The calls that can wait for an outcome, besides submissions. */
+  /** The calls that can wait for an outcome, besides submissions. Features add kinds of batch. */
   private static final Pattern WAITING_READS =
-      Pattern.compile("(GET|HEAD) /api/v1/(jobs/[^/]+(/result)?|(batches|crawls)/[^/]+)");
+      Pattern.compile("(GET|HEAD) /api/v1/(jobs/[^/]+(/result)?|[a-z]+/[0-9A-Fa-f-]{36})");
 
   private static final String DEADLINE = WaitPreference.class.getName() + ".deadline";
 
