@@ -65,7 +65,7 @@ final class OutcomeFactory {
             FailureCode.INTERNAL,
             isDamaged
                 ? "The stored payload of the job is damaged on the disk of its requester. Check"
-                      + " that disk, and submit the job again."
+                    + " that disk, and submit the job again."
                 : "The job failed because of a defect of Grapevine. The log of this peer has the"
                       + " cause, with the job's id.",
             job.spec().options().delivery() == Delivery.AT_LEAST_ONCE),
