@@ -67,7 +67,7 @@ final class OutcomeFactory {
                 ? "The stored payload of the job is damaged on the disk of its requester. Check"
                     + " that disk, and submit the job again."
                 : "The job failed because of a defect of Grapevine. The log of this peer has the"
-                      + " cause, with the job's id.",
+                    + " cause, with the job's id.",
             job.spec().options().delivery() == Delivery.AT_LEAST_ONCE),
         null);
   }
