@@ -108,7 +108,7 @@ final class Safety {
     for (Job.Attempt attempt : watched.job.attempts()) {
       watched.dialled.add(attempt.id());
       // What delivered is asked for its result again, since the result was not written.
-      if (attempt.end() == null || attempt.end() == AttemptEnd.SUCCEEDED) {
+      if (attempt.end() == null || attempt.end().hasResult()) {
         watched.live.add(attempt.id());
       }
     }
@@ -348,6 +348,7 @@ final class Safety {
     require(watched.outcome == null && !watched.concluded, "one outcome per job", outcome);
     require(
         outcome.status() != JobStatus.SUCCEEDED || hasResult, "a success has a result", outcome);
+    require(!outcome.hasResult() || hasResult, "a failure that names a result has it", outcome);
     watched.concluded = true;
     if (watched.job.spec().isBatch()) {
       return;

@@ -30,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Carries out what the desk of one peer wants, as far as the peer's behaviour allows. */
 final class SimulatedWorker {
@@ -135,8 +136,8 @@ final class SimulatedWorker {
               Content result,
               Usage _,
               Duration slotFor,
-              var _) ->
-          deliver(assignment, result, slotFor);
+              var failure) ->
+          deliver(assignment, result, slotFor, failure);
       case WorkerEffect.SendFailure failure ->
           close(
               failure.assignment(),
@@ -274,6 +275,11 @@ final class SimulatedWorker {
       Content results = results(start.payload());
       return new WorkerEvent.RunCompleted(assignment, results, JobSamples.usage(results));
     }
+    if (Simulation.isPoison(attempt.job()) && world.random().nextBoolean()) {
+      Content report = Simulation.resultOf(attempt.job());
+      return new WorkerEvent.RunCompleted(
+          assignment, report, JobSamples.usage(report), Failure.ofResult("exit code 1"));
+    }
     if (Simulation.isPoison(attempt.job())) {
       return new WorkerEvent.RunFailed(
           assignment, Failure.permanent(FailureCode.INPUT_REJECTED, "bad input"));
@@ -343,7 +349,8 @@ final class SimulatedWorker {
         });
   }
 
-  private void deliver(Assignment assignment, Content result, Duration slotFor) {
+  private void deliver(
+      Assignment assignment, Content result, Duration slotFor, @Nullable Failure failure) {
     AttemptId attempt = assignment.attempt();
     Receipt receipt = JobSamples.receipt(attempt, assignment.requester(), peer.id(), result);
     Receipt stolen =
@@ -357,7 +364,9 @@ final class SimulatedWorker {
                   ? new AttemptEvent.InvalidResultReceived(attempt, "forged")
                   : new AttemptEvent.ResultReceived(attempt, result, stolen, slotFor));
       default ->
-          send(assignment, new AttemptEvent.ResultReceived(attempt, result, receipt, slotFor));
+          send(
+              assignment,
+              new AttemptEvent.ResultReceived(attempt, result, receipt, slotFor, failure));
     }
   }
 
