@@ -323,8 +323,8 @@ final class RunWatch {
     JsonNode obstacles = job.path("none");
     try {
       obstacles = peer.call("GET", "/api/v1/jobs/" + run.id + "/obstacles");
-    } catch (PeerException older) {
-      // A peer of an earlier version says it in the job only.
+    } catch (PeerException unanswered) {
+      // The job itself says why it waits, in less detail.
     }
     String text = obstacles.path("text").asString(job.path("waitsFor").asString());
     isWaiting = !text.isEmpty();
