@@ -78,8 +78,9 @@ public interface JobClient {
   JobResult await(JobId id, Duration limit) throws InterruptedException, TimeoutException;
 
   /**
-   * Asks to cancel a job, and returns without waiting. A job that is just finishing may still
-   * succeed.
+   * Cancels a job, and waits until its outcome is stored. A job that is just finishing may still
+   * succeed. If the store fails or needs more than eight seconds, a runtime exception says so, and
+   * the call can be repeated.
    *
    * @return false if the job is unknown, has ended already, or belongs to another instance on the
    *     same database

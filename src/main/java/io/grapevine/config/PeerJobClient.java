@@ -249,10 +249,10 @@ final class PeerJobClient implements JobClient, SmartLifecycle {
 
   @Override
   public boolean cancel(JobId id) {
-    return service
-        .get()
-        .cancel(id, "cancelled by the client")
-        .filter(answer -> !answer.tooLate() && isOwn(answer.job()))
+    return find(id)
+        .filter(this::isOwn)
+        .flatMap(_ -> service.get().cancel(id, "cancelled by the client"))
+        .filter(answer -> !answer.tooLate())
         .isPresent();
   }
 

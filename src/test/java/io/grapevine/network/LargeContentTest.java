@@ -103,7 +103,8 @@ class LargeContentTest {
                     .anySatisfy(
                         attempt -> {
                           assertThat(attempt.end()).isEqualTo(AttemptEnd.NOT_BEGUN);
-                          assertThat(attempt.detail()).contains("no room for the payload");
+                          assertThat(attempt.detail())
+                              .contains("cannot store the payload", "is full");
                         }));
     worker.freeBytes = 1L << 40;
     finished(id);

@@ -163,7 +163,7 @@ class FairQueueTest {
   }
 
   private static KindQueue kindQueue(String type) {
-    return new KindQueue(new Kind(new WorkType(type), List.of()), Set.of(), null, 1, Set.of());
+    return new KindQueue(new Kind(new WorkType(type), List.of()), Set.of(), "", 1, Set.of());
   }
 
   private void add(Priority priority, String client, int count) {

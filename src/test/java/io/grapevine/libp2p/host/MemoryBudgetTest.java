@@ -78,6 +78,8 @@ class MemoryBudgetTest {
     Host greedy = hosts.start();
     Hosts.connect(greedy, server);
     await().until(() -> server.peerStore().protocols(greedy.peerId()).contains(Hosts.ECHO));
+    // Identify's stream ends a moment later, which it could not once the memory is used up.
+    await().until(() -> server.resources().outboundStreams() == 0);
     // Half of all, and a little more that is not counted yet. A window has room for the protocol
     // too.
     List<Integer> sizes = List.of(MIB / 4 - 1_000, MIB / 4 - 1_000, 7_000);

@@ -54,6 +54,7 @@ class GetJobTest extends RestTest {
             "attemptTimeout",
             "workers",
             "readers",
+            "callback",
             "queuedFor",
             "waitsFor",
             "progress",
@@ -62,6 +63,7 @@ class GetJobTest extends RestTest {
             "refusals",
             "failure",
             "result",
+            "callbackStatus",
             "outcomeOnly");
     assertThat(body.path("submittedAt").asString("")).isEqualTo("2023-11-14T22:13:21Z");
     assertThat(body.path("timeout").asString("")).isEqualTo("PT1M");

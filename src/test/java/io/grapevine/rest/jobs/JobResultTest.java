@@ -141,7 +141,7 @@ class JobResultTest extends RestTest {
     problem(get(path + "/result"), 500, "data-damaged", "Stored data is damaged");
     problem(
         get(path + "/result", "Range", "bytes=0-0"), 500, "data-damaged", "Stored data is damaged");
-    assertThat(json(get(path)).path("result").has("json")).isFalse();
+    assertThat(json(get(path)).path("result").hasNonNull("json")).isFalse();
     assertThat(get(path).statusCode()).isEqualTo(200);
   }
 

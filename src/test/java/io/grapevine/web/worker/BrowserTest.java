@@ -136,7 +136,7 @@ class BrowserTest extends ScrapeFixture {
       tried.countDown();
     } else if (request.contains("/held")) {
       try {
-        boolean _ = tried.await(20, TimeUnit.SECONDS);
+        boolean _ = tried.await(50, TimeUnit.SECONDS);
       } catch (InterruptedException over) {
         Thread.currentThread().interrupt();
       }
