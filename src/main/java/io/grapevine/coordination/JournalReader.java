@@ -16,6 +16,11 @@ public interface JournalReader {
    */
   Optional<Job> find(JobId id);
 
+  /** Whether a job is unfinished, and belongs to another requester that shares this store. */
+  default boolean isOfAnotherRequester(JobId id) {
+    return false;
+  }
+
   /** The history, the oldest entry first; empty if there is no such job. */
   List<JobEvent> history(JobId id);
 

@@ -116,6 +116,11 @@ public final class LiveJobJournal implements JobJournal {
   }
 
   @Override
+  public boolean isOfAnotherRequester(JobId id) {
+    return lasting.isOfAnotherRequester(id);
+  }
+
+  @Override
   public Optional<CallbackStatus> callbackStatus(Job job) {
     return lasting.callbackStatus(job);
   }

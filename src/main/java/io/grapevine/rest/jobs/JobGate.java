@@ -65,6 +65,13 @@ public final class JobGate implements HandlerInterceptor {
     boolean hasFallback = request.getServletPath().equals(JobController.PATH + "/" + text);
     Optional<Job> job = service.journal().find(id);
     if (job.filter(found -> caller.mayUse(found.spec())).isPresent()) {
+      if (isCancellation(request)
+          && !Access.isForwarded(request)
+          && !job.orElseThrow().requester().equals(service.names().self())
+          && service.journal().isOfAnotherRequester(id)) {
+        forwarding.forwardToRequester(job.orElseThrow(), request, response);
+        return false;
+      }
       job = awaitIfPreferred(job.orElseThrow(), request, response);
     }
     if (job.isEmpty() && Access.isForwarded(request)) {
@@ -102,7 +109,12 @@ public final class JobGate implements HandlerInterceptor {
 
   /** Peers forward no hand-over, and no call with a body. */
   private static boolean canForward(HttpServletRequest request) {
-    return !request.getMethod().matches("PUT|POST") || request.getServletPath().endsWith("/cancel");
+    return !request.getMethod().matches("PUT|POST") || isCancellation(request);
+  }
+
+  /** Peers that share a database can all read a job, but only its requester can end it. */
+  private static boolean isCancellation(HttpServletRequest request) {
+    return request.getMethod().equals("POST") && request.getServletPath().endsWith("/cancel");
   }
 
   private static ProblemException notFound(String id, HttpServletRequest request) {

@@ -2,6 +2,7 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerHttp;
+import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.NetworkMembers;
@@ -108,8 +109,7 @@ final class RequesterForwarding implements UnknownKeys {
               .formatted(origins(id)));
     }
     if (!permits.tryAcquire()) {
-      throw ProblemException.temporary(
-          ProblemType.OVERLOADED, "This peer forwards too many calls. Retry later.");
+      throw overloaded();
     }
     try (PeerHttp.Response answer =
         search(id, peer -> call(peer, id, request, canSpare(permits, permitsMax)))) {
@@ -130,6 +130,32 @@ final class RequesterForwarding implements UnknownKeys {
     } finally {
       permits.release();
     }
+  }
+
+  /**
+   * Forwards a call about a job that this peer only reads from a shared database.
+   *
+   * @throws ProblemException if its requester cannot be reached, or too many calls are forwarded
+   */
+  void forwardToRequester(Job job, HttpServletRequest request, HttpServletResponse response)
+      throws IOException {
+    if (!permits.tryAcquire()) {
+      throw overloaded();
+    }
+    try (PeerHttp.Response answer = call(job.requester(), job.id(), request, false)) {
+      relay(answer, response);
+    } catch (IOException gone) {
+      if (!isOverAfter(gone, response)) {
+        throw unreachable(job.id());
+      }
+    } finally {
+      permits.release();
+    }
+  }
+
+  private static ProblemException overloaded() {
+    return ProblemException.temporary(
+        ProblemType.OVERLOADED, "This peer forwards too many calls. Retry later.");
   }
 
   /** A stranger gets no word of the requester, and does not learn whether there is one. */

@@ -372,6 +372,12 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   @Override
+  public boolean isOfAnotherRequester(JobId id) {
+    return !unfinished.containsKey(id)
+        && find(id).filter(job -> !job.status().isFinal()).isPresent();
+  }
+
+  @Override
   public List<JobEvent> history(JobId id) {
     return stored(id).map(UnfinishedJob::history).orElseGet(() -> read(() -> tables.history(id)));
   }

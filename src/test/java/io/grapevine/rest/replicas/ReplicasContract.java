@@ -187,6 +187,19 @@ abstract class ReplicasContract {
     }
   }
 
+  @Test
+  @Order(7)
+  void cancellationWorksAtEveryReplica() {
+    String job = id(peers.post("b", "jobs", BOB, job("unserved", "cancel")));
+    String batch = id(peers.post("c", "batches", BOB, "{\"type\":\"unserved\",\"items\":[1]}"));
+
+    for (String path : List.of("jobs/" + job, "batches/" + batch)) {
+      var _ = peers.post("a", path + "/cancel", BOB, "");
+
+      assertThat(peers.get("a", path, BOB).path("status").asString()).isEqualTo("CANCELLED");
+    }
+  }
+
   private String token(String subject, String scope) throws Exception {
     SignedJWT token =
         new SignedJWT(
