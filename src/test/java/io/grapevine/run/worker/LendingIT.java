@@ -118,7 +118,7 @@ class LendingIT {
     BlobId files = Tree.of(List.of(Tree.Entry.file("in", text, 0))).write(store);
 
     JsonNode result =
-        result(submit(sh("cat in; cat " + key("box")).put("files", files.toString())));
+        result(submit(sh("cat in; ! cat " + key("box")).put("files", files.toString())));
 
     assertThat(result.path("machine").asString()).isEqualTo("box");
     assertThat(result.path("bytesFetched").asLong()).isPositive();
@@ -134,7 +134,7 @@ class LendingIT {
     String to = peer(laptop).peerId().toString();
     call(box, "PUT", "/api/v1/lending", Map.of("to", List.of(to), "read", List.of("" + data)));
 
-    JsonNode result = result(submit(sh("cat %s/run.json %<s/../other".formatted(state))));
+    JsonNode result = result(submit(sh("! cat %s/run.json %<s/../other".formatted(state))));
 
     assertThat(output(result, "stdout")).isEqualTo("open");
   }
