@@ -95,7 +95,8 @@ public final class JobLog implements CoordinationListener {
             .addKeyValue("status", outcome.status())
             .addKeyValue("attempts", outcome.attempts())
             .addKeyValue("duration", time);
-    PeerId worker = outcome.worker();
+    // The worker of a batch is its requester, which only hands out the shares.
+    PeerId worker = kind == JobKind.BATCH ? null : outcome.worker();
     if (worker != null) {
       line =
           line.addKeyValue("worker", worker)

@@ -100,6 +100,18 @@ class JobLogTest {
         .containsExactly("INFO batch %s of type echo was submitted".formatted(batch.id()));
   }
 
+  @Test
+  void batchIsNotSaidToHaveRunOnOneMachine() {
+    Job job = service.given("echo", "1", Map.of());
+    JobStories.succeed(service, job, "application/json", "{}");
+    JobSpec batch = ofBatch(job.spec(), job.id());
+    log.jobEvent(new JobEvent.Submitted(batch.id(), JobStories.NOW, batch, Peers.SELF));
+    log.jobEvent(service.journal().history(job.id()).getLast());
+
+    assertThat(texts().getLast())
+        .isEqualTo("INFO batch %s of type echo succeeded in 0 ms".formatted(job.id()));
+  }
+
   private static JobSpec ofBatch(JobSpec spec, JobId batch) {
     return new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), batch, "ada");
   }
