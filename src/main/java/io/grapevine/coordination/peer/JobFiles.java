@@ -104,7 +104,8 @@ public final class JobFiles {
                 tree ->
                     new PayloadError(
                         tree.getValue(),
-                        "names files that this peer does not have; upload them first"))
+                        "names files that this peer lacks, or has removed as damaged;"
+                            + " upload them first, or start the run again"))
             .toList();
     return errors.isEmpty() ? Optional.empty() : Optional.of(new Submission.InvalidPayload(errors));
   }
