@@ -385,6 +385,24 @@ class RunCommandIT {
   }
 
   @Test
+  void fetchOfASweepBringsBackDeletedFoldersOrNamesThem() throws Exception {
+    Ended sweep = run("run", "--each", "a,b", "sh", "-c", "echo {} >out; test {} = a -o -e ok");
+    Path results = folder.resolve(sweep.errors().replaceAll("(?s).*see (run-\\d+).*", "$1"));
+    Files.createFile(folder.resolve("ok"));
+    assertThat(run("retry").exitCode()).isZero();
+
+    FileSystemUtils.deleteRecursively(results.resolve("b"));
+    assertThat(run("fetch").exitCode()).isZero();
+    assertThat(results.resolve("b/out")).hasContent("b");
+
+    FileSystemUtils.deleteRecursively(results.resolve("a"));
+    Ended incomplete = run("fetch");
+    assertThat(incomplete.errors()).contains("cannot be brought back: a");
+    assertThat(incomplete.exitCode()).isEqualTo(125);
+    assertThat(results.resolve("table.csv")).content().contains("a,done,0");
+  }
+
+  @Test
   void sweepFollowsNoLinkThatAnotherRunHasLeftInItsFolder() throws Exception {
     Path config = Files.createDirectory(folder.resolve(".git")).resolve("config");
     Files.writeString(config, "mine");

@@ -245,7 +245,26 @@ final class RunCommands {
           run.save();
         }
       }
-      return new RunFollower(terminal, peer, run, RunFollower.Role.SILENT, status).follow();
+      int code = new RunFollower(terminal, peer, run, RunFollower.Role.SILENT, status).follow();
+      boolean isWhole = !hasFiles || !run.items.isSweep() || restoreDeleted(run);
+      return code == 0 && !isWhole ? RunRecord.FAILED : code;
+    }
+  }
+
+  /** Brings back the folders of a sweep that were deleted. Returns false if some stay missing. */
+  private boolean restoreDeleted(RunRecord run) {
+    try (var _ = run.lock()) {
+      List<String> missing =
+          run.isClosed() ? new SweepResults(peer, run).restoreDeleted() : List.of();
+      if (!missing.isEmpty()) {
+        status.say(
+            "deleted from %s, and cannot be brought back: %s"
+                .formatted(run.name(), Words.some(missing)));
+      }
+      return missing.isEmpty();
+    } catch (IOException failed) {
+      status.say("folders of " + run.name() + " are missing: " + CommandException.explain(failed));
+      return false;
     }
   }
 

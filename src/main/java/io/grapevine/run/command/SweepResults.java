@@ -20,6 +20,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
@@ -109,16 +110,67 @@ final class SweepResults {
     removeLink(root);
     long here = rows.values().stream().filter(row -> row.batch().equals(batch)).count();
     if (isFinal || state.path("succeeded").asInt(0) + state.path("failed").asInt(0) > here) {
-      String path = run.path() + "/results" + (last == 0 ? "" : "?after=" + last);
-      List<String> lines;
-      // Read at once: the peer does not wait for a reader that stops to fetch large files.
-      try (InputStream in = peer.open("GET", path, Map.of(), null)) {
-        lines = new String(in.readAllBytes(), UTF_8).lines().toList();
-      }
-      addAll(lines, state);
+      addAll(newResults(), state);
     }
     if (isFinal) {
       writeTable("not run");
+    }
+  }
+
+  /** Reads all at once: the peer does not wait for a reader that stops to fetch large files. */
+  private List<String> newResults() throws IOException {
+    String path = run.path() + "/results" + (last == 0 ? "" : "?after=" + last);
+    try (InputStream in = peer.open("GET", path, Map.of(), null)) {
+      return new String(in.readAllBytes(), UTF_8).lines().toList();
+    }
+  }
+
+  /**
+   * Brings back the folders of items that were here and have been deleted. It changes no row. The
+   * caller has the lock of the run, which is over.
+   *
+   * @return the folders that are still missing: no machine has their files any more, or their items
+   *     ran before the last retry, whose batch is the only one that the record knows
+   */
+  List<String> restoreDeleted() throws IOException {
+    if (IntStream.range(0, folders.size()).anyMatch(this::isDeleted)) {
+      JsonNode state = peer.call("GET", run.path());
+      for (String text : newResults()) {
+        JsonNode line = Json.read(text.getBytes(UTF_8));
+        int index = line.path("item").asInt(0) - 1;
+        if (index >= 0 && index < run.pending.size() && isDeleted(run.pending.get(index))) {
+          restore(line, state, root.resolve(folders.get(run.pending.get(index))));
+        }
+      }
+    }
+    return IntStream.range(0, folders.size())
+        .filter(this::isDeleted)
+        .mapToObj(folders::get)
+        .toList();
+  }
+
+  /** Only an item with an exit code has had a folder. */
+  private boolean isDeleted(int item) {
+    Row row = rows.get(item);
+    return row != null
+        && !row.cells().get(1).isEmpty()
+        && Files.notExists(root.resolve(folders.get(item)), LinkOption.NOFOLLOW_LINKS);
+  }
+
+  /** The folder gets its name when it is whole, since its row says already that it is here. */
+  private void restore(JsonNode line, JsonNode state, Path folder) throws IOException {
+    Path draft = root.resolve(".restoring");
+    try {
+      boolean hasFiles = !cells(line, state, draft).get(1).isEmpty();
+      if (hasFiles) {
+        Disk.sync(contents(draft));
+        Files.move(draft, folder);
+        Disk.sync(root);
+      }
+    } finally {
+      if (Files.isDirectory(draft, LinkOption.NOFOLLOW_LINKS)) {
+        new Folder(draft, null).delete();
+      }
     }
   }
 
