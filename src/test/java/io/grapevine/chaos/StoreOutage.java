@@ -168,7 +168,13 @@ abstract class StoreOutage {
     await("health of " + requester.name() + ", logs in " + directory)
         .atMost(PATIENCE)
         .until(() -> status(requester, "/actuator/health") == 503);
-    JsonNode health = JsonMapper.shared().readTree(get(requester, "/actuator/health").body());
+    // A frozen server is only called slow at first, until the write is given up.
+    JsonNode health =
+        await("the cause in the health of " + requester.name())
+            .atMost(PATIENCE)
+            .until(
+                () -> JsonMapper.shared().readTree(get(requester, "/actuator/health").body()),
+                answer -> answer.toString().contains("cannot be reached"));
     JsonNode told = health.path("components").path("store");
     assertThat(told.path("status").asString()).as(health.toString()).isEqualTo("OUT_OF_SERVICE");
     assertThat(told.path("details").path("advice").asString())

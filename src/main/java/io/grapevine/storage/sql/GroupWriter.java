@@ -204,7 +204,8 @@ public final class GroupWriter implements AutoCloseable {
         ? health.get()
         : new Health(
             StoreTrouble.SLOW,
-            "the store %s has not finished a write for %d seconds. Check its disk."
+            ("the store %s has not finished a write for %d seconds. Check its disk, and its server"
+                 + " if it has one.")
                 .formatted(database, waited.toSeconds()));
   }
 
