@@ -1,5 +1,7 @@
 package io.grapevine.worker;
 
+import static io.grapevine.limits.Comparables.min;
+
 import io.grapevine.job.Content;
 import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Failure;
@@ -22,11 +24,16 @@ import org.jspecify.annotations.Nullable;
  * Delivers results, and keeps them until their requesters acknowledge them. Large ones are not on
  * the heap. Their number, age and size on disk are limited; the oldest are removed first. A result
  * whose requester is not connected, or does not acknowledge it at once, is moved to disk, where it
- * survives a restart.
+ * survives a restart. A write that fails is repeated as long as the result is kept.
  */
 final class UnacknowledgedResults {
   /** How long a connected requester has before its result is copied to disk. */
   static final Duration ACKNOWLEDGEMENT_WAIT = Duration.ofSeconds(1);
+
+  /** The pause after a failed write. It doubles each time, since a result can be large. */
+  private static final Duration RETRY_PAUSE_MIN = Duration.ofSeconds(2);
+
+  private static final Duration RETRY_PAUSE_MAX = Duration.ofMinutes(1);
 
   private final WorkerContext context;
   private final WorkerConfig config;
@@ -34,6 +41,9 @@ final class UnacknowledgedResults {
 
   /** Results that may have to be copied to disk, the oldest first. */
   private final SequencedSet<Kept> unwritten = new LinkedHashSet<>();
+
+  /** Results that the disk did not take, and when each is written again. */
+  private final Map<Kept, Instant> retries = new LinkedHashMap<>();
 
   private long diskBytes;
 
@@ -48,6 +58,8 @@ final class UnacknowledgedResults {
 
     /** Whether it was given to the disk, also if that did not take it. */
     private boolean isCopied;
+
+    private Duration retryPause = RETRY_PAUSE_MIN;
 
     Kept(StoredResult about, @Nullable Content content, boolean isAwaited) {
       this.about = about;
@@ -195,10 +207,11 @@ final class UnacknowledgedResults {
   /** Copies all results to disk, because this worker stops. */
   void writeAll() {
     List.copyOf(unwritten).forEach(this::write);
+    List.copyOf(retries.keySet()).forEach(this::write);
   }
 
   private void write(Kept kept) {
-    if (unwritten.remove(kept) && kept.content != null) {
+    if ((unwritten.remove(kept) || retries.remove(kept) != null) && kept.content != null) {
       kept.isCopied = true;
       context.emit(new WorkerEffect.StoreResult(kept.about, kept.content));
     }
@@ -211,6 +224,15 @@ final class UnacknowledgedResults {
       kept.content = null;
       diskBytes += kept.sizeOnDisk();
       makeRoom();
+    }
+  }
+
+  /** The disk did not take the result. */
+  void notStored(Assignment assignment) {
+    Kept kept = results.get(assignment);
+    if (kept != null && kept.isCopied && kept.content != null) {
+      retries.put(kept, context.now().plus(kept.retryPause));
+      kept.retryPause = min(kept.retryPause.multipliedBy(2), RETRY_PAUSE_MAX);
     }
   }
 
@@ -258,10 +280,16 @@ final class UnacknowledgedResults {
     while (nextExpiry().filter(context::isPast).isPresent()) {
       expire(results.firstEntry().getKey());
     }
+    retries.entrySet().stream()
+        .filter(retry -> context.isPast(retry.getValue()))
+        .map(Map.Entry::getKey)
+        .toList()
+        .forEach(this::write);
   }
 
   Optional<Instant> nextDeadline() {
-    return Stream.concat(nextExpiry().stream(), nextWrite().stream()).min(Instant::compareTo);
+    Stream<Instant> regular = Stream.concat(nextExpiry().stream(), nextWrite().stream());
+    return Stream.concat(regular, retries.values().stream()).min(Instant::compareTo);
   }
 
   private Optional<Instant> nextExpiry() {
@@ -290,6 +318,7 @@ final class UnacknowledgedResults {
       return false;
     }
     unwritten.remove(kept);
+    retries.remove(kept);
     diskBytes -= kept.sizeOnDisk();
     if (kept.isCopied) {
       context.emit(new WorkerEffect.DeleteResult(assignment));

@@ -169,6 +169,7 @@ public final class Worker {
       case WorkerEvent.ResultsFound(List<StoredResult> found) -> results.found(found);
       case WorkerEvent.AttemptFound it -> resume(it.attempt(), it.readiness());
       case WorkerEvent.ResultStored it -> results.stored(it.assignment());
+      case WorkerEvent.ResultNotStored it -> results.notStored(it.assignment());
       case WorkerEvent.ResultLoaded it -> results.loaded(it.assignment(), it.result());
       case WorkerEvent.ResultUnreadable it -> results.unreadable(it.assignment());
       case WorkerEvent.DrainRequested() -> bidder.drain();

@@ -103,6 +103,9 @@ public sealed interface WorkerEvent {
   /** A result was written to disk. */
   record ResultStored(Assignment assignment) implements WorkerEvent {}
 
+  /** A result could not be written to disk. */
+  record ResultNotStored(Assignment assignment) implements WorkerEvent {}
+
   /** A result was read from disk. */
   record ResultLoaded(Assignment assignment, Content result) implements WorkerEvent {}
 

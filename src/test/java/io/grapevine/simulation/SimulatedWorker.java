@@ -187,9 +187,10 @@ final class SimulatedWorker {
             if (written != null) {
               disk.put(assignment, written);
             }
-            if (works) {
-              peer.tellWorker(new WorkerEvent.ResultStored(assignment));
-            }
+            peer.tellWorker(
+                works
+                    ? new WorkerEvent.ResultStored(assignment)
+                    : new WorkerEvent.ResultNotStored(assignment));
           }
         });
   }

@@ -58,6 +58,29 @@ class WorkerSpillTest {
   }
 
   @Test
+  void resultThatTheDiskRefusedIsWrittenAgainAfterGrowingPauses() {
+    WorkerFixture fixture = spilling(100).lost(1).completed(1);
+    for (int seconds : List.of(2, 4, 8, 16, 32, 60, 60)) {
+      notStored(fixture);
+      assertThat(fixture.after(Duration.ofSeconds(seconds).minusMillis(1)).lines()).isEmpty();
+      assertThat(fixture.after(Duration.ofMillis(1)).lines()).containsExactly("store #1");
+    }
+    assertThat(stored(fixture, 1).stop().lines()).isEmpty();
+  }
+
+  @Test
+  void stoppingWorkerWritesAResultThatTheDiskRefused() {
+    WorkerFixture fixture = notStored(spilling(100).lost(1).completed(1));
+    assertThat(fixture.stop().lines()).containsExactly("store #1");
+  }
+
+  @Test
+  void acknowledgedResultIsNotWrittenAgain() {
+    WorkerFixture fixture = notStored(spilling(100).lost(1).completed(1)).award(1).acknowledged(1);
+    assertThat(notStored(fixture).after(Duration.ofMinutes(1)).lines()).isEmpty();
+  }
+
+  @Test
   void resultIsNotWrittenWithoutDiskSpace() {
     assertThat(spilling(0).lost(1).completed(1).lines()).isEmpty();
     assertThat(spilling(RESULT.size() - 1L).lost(1).completed(1).lines()).isEmpty();
@@ -196,6 +219,10 @@ class WorkerSpillTest {
 
   private static WorkerFixture stored(WorkerFixture fixture, int job) {
     return fixture.send(new WorkerEvent.ResultStored(fixture.assignment(job, 1)));
+  }
+
+  private static WorkerFixture notStored(WorkerFixture fixture) {
+    return fixture.send(new WorkerEvent.ResultNotStored(fixture.assignment(1, 1)));
   }
 
   /** Attempt 1 of job 1 runs. */

@@ -330,7 +330,8 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
     if (fault == null) {
       post(new WorkerEvent.ResultStored(assignment));
     } else {
-      LOG.warn("the result of {} stays in memory: {}", assignment, fault.toString());
+      LOG.warn("the result of {} is not on the disk yet: {}", assignment, fault.toString());
+      post(new WorkerEvent.ResultNotStored(assignment));
     }
   }
 
