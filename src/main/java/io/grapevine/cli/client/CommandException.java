@@ -11,11 +11,25 @@ public class CommandException extends IOException {
     super(message);
   }
 
-  /** The JDK's message for most faults of a file is only its name. */
+  /**
+   * The message for a person. That of the JDK has only the name of the file for most faults, and
+   * never names the disk.
+   */
   public static String explain(IOException failure) {
-    return failure instanceof FileSystemException file && file.getReason() == null
-        ? "%s cannot be used (%s). Check that it exists and is yours."
-            .formatted(file.getFile(), file.getClass().getSimpleName())
-        : String.valueOf(failure.getMessage());
+    if (failure instanceof FileSystemException file && file.getReason() == null) {
+      return "%s cannot be used (%s). Check that it exists and is yours."
+          .formatted(file.getFile(), file.getClass().getSimpleName());
+    }
+    String message = String.valueOf(failure.getMessage());
+    return failure instanceof CommandException ? message : message + adviceOnDisk(message);
+  }
+
+  private static String adviceOnDisk(String message) {
+    if (message.endsWith("No space left on device")) {
+      return ". A disk of this machine is full. Make room there.";
+    }
+    return message.endsWith("Input/output error")
+        ? ". A disk of this machine has failed. Check it."
+        : "";
   }
 }
