@@ -72,7 +72,8 @@ public interface JobJournal extends JournalReader, AutoCloseable {
   /**
    * Histories of some of them. It waits until no failed write can be committed any more, so the
    * histories are certain. After a write of a job has failed, the journal accepts no further entry
-   * of it until its history is read here.
+   * of it until its history is read here. A job whose history is damaged fails here, and is given
+   * once, with that outcome.
    *
    * @throws JournalException if the store cannot be written or read now
    */

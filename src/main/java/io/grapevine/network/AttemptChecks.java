@@ -2,6 +2,7 @@ package io.grapevine.network;
 
 import io.grapevine.coordination.JournalException;
 import io.grapevine.job.AttemptId;
+import io.grapevine.job.DamagedDataException;
 import io.grapevine.libp2p.host.ProtocolBinding;
 import io.grapevine.libp2p.host.Stream;
 import io.grapevine.libp2p.peer.PeerId;
@@ -64,6 +65,11 @@ final class AttemptChecks {
       return !context.events().awaits(attempt, worker);
     } catch (JournalException unreadable) {
       throw new IOException("the journal cannot be read", unreadable);
+    } catch (RuntimeException failure) {
+      if (DamagedDataException.isCauseOf(failure)) {
+        return true; // A job with a damaged history never continues.
+      }
+      throw failure;
     }
   }
 

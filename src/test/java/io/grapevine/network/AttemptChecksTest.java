@@ -2,7 +2,13 @@ package io.grapevine.network;
 
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.coordination.JobJournal;
+import io.grapevine.coordination.journal.InMemoryJobJournal;
+import io.grapevine.job.DamagedDataException;
 import io.grapevine.libp2p.identity.KeyPair;
+import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -18,6 +24,26 @@ class AttemptChecksTest {
 
   @Test
   void workerStopsAnAttemptThatItsRequesterNoLongerHas() throws Exception {
+    workerStopsWhenItsRequesterIsBackWith(new InMemoryJobJournal());
+  }
+
+  @Test
+  void workerStopsAnAttemptWhoseJobIsDamagedAtItsRequester() throws Exception {
+    JobJournal empty = new InMemoryJobJournal();
+    InvocationHandler damaged =
+        (_, method, arguments) -> {
+          if (method.getName().equals("find")) {
+            throw new UncheckedIOException(new DamagedDataException("the history is damaged"));
+          }
+          return method.invoke(empty, arguments);
+        };
+    workerStopsWhenItsRequesterIsBackWith(
+        (JobJournal)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {JobJournal.class}, damaged));
+  }
+
+  private void workerStopsWhenItsRequesterIsBackWith(JobJournal journal) throws Exception {
     KeyPair identity = KeyPair.generate(new SecureRandom());
     ScriptedRunner.Script endless =
         payload -> {
@@ -31,7 +57,7 @@ class AttemptChecksTest {
       await().atMost(PATIENCE).until(() -> running(worker) == 1);
       before.kill();
 
-      try (TestPeer after = TestPeer.of(() -> Networks.own(identity), setup -> setup)) {
+      try (TestPeer after = TestPeer.requester(identity, journal)) {
         after.connect(worker);
 
         await().atMost(PATIENCE).until(() -> running(worker) == 0);

@@ -28,6 +28,7 @@ import io.grapevine.storage.sql.WriteBatch;
 import java.io.UncheckedIOException;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -185,7 +186,7 @@ final class JobTables {
       batch.addRequired(
           "UPDATE jobs SET status = ?, outcome = ?, finished_at = ?, content_size = ?"
               + " WHERE id = ? AND owner = ?",
-          () -> takenOver(after),
+          () -> takenOver(after.id()),
           after.status().name(),
           after.status().name(),
           Columns.nanos(after.finishedAt() == null ? after.submittedAt() : after.finishedAt()),
@@ -195,7 +196,7 @@ final class JobTables {
     } else if (after.status() != before.status() || !Objects.equals(worker, before.worker())) {
       batch.addRequired(
           "UPDATE jobs SET status = ?, worker = ? WHERE id = ? AND owner = ?",
-          () -> takenOver(after),
+          () -> takenOver(after.id()),
           after.status().name(),
           worker == null ? null : worker.toString(),
           Columns.id(after.id()),
@@ -203,8 +204,34 @@ final class JobTables {
     }
   }
 
-  private static JournalException takenOver(Job job) {
-    return new JournalException("job " + job.id() + " was taken over by another requester");
+  /** Ends an unfinished job of this requester as failed, without an event. */
+  void markFailed(WriteBatch batch, JobId job, Instant at) throws SQLException {
+    batch.addRequired(
+        "UPDATE jobs SET status = 'FAILED', outcome = 'FAILED', finished_at = ?"
+            + " WHERE id = ? AND owner = ? AND (outcome IS NULL OR finished_at = ?)",
+        () -> takenOver(job),
+        Columns.nanos(at),
+        Columns.id(job),
+        self.toString(),
+        Columns.nanos(at));
+  }
+
+  /** Replaces the events of a history from one place on with a single event. */
+  static void replaceEnd(WriteBatch batch, JobId job, int seq, String encoded) throws SQLException {
+    batch.add(
+        "INSERT INTO job_events (job, seq, version, checksum, event) VALUES (?, ?, ?, ?, ?)"
+            + " ON CONFLICT (job, seq) DO UPDATE SET version = excluded.version,"
+            + " checksum = excluded.checksum, event = excluded.event",
+        Columns.id(job),
+        seq,
+        EventCodec.VERSION,
+        checksum(WellFormedText.of(encoded)),
+        encoded);
+    batch.add("DELETE FROM job_events WHERE job = ? AND seq > ?", Columns.id(job), seq);
+  }
+
+  private static JournalException takenOver(JobId job) {
+    return new JournalException("job " + job + " was taken over by another requester");
   }
 
   static void delete(WriteBatch batch, JobId job) throws SQLException {
@@ -238,6 +265,25 @@ final class JobTables {
         .param(Columns.id(id))
         .query((row, number) -> decode(row))
         .list();
+  }
+
+  /** The events before the first one that is damaged or missing. */
+  List<JobEvent> soundBeginning(JobId id) {
+    List<JobEvent> sound = new ArrayList<>();
+    reads
+        .sql("SELECT seq, version, checksum, event FROM job_events WHERE job = ? ORDER BY seq")
+        .param(Columns.id(id))
+        .query(
+            (ResultSet row) -> {
+              try {
+                if (row.getInt("seq") == sound.size()) {
+                  sound.add(decode(row));
+                }
+              } catch (DamagedJobException _) {
+                // No later event has the number that is due.
+              }
+            });
+    return sound;
   }
 
   private static JobEvent decode(ResultSet row) throws SQLException {

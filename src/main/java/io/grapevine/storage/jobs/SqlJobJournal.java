@@ -94,6 +94,7 @@ public final class SqlJobJournal implements JobJournal {
   private final boolean isDurable;
   private final SqlCallbackOutbox callbacks;
   private final SqlHandOverStore handOvers;
+  private final DamagedJobs damagedJobs;
   private final InstantSource clock;
 
   /** Includes jobs whose submission is still queued. Admission control bounds its size. */
@@ -122,6 +123,7 @@ public final class SqlJobJournal implements JobJournal {
     this.isDurable = database.isDurable();
     this.callbacks = new SqlCallbackOutbox(self, database, tables);
     this.handOvers = new SqlHandOverStore(self, database, this, tables, callbacks, lease, clock);
+    this.damagedJobs = new DamagedJobs(self, writer, tables, callbacks, lease);
     this.clock = clock;
   }
 
@@ -483,10 +485,10 @@ public final class SqlJobJournal implements JobJournal {
 
   /**
    * Loads an unfinished job into the cache. A cached job is kept unless it is broken, since further
-   * events of it may be queued. A job that is damaged in the database is logged and skipped, so
-   * that it does not block the others.
+   * events of it may be queued. A job that is damaged in the database fails here, so its history
+   * ends with an outcome.
    *
-   * @return the history; empty if the job is damaged or its submission is not written yet
+   * @return the history; empty if it is damaged beyond that, or its submission is not written yet
    */
   synchronized List<JobEvent> load(JobId id) {
     UnfinishedJob known = unfinished.get(id);
@@ -500,7 +502,21 @@ public final class SqlJobJournal implements JobJournal {
       }
       return history;
     } catch (DamagedJobException damaged) {
-      LOG.error("Job {} is damaged in the store and is skipped: {}", id, damaged.getMessage());
+      LOG.error("Job {} is damaged in the store and cannot continue: {}", id, damaged.getMessage());
+      return endDamaged(id);
+    }
+  }
+
+  private List<JobEvent> endDamaged(JobId id) {
+    try {
+      List<JobEvent> history = damagedJobs.end(id, clock.instant());
+      unfinished.remove(id);
+      if (!history.isEmpty()) {
+        concluded(UnfinishedJob.fold(history));
+      }
+      return history;
+    } catch (CompletionException | DamagedJobException failed) {
+      LOG.warn("The damaged job {} cannot be ended before the next start", id, failed);
       return List.of();
     }
   }

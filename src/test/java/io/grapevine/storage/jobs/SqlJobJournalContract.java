@@ -337,6 +337,36 @@ abstract class SqlJobJournalContract extends JobJournalContract {
   }
 
   @Test
+  void unfinishedJobWithADamagedEventFailsForGood() {
+    SqlJobJournal journal = reopened();
+    journal.admit(submitted(1), null, false).join();
+    List<JobEvent> events = StoredJobs.success(1, content("x"));
+    events.subList(0, events.size() - 1).forEach(event -> journal.append(event, null).join());
+    change("UPDATE job_events SET event = '{}' WHERE seq = 2 AND job = ?", Columns.id(job(1)));
+
+    List<List<JobEvent>> found = reopened().unfinished();
+
+    assertThat(found).hasSize(1);
+    assertThat(found.getFirst()).hasSize(3).startsWith(submitted(1), events.getFirst());
+    assertThat(found.getFirst().getLast().toString()).contains("FAILED", "damaged on the disk");
+    SqlJobJournal later = reopened();
+    assertThat(later.unfinished()).isEmpty();
+    assertThat(later.find(job(1)).orElseThrow().outcome())
+        .isEqualTo(Job.of(found.getFirst()).outcome());
+  }
+
+  @Test
+  void jobWithADamagedSubmissionDoesNotCountAsUnfinished() {
+    reopened().admit(submitted(1), null, false).join();
+    change("UPDATE job_events SET event = '{}' WHERE job = ?", Columns.id(job(1)));
+
+    SqlJobJournal journal = reopened();
+
+    assertThat(journal.unfinished()).isEmpty();
+    assertThat(journal.handOvers().unfinished()).isEmpty();
+  }
+
+  @Test
   void changedEventIsNotRead() {
     reopened().admit(submitted(1), null, false).join();
     change(
