@@ -19,6 +19,9 @@ public final class ReceiptCodec {
   private static final byte[] PAYLOAD_TYPE =
       "/grapevine/1/receipt".getBytes(StandardCharsets.US_ASCII);
 
+  /** Longest receipt. It leaves room for the outcome around it, which has a limit as a whole. */
+  private static final int BYTES_MAX = SignedEnvelope.MAX_BYTES / 2;
+
   private ReceiptCodec() {}
 
   /** Signs a receipt as the worker. */
@@ -44,9 +47,10 @@ public final class ReceiptCodec {
   /**
    * Reads a receipt and checks the signature of its worker.
    *
-   * @throws MalformedException if it cannot be read or another peer signed it
+   * @throws MalformedException if it cannot be read, has over 4096 bytes, or another peer signed it
    */
   public static Receipt open(byte[] envelope) throws MalformedException {
+    WireFields.require(envelope.length <= BYTES_MAX, "the receipt is too long");
     return decode(SignedEnvelope.open(envelope, DOMAIN));
   }
 
