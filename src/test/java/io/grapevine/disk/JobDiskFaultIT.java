@@ -37,6 +37,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** A client of the HTTP API keeps its guarantees, whatever the disks of the two peers do. */
 class JobDiskFaultIT {
   private static final String JOBS = "/api/v1/jobs";
+  private static final String TREES = "/api/v1/trees";
 
   /** Above 8 MiB, payloads and results go through the block store. */
   private static final int LARGE = 9 << 20;
@@ -106,6 +107,21 @@ class JobDiskFaultIT {
     faults.tryOut(8, _ -> cancel());
   }
 
+  @Test
+  void uploadedFileIsKept() throws Exception {
+    faults.tryOut(4, _ -> upload());
+  }
+
+  /** No other peer has these blocks, so nothing hides it if the store loses them. */
+  private static Check upload() {
+    String content = UUID.randomUUID().toString().repeat(1000);
+    String tree = json(call(TREES + "?path=file", content, "")).path("id").asString();
+    return () ->
+        assertThat(call(TREES + "/" + tree + "/file?path=file", null, "").body())
+            .asString(UTF_8)
+            .isEqualTo(content);
+  }
+
   private static Check copy(int size) {
     String key = UUID.randomUUID().toString();
     String payload = '"' + (key + ' ').repeat(size / key.length()) + '"';
@@ -173,10 +189,11 @@ class JobDiskFaultIT {
   private static Optional<HttpResponse<byte[]>> once(String path, @Nullable String body, String key)
       throws InterruptedException {
     String url = faults.requester().url();
+    String type = path.startsWith(TREES) ? "application/octet-stream" : "application/json";
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create(url + path))
             .timeout(PATIENCE)
-            .headers("Authorization", "Bearer " + Machine.KEY, "Content-Type", "application/json");
+            .headers("Authorization", "Bearer " + Machine.KEY, "Content-Type", type);
     if (body != null) {
       request.POST(BodyPublishers.ofString(body));
     }
