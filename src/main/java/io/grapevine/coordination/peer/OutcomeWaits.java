@@ -5,6 +5,7 @@ import io.grapevine.coordination.CoordinationService.Cancellation;
 import io.grapevine.coordination.CoordinationService.Watch;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.loop.EventLoop;
 import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.job.Job;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Lets clients wait until the outcome of a job is durable, also after they have cancelled it. */
 final class OutcomeWaits {
@@ -56,6 +58,7 @@ final class OutcomeWaits {
   Optional<Cancellation> cancel(JobId id, String reason) {
     Optional<Job> job = journal.find(id);
     boolean isOpen = job.isPresent() && !job.get().status().isFinal();
+    StoreTrouble trouble = journal.health().trouble();
     if (isOpen && cancelling.add(id)) {
       loop.post(
           EventPriority.COMMANDS,
@@ -65,15 +68,20 @@ final class OutcomeWaits {
           });
     }
     if (isOpen && !job.orElseThrow().spec().isLive()) {
-      awaitCancellation(id);
+      awaitCancellation(id, trouble);
     }
     return job.map(found -> new Cancellation(found, found.status().isFinal()));
   }
 
-  /** Until the outcome is durable, a restart would run the job that its client has cancelled. */
-  private void awaitCancellation(JobId id) {
+  /**
+   * Until the outcome is durable, a restart would run the job that its client has cancelled.
+   *
+   * @param trouble of the store when the client asked. It is the cause of a delay also if it has
+   *     passed since
+   */
+  private void awaitCancellation(JobId id, @Nullable StoreTrouble trouble) {
     try {
-      Duration limit = journal.health().works() ? CANCEL_LIMIT : RECHECK_INTERVAL;
+      Duration limit = trouble == null ? CANCEL_LIMIT : RECHECK_INTERVAL;
       if (await(id, limit).filter(job -> !job.status().isFinal()).isEmpty()) {
         return;
       }
@@ -81,7 +89,9 @@ final class OutcomeWaits {
       Thread.currentThread().interrupt();
     }
     throw new JournalException(
-        scheduler.trouble(), "the cancellation of job " + id + " is not stored yet", null);
+        trouble == null ? scheduler.trouble() : trouble,
+        "the cancellation of job " + id + " is not stored yet",
+        null);
   }
 
   /** See {@link CoordinationService#await}. */

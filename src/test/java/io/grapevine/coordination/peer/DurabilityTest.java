@@ -4,9 +4,13 @@ import static io.grapevine.testing.CoordinationSamples.content;
 import static io.grapevine.testing.CoordinationSamples.peer;
 import static io.grapevine.testing.CoordinationSamples.request;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.grapevine.coordination.JobJournal.Health;
 import io.grapevine.coordination.JobRequest;
+import io.grapevine.coordination.JournalException;
+import io.grapevine.coordination.StoreTrouble;
 import io.grapevine.coordination.Submission;
 import io.grapevine.job.Content;
 import io.grapevine.job.Job;
@@ -128,6 +132,24 @@ class DurabilityTest {
     bench.network.sent(SchedulerEffect.AbandonAttempt.class);
     bench.network.sent(Outcome.class);
     assertThat(bench.network.all()).noneMatch(SchedulerEffect.SendPayload.class::isInstance);
+  }
+
+  @Test
+  void cancellationThatTheDiskHasHeldUpNamesItAlsoIfItWorksAgain() {
+    journal.holding(JobEvent.Concluded.class);
+    Job job = bench.submit("hello");
+    journal.feel(new Health(StoreTrouble.FULL, "full"));
+    var answer =
+        CompletableFuture.runAsync(
+            () -> bench.peer.cancel(job.id(), ""), Thread::startVirtualThread);
+    journal.awaitHeld(JobEvent.Concluded.class);
+
+    journal.feel(Health.FINE);
+
+    assertThatThrownBy(answer::join)
+        .cause()
+        .isInstanceOfSatisfying(
+            JournalException.class, it -> assertThat(it.trouble()).isEqualTo(StoreTrouble.FULL));
   }
 
   @Test
