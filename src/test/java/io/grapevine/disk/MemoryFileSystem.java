@@ -99,9 +99,21 @@ final class MemoryFileSystem implements FuseOperations {
     return fault == kind && !struck.isEmpty();
   }
 
-  private synchronized int read(Call call) {
+  /**
+   * Whether SQLite maps this file as shared memory. Its pages have no faults here: the kernel
+   * answers a page that it cannot read with SIGBUS, which would end the JVM of the test.
+   */
+  private static boolean isMapped(String path) {
+    return path.endsWith("-shm");
+  }
+
+  private int read(Call call) {
+    return run(() -> has(Fault.POWER_LOSS) ? -EIO : call.run());
+  }
+
+  private synchronized int run(Call call) {
     try {
-      return has(Fault.POWER_LOSS) ? -EIO : call.run();
+      return call.run();
     } catch (Refused refused) {
       return -refused.number;
     } catch (InterruptedException stopping) {
@@ -261,7 +273,8 @@ final class MemoryFileSystem implements FuseOperations {
 
   @Override
   public int read(String path, ByteBuffer to, long count, long offset, FileInfo file) {
-    return read(() -> find(path, file).read(to, count, offset));
+    Call call = () -> find(path, file).read(to, count, offset);
+    return isMapped(path) ? run(call) : read(call);
   }
 
   @Override
@@ -292,14 +305,14 @@ final class MemoryFileSystem implements FuseOperations {
 
   @Override
   public int write(String path, ByteBuffer from, long count, long offset, FileInfo file) {
-    return change(
-        "write " + path,
+    Call call =
         () -> {
           Inode inode = find(path, file);
           requireRoom(offset + count > inode.size);
           inode.write(from, (int) count, (int) offset);
           return (int) count;
-        });
+        };
+    return isMapped(path) ? run(call) : change("write " + path, call);
   }
 
   @Override
