@@ -205,7 +205,7 @@ public final class GroupWriter implements AutoCloseable {
         : new Health(
             StoreTrouble.SLOW,
             ("the store %s has not finished a write for %d seconds. Check its disk, and its server"
-                 + " if it has one.")
+                    + " if it has one.")
                 .formatted(database, waited.toSeconds()));
   }
 
