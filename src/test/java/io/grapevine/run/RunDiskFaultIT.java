@@ -104,7 +104,9 @@ class RunDiskFaultIT implements DiskFaults.Workload {
     String changed = input(project, "a") + input(project, "b");
     Ended first = grapevine(project, "run", "--", "sh", "-c", SCRIPT);
     if (first.exitCode() == 0) {
-      assertThat(first.out()).as(first.errors()).isEqualTo("done\n");
+      // The output of a lost attempt may have been shown already.
+      boolean hasRestarted = first.errors().contains("starts again");
+      assertThat(first.out()).as(first.errors()).matches(hasRestarted ? "(done\n)+" : "done\n");
     } else {
       assertThat(trial.fault()).as("%s", first).isNotEqualTo(Fault.SLOW);
       if (trial.fault() != Fault.POWER_LOSS) {
