@@ -39,10 +39,12 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
@@ -100,6 +102,17 @@ class RunCommandIT {
     peers.values().forEach(ConfigurableApplicationContext::close);
   }
 
+  /** The first test lends the box, unless a selection of tests leaves that one out. */
+  @BeforeEach
+  void lendTheBox(TestInfo test) throws Exception {
+    boolean isFirst = test.getTestMethod().orElseThrow().isAnnotationPresent(Order.class);
+    Lending lending = Objects.requireNonNull(peers.get("box")).getBean(Lending.class);
+    if (!isFirst && lending.terms().to().isEmpty()) {
+      assertThat(end(launch("box", "lend", "--to", "laptop")).exitCode()).isZero();
+      awaitThatOnlyTheBoxAnnouncesRuns();
+    }
+  }
+
   @AfterEach
   void closeRelay() throws IOException {
     if (relay != null) {
@@ -110,7 +123,7 @@ class RunCommandIT {
 
   @Test
   @Order(1)
-  @Tag("quick") // It lends the box, which the other tests need.
+  @Tag("quick")
   void runFailsWithTheRemedyUntilTheMachineIsLent() throws Exception {
     Ended refused = run("run", "true");
     assertThat(refused.exitCode()).isEqualTo(125);
