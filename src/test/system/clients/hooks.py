@@ -21,7 +21,7 @@ BEYOND_SCHEMAS = re.compile("|".join([
     # Each work type has its own schema for payloads.
     r'"pointer":"/(payload|items/[0-9]+|page)[/"]',
     # No pattern says which URLs can be parsed, or which addresses callbacks may reach.
-    r'must be an absolute http or https URL"',
+    r"must be an absolute http or https URL",
     r'"(pointer|parameter)":"/?callback"',
     # The body has the digests of its own bytes.
     r"A line names no block",
