@@ -20,10 +20,15 @@ import tools.jackson.databind.JsonNode;
 /**
  * A command and what it needs. The schema in {@code payload.json} describes the members.
  *
+ * @param directory where the command starts, in the form of a tree's paths; empty for the root
  * @param memoryMb 0 for the share of its processors
  */
 record RunPayload(
     List<String> command,
+    Optional<String> project,
+    Optional<String> path,
+    String directory,
+    boolean fresh,
     Optional<BlobId> files,
     List<BlobId> with,
     Optional<BlobId> own,
@@ -67,8 +72,17 @@ record RunPayload(
       throw new IllegalArgumentException(
           "A container takes no variable with several lines. Put the value into a file.");
     }
+    String directory = treePath(json.path("directory").asString(""));
+    if (List.of(directory.split("/")).contains("..")) {
+      throw new IllegalArgumentException(
+          "The directory of the command must lie inside the project. Name it without \"..\".");
+    }
     return new RunPayload(
         command,
+        text(json, "project"),
+        text(json, "path"),
+        directory,
+        json.path("fresh").asBoolean(false),
         text(json, "files").map(BlobId::parse),
         texts(json.path("with")).stream().map(BlobId::parse).distinct().toList(),
         text(json, "own").map(BlobId::parse),
@@ -99,12 +113,15 @@ record RunPayload(
     return list.valueStream().map(JsonNode::asString).toList();
   }
 
-  /** In the form of a tree's paths; empty for the working folder itself. */
   private static List<String> paths(JsonNode list) {
-    return texts(list).stream()
-        .map(path -> Stream.of(path.split("/", -1)).filter(name -> !name.matches("\\.?")))
-        .map(names -> names.collect(Collectors.joining("/")))
-        .toList();
+    return texts(list).stream().map(RunPayload::treePath).toList();
+  }
+
+  /** Drops empty names and single dots, so that the project's root becomes the empty path. */
+  private static String treePath(String path) {
+    return Stream.of(path.split("/", -1))
+        .filter(name -> !name.matches("\\.?"))
+        .collect(Collectors.joining("/"));
   }
 
   /** What a worker must have. It has the name of the program, but no argument. */
