@@ -3431,7 +3431,8 @@ components:
         path:
           type: string
           description: With slashes. A byte that is not UTF-8 is shown as U+FFFD; the archive has it as it is.
-        type: {type: string, enum: [FILE, EXECUTABLE, FOLDER, LINK]}
+        type: {type: string, enum: [FILE, FOLDER, LINK]}
+        mode: {type: string, pattern: "^[0-7]{3}$", description: The permission bits in octal.}
         size: {type: integer, format: int64}
         modifiedAt:
           type: [string, "null"]

@@ -46,7 +46,6 @@ public final class Tree {
   /** What an entry is. The order is part of the encoding. */
   public enum Type {
     FILE,
-    EXECUTABLE,
     FOLDER,
     LINK
   }
@@ -56,14 +55,17 @@ public final class Tree {
    *
    * @param path relative, with slashes; at most 2 048 bytes and 128 names of 255 bytes each. A byte
    *     that is no UTF-8 is the lone surrogate U+DC00 plus its value
-   * @param modifiedMillis since 1970; 0 unless this is a file
+   * @param mode the permission bits, 0 to 0777; others, such as setuid, are dropped. A link has
+   *     0777
+   * @param modifiedNanos since 1970; 0 unless this is a file
    * @param content of a file
    * @param target of a link: ".", or any number of ".." and then names
    */
   public record Entry(
       String path,
       Type type,
-      long modifiedMillis,
+      int mode,
+      long modifiedNanos,
       @Nullable BlobId content,
       @Nullable String target) {
 
@@ -73,7 +75,9 @@ public final class Tree {
     public Entry {
       String[] names = path.split("/", -1);
       require(names.length <= DEPTH_MAX && areNames(path, names, 0), "is not relative", path);
-      boolean isFile = type == Type.FILE || type == Type.EXECUTABLE;
+      boolean isFile = type == Type.FILE;
+      mode = type == Type.LINK ? 0777 : mode & 0777;
+      modifiedNanos = isFile ? modifiedNanos : 0;
       require(isFile == (content != null), "has the wrong content", path);
       require((type == Type.LINK) == (target != null), "has the wrong target", path);
       if (target != null && !target.equals(".")) {
@@ -86,19 +90,24 @@ public final class Tree {
       }
     }
 
-    /** A file that is not executable. */
-    public static Entry file(String path, BlobId content, long modifiedMillis) {
-      return new Entry(path, Type.FILE, modifiedMillis, content, null);
+    /** A file with mode 0644. */
+    public static Entry file(String path, BlobId content, long modifiedNanos) {
+      return new Entry(path, Type.FILE, 0644, modifiedNanos, content, null);
+    }
+
+    /** A folder with mode 0755. */
+    public static Entry folder(String path) {
+      return folder(path, 0755);
     }
 
     /** A folder. */
-    public static Entry folder(String path) {
-      return new Entry(path, Type.FOLDER, 0, null, null);
+    public static Entry folder(String path, int mode) {
+      return new Entry(path, Type.FOLDER, mode, 0, null, null);
     }
 
     /** A symbolic link. */
     public static Entry link(String path, String target) {
-      return new Entry(path, Type.LINK, 0, null, target);
+      return new Entry(path, Type.LINK, 0777, 0, null, target);
     }
 
     /** Bytes of a file; else 0. */
@@ -106,16 +115,27 @@ public final class Tree {
       return content == null ? 0 : content.size();
     }
 
-    /** Whether the two differ at most in path and time. */
+    /** Whether this is a file that its owner may execute. */
+    public boolean isExecutable() {
+      return type == Type.FILE && (mode & 0100) != 0;
+    }
+
+    /** Whether the two differ at most in path, time, and mode bits other than the owner's x. */
     public boolean isLike(@Nullable Entry other) {
       return other != null
           && type == other.type
+          && isExecutable() == other.isExecutable()
           && Objects.equals(content, other.content)
           && Objects.equals(target, other.target);
     }
 
-    Entry at(String newPath) {
-      return new Entry(newPath, type, modifiedMillis, content, target);
+    /**
+     * The same entry at another path.
+     *
+     * @throws IllegalArgumentException if the path is malformed, or a link would lead outside
+     */
+    public Entry at(String newPath) {
+      return new Entry(newPath, type, mode, modifiedNanos, content, target);
     }
 
     private static boolean areNames(String text, String[] names, int first) {
@@ -135,6 +155,17 @@ public final class Tree {
           && FileNames.fromBytes(bytes).equals(text);
     }
   }
+
+  /**
+   * A path at which two trees differ.
+   *
+   * @param before null if the entry is new
+   * @param after null if the entry is gone
+   */
+  public record Change(String path, @Nullable Entry before, @Nullable Entry after) {}
+
+  /** The tree without entries. */
+  public static final Tree EMPTY = of(List.of(), new byte[SALT_SIZE]);
 
   private final List<Entry> entries;
   private final byte[] encoded;
@@ -182,7 +213,7 @@ public final class Tree {
   private static byte[] encode(List<Entry> sorted, byte[] salt) {
     long size = Integer.BYTES + SALT_SIZE;
     for (Entry entry : sorted) {
-      size += 1 + Short.BYTES + FileNames.toBytes(entry.path()).length;
+      size += 1 + 2 * Short.BYTES + FileNames.toBytes(entry.path()).length;
       size += entry.content == null ? 0 : 2 * Long.BYTES + Digest.SIZE_BYTES;
       size += entry.target == null ? 0 : Short.BYTES + FileNames.toBytes(entry.target).length;
     }
@@ -190,8 +221,9 @@ public final class Tree {
     ByteBuffer out = ByteBuffer.allocate((int) size).putInt(MAGIC).put(salt);
     for (Entry entry : sorted) {
       put(out.put((byte) Arrays.binarySearch(Type.values(), entry.type())), entry.path());
+      out.putShort((short) entry.mode());
       if (entry.content != null) {
-        out.putLong(entry.modifiedMillis()).putLong(entry.size());
+        out.putLong(entry.modifiedNanos()).putLong(entry.size());
         out.put(entry.content.digest().toBytes());
       } else if (entry.target != null) {
         put(out, entry.target);
@@ -236,14 +268,15 @@ public final class Tree {
   private static Entry decode(ByteBuffer in) {
     Type type = Type.values()[in.get()];
     String path = FileNames.fromBytes(take(in, in.getChar()));
+    int mode = in.getChar();
     return switch (type) {
-      case FOLDER -> Entry.folder(path);
+      case FOLDER -> Entry.folder(path, mode);
       case LINK -> Entry.link(path, FileNames.fromBytes(take(in, in.getChar())));
-      case FILE, EXECUTABLE -> {
+      case FILE -> {
         long modified = in.getLong();
         long size = in.getLong();
         BlobId content = new BlobId(Digest.ofDigest(take(in, Digest.SIZE_BYTES)), size);
-        yield new Entry(path, type, modified, content, null);
+        yield new Entry(path, type, mode, modified, content, null);
       }
     };
   }
@@ -302,7 +335,7 @@ public final class Tree {
     return encoded.clone();
   }
 
-  /** Sorted by path, so a folder comes before its content. */
+  /** All entries. A folder comes before its content. */
   public List<Entry> entries() {
     return entries;
   }
@@ -390,6 +423,23 @@ public final class Tree {
   /** The entries with such a path, and their parents. */
   public Tree filter(Predicate<String> path) {
     return of(entries.stream().filter(it -> path.test(it.path())).toList(), salt());
+  }
+
+  /**
+   * The paths whose entries are not equal, be it only in mode or time. A folder comes before its
+   * content. Each entry below a folder that is new or gone has a change of its own.
+   */
+  public static List<Change> diff(Tree before, Tree after) {
+    TreeMap<String, Change> changes = new TreeMap<>();
+    for (Tree tree : List.of(before, after)) {
+      for (Entry entry : tree.entries) {
+        String path = entry.path();
+        if (!Objects.equals(before.entry(path), after.entry(path))) {
+          changes.put(path, new Change(path, before.entry(path), after.entry(path)));
+        }
+      }
+    }
+    return List.copyOf(changes.values());
   }
 
   /** The entries that are new or differ in more than their time, and their parents. */

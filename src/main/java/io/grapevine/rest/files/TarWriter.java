@@ -38,12 +38,11 @@ final class TarWriter {
       writeIfLong('L', path);
       char type =
           switch (entry.type()) {
-            case FILE, EXECUTABLE -> '0';
+            case FILE -> '0';
             case LINK -> '2';
             case FOLDER -> '5';
           };
-      int mode = entry.type() == Tree.Type.FILE ? 0644 : 0755;
-      writeHeader(type, path, mode, entry.size(), seconds(entry), target);
+      writeHeader(type, path, entry.mode(), entry.size(), seconds(entry), target);
       if (entry.content() != null) {
         trees.bytes(id, entry.content()).stream().transferTo(out);
         out.write(new byte[Math.floorMod(-entry.size(), RECORD)]);
@@ -54,7 +53,7 @@ final class TarWriter {
 
   /** The time of an entry, between 1970 and 2242. */
   static long seconds(Tree.Entry entry) {
-    return Math.clamp(entry.modifiedMillis() / 1000, 0, OCTAL_MAX);
+    return Math.clamp(entry.modifiedNanos() / 1_000_000_000, 0, OCTAL_MAX);
   }
 
   private void writeIfLong(char type, byte[] name) throws IOException {

@@ -24,6 +24,7 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -59,6 +60,7 @@ final class TreeController {
   record TreeEntry(
       String path,
       Tree.Type type,
+      String mode,
       long size,
       @Nullable Instant modifiedAt,
       @Nullable String target) {}
@@ -85,8 +87,9 @@ final class TreeController {
       Tree before = base == null ? Tree.of(List.of()) : tree(base);
       String name = Tree.Entry.folder(Objects.requireNonNullElse(path, "")).path();
       BlobId content = Blobs.write(store, request.getInputStream());
-      Tree.Type type = executable ? Tree.Type.EXECUTABLE : Tree.Type.FILE;
-      Tree.Entry file = new Tree.Entry(name, type, System.currentTimeMillis(), content, null);
+      long now = Instant.EPOCH.until(Instant.now(), ChronoUnit.NANOS);
+      Tree.Entry file =
+          new Tree.Entry(name, Tree.Type.FILE, executable ? 0755 : 0644, now, content, null);
       Tree tree = before.plus(Tree.of(List.of(file)));
       BlobId stored = tree.write(store);
       store.sync(List.of(stored));
@@ -125,6 +128,7 @@ final class TreeController {
     return new TreeEntry(
         new String(FileNames.toBytes(entry.path()), UTF_8),
         entry.type(),
+        "%03o".formatted(entry.mode()),
         entry.size(),
         entry.content() == null ? null : Instant.ofEpochSecond(TarWriter.seconds(entry)),
         entry.target() == null ? null : new String(FileNames.toBytes(entry.target()), UTF_8));

@@ -239,10 +239,7 @@ final class RunFiles {
     if (top == null || old.equals(name)) {
       return tree;
     }
-    return top.content() == null
-        ? tree.subtree(old).under(name)
-        : Tree.of(
-            List.of(new Tree.Entry(name, top.type(), top.modifiedMillis(), top.content(), null)));
+    return top.content() == null ? tree.subtree(old).under(name) : Tree.of(List.of(top.at(name)));
   }
 
   private List<BlobId> upload(List<Tree> trees, Blocks blocks, long size, StatusLine status)

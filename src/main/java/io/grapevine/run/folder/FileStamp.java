@@ -64,7 +64,7 @@ record FileStamp(int mode, long size, long modified, long changed, long inode, i
   /** Null for a FIFO, a socket or a device. */
   Tree.@Nullable Type type() {
     return switch (mode & TYPE) {
-      case FILE -> (mode & 0100) == 0 ? Tree.Type.FILE : Tree.Type.EXECUTABLE;
+      case FILE -> Tree.Type.FILE;
       case FOLDER -> Tree.Type.FOLDER;
       case LINK -> Tree.Type.LINK;
       default -> null;
@@ -83,10 +83,6 @@ record FileStamp(int mode, long size, long modified, long changed, long inode, i
   boolean isUsable() {
     int needed = isFolder() ? 0700 : 0600;
     return (mode & needed) == needed;
-  }
-
-  long modifiedMillis() {
-    return Math.floorDiv(modified, 1_000_000);
   }
 
   /** Whether a further write would get a later time: the clock of a file system has steps. */

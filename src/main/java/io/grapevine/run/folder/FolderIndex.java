@@ -32,8 +32,7 @@ public final class FolderIndex {
     }
 
     Tree.Entry entry(String path) {
-      Tree.Type type = stamp.type() == Tree.Type.EXECUTABLE ? Tree.Type.EXECUTABLE : Tree.Type.FILE;
-      return new Tree.Entry(path, type, stamp.modifiedMillis(), content(), null);
+      return new Tree.Entry(path, Tree.Type.FILE, stamp.mode(), stamp.modified(), content(), null);
     }
 
     byte[] index() {

@@ -199,13 +199,13 @@ final class FolderMerge {
     FileStamp before = draft.choice().before();
     drafts.put(entry.path(), draft);
     folder.delete(draft.name());
-    try (FileChannel channel = folder.create(draft.name(), entry.type() == Tree.Type.EXECUTABLE)) {
+    try (FileChannel channel = folder.create(draft.name(), entry.isExecutable())) {
       if (before != null && before.isFile()) {
         folder.keepPrivate(draft.name(), before);
       }
       FileBlocks.write(channel, List.of(), content, blocks);
     }
-    folder.setModified(draft.name(), entry.modifiedMillis());
+    folder.setModified(draft.name(), entry.modifiedNanos());
   }
 
   /** Renames a draft. It gets another name if the chosen one has changed hands meanwhile. */

@@ -123,14 +123,13 @@ final class FolderSync {
     try (OpenFolder folder = OpenFolder.of(root, FileNames.parent(entry.path()))) {
       List<Digest> digests;
       try (FileChannel channel =
-          present == null
-              ? folder.create(name, entry.type() == Tree.Type.EXECUTABLE)
-              : folder.update(name)) {
+          present == null ? folder.create(name, entry.isExecutable()) : folder.update(name)) {
         List<Digest> before = present == null ? List.of() : present.blocks();
         digests =
             FileBlocks.write(channel, before, Objects.requireNonNull(entry.content()), blocks);
       }
-      folder.setModified(name, entry.modifiedMillis());
+      folder.setMode(name, entry.mode());
+      folder.setModified(name, entry.modifiedNanos());
       FileStamp stamp = folder.stamp(name);
       if (stamp == null || stamp.size() != entry.size()) {
         throw new FileChangedException(entry.path());

@@ -31,6 +31,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -153,14 +154,32 @@ final class OpenFolder implements Closeable {
         : FileChannel.open(path.resolve(file), options, mode);
   }
 
-  void setModified(String name, long millis) throws IOException {
+  void setModified(String name, long nanos) throws IOException {
     Path file = FileNames.toPath(name);
     Class<BasicFileAttributeView> basic = BasicFileAttributeView.class;
     BasicFileAttributeView view =
         stream instanceof SecureDirectoryStream<Path> secure
             ? secure.getFileAttributeView(file, basic, NOFOLLOW_LINKS)
             : Files.getFileAttributeView(path.resolve(file), basic, NOFOLLOW_LINKS);
-    view.setTimes(FileTime.fromMillis(millis), null, null);
+    view.setTimes(FileTime.from(nanos, TimeUnit.NANOSECONDS), null, null);
+  }
+
+  /** Sets the permission bits, whatever the umask. It does nothing where there are none. */
+  void setMode(String name, int mode) throws IOException {
+    if (!FileStamp.IS_UNIX) {
+      return;
+    }
+    Path file = FileNames.toPath(name);
+    Class<PosixFileAttributeView> posix = PosixFileAttributeView.class;
+    PosixFileAttributeView view =
+        stream instanceof SecureDirectoryStream<Path> secure
+            ? secure.getFileAttributeView(file, posix, NOFOLLOW_LINKS)
+            : Files.getFileAttributeView(path.resolve(file), posix, NOFOLLOW_LINKS);
+    char[] letters = "rwxrwxrwx".toCharArray();
+    for (int i = 0; i < letters.length; i++) {
+      letters[i] = (mode & (0400 >> i)) == 0 ? '-' : letters[i];
+    }
+    view.setPermissions(PosixFilePermissions.fromString(new String(letters)));
   }
 
   /** Takes from a file the permissions of group and others that an earlier file did not have. */

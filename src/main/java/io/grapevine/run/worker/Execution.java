@@ -375,7 +375,7 @@ final class Execution {
       if (Files.size(output) > 0) {
         Blobs.Output blob = new Blobs.Output(store);
         Supervisor.copy(output, Supervisor.HEAD, Supervisor.TAIL, blob);
-        long modified = output.toFile().lastModified();
+        long modified = Files.getLastModifiedTime(output).to(TimeUnit.NANOSECONDS);
         entries.add(Tree.Entry.file(output.toFile().getName(), blob.finish(), modified));
       }
     }

@@ -80,7 +80,9 @@ final class Workspace {
 
   /** Whether a file was sent without the executable bit. */
   boolean isPlainFile(String path) {
-    return sent.find(path).filter(entry -> entry.type() == Tree.Type.FILE).isPresent();
+    return sent.find(path)
+        .filter(entry -> entry.content() != null && !entry.isExecutable())
+        .isPresent();
   }
 
   Path work() {

@@ -37,7 +37,7 @@ class TreesTest extends RestTest {
     JsonNode page = json(get(TREES + "/" + both + "?limit=2"));
     JsonNode rest = json(get(TREES + "/" + both + "?cursor=" + page.path("nextCursor").asString()));
 
-    assertThat(page.findValuesAsString("type")).containsExactly("EXECUTABLE", "FOLDER");
+    assertThat(page.findValuesAsString("type")).containsExactly("FILE", "FOLDER");
     assertThat(rest.findValuesAsString("path")).containsExactly("src/a.py");
     assertThat(rest.path("nextCursor").isNull()).isTrue();
     assertThat(add("path=src/a.py", "print(1)")).as("salted").isNotEqualTo(first);
@@ -91,7 +91,7 @@ class TreesTest extends RestTest {
     BlockStore store = files.store();
     BlobId content = Blobs.write(store, new ByteArrayInputStream("echo".getBytes(UTF_8)));
     String name = "long/".repeat(30) + "tool";
-    Tree.Entry tool = new Tree.Entry(name, Tree.Type.EXECUTABLE, 5000, content, null);
+    Tree.Entry tool = new Tree.Entry(name, Tree.Type.FILE, 0755, 5_000_000_000L, content, null);
     BlobId tree = Tree.of(List.of(tool, Tree.Entry.link("link", name))).under("files").write(store);
     Path archive = folder.resolve("files.tar");
 

@@ -624,7 +624,7 @@ class RunHandlerTest {
     for (int i = 0; i < pathsAndTexts.length; i += 2) {
       BlobId blob =
           Blobs.write(store, new ByteArrayInputStream(pathsAndTexts[i + 1].getBytes(UTF_8)));
-      entries.add(new Tree.Entry(pathsAndTexts[i], Tree.Type.EXECUTABLE, 0, blob, null));
+      entries.add(new Tree.Entry(pathsAndTexts[i], Tree.Type.FILE, 0755, 0, blob, null));
     }
     return Tree.of(entries).write(store).toString();
   }

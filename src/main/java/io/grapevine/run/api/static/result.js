@@ -132,7 +132,7 @@ function asInTerminal(text) {
 
 function fileList(tree, entries, hasMore, id) {
   const inside = entries.filter(entry => entry.path.startsWith(FILES));
-  const files = inside.filter(entry => entry.type === 'FILE' || entry.type === 'EXECUTABLE');
+  const files = inside.filter(entry => entry.type === 'FILE');
   const archive = () => getBlob(tree + '/archive', { path: 'files' });
   return [
     h('div', { class: 'heading' }, h('h2', null, 'New and changed files'),
