@@ -101,6 +101,18 @@ public final class CipherState {
     return transform(Cipher.DECRYPT_MODE, associated, in, offset, length, out, outOffset);
   }
 
+  /**
+   * Replaces the key by one that also depends on a shared secret, with the HKDF of Noise. Both
+   * sides must do this between the same two messages. The nonce continues.
+   */
+  public void mixKey(byte[] secret) {
+    SecretKeySpec current = key;
+    if (current == null) {
+      throw new IllegalStateException("the channel has ended");
+    }
+    key = new SecretKeySpec(SymmetricState.derive(current.getEncoded(), secret)[0], "ChaCha20");
+  }
+
   /** Drops the key; nothing can be encrypted or decrypted afterwards. */
   public void destroy() {
     key = null;

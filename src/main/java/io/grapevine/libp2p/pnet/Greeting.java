@@ -8,6 +8,9 @@ import java.io.OutputStream;
 /**
  * An exchange between the Noise handshake and Yamux, in which two peers can show that they belong
  * to a network before either has to admit the other. It counts against the limits of handshakes.
+ *
+ * <p>Peers that greet each other are outside libp2p's specification anyway. So afterwards they mix
+ * the network key into the keys of Noise, and no longer encrypt each byte twice.
  */
 public interface Greeting {
   /** Offered in the Noise handshake as a multiplexer. A peer that does not know it skips it. */

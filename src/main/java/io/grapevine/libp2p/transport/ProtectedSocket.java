@@ -12,6 +12,7 @@ import java.io.OutputStream;
 import java.net.SocketException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -76,6 +77,20 @@ record ProtectedSocket(
 
   Optional<PreSharedKey> networkKey() {
     return Optional.ofNullable(key);
+  }
+
+  /** Encrypts, in place, bytes that the caller writes to the raw socket itself. */
+  void encrypt(byte[] bytes, int offset, int length) {
+    if (out instanceof Encrypting encrypting) {
+      encrypting.cipher.apply(bytes, offset, length, bytes, offset);
+    }
+  }
+
+  /** Decrypts, in place, bytes that the caller has read from the raw socket after the handshake. */
+  void decrypt(byte[] bytes, int offset, int length) {
+    if (in instanceof Decrypting decrypting) {
+      Objects.requireNonNull(decrypting.cipher).apply(bytes, offset, length, bytes, offset);
+    }
   }
 
   private static byte[] nonce(RandomGenerator random) {

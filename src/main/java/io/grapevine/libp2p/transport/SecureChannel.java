@@ -15,6 +15,9 @@ import java.util.Optional;
  * A socket behind a finished Noise handshake: each message is a length of two bytes and a
  * ciphertext. One thread may receive while another sends. Both buffers start small, since most
  * connections are quiet, and grow to one message at most.
+ *
+ * <p>In a private network the socket encrypts all bytes once more, which costs seven times as much
+ * as Noise does. Two peers that both know how can {@linkplain #encryptOnce stop that}.
  */
 final class SecureChannel {
   private static final int LENGTH_BYTES = 2;
@@ -22,9 +25,16 @@ final class SecureChannel {
   private static final int LARGEST_MESSAGE = LENGTH_BYTES + CipherState.MAX_MESSAGE_BYTES;
 
   private final ProtectedSocket socket;
-  private final OutputStream out;
   private final NoiseSession noise;
+  private OutputStream out;
   private InputStream in;
+  private boolean isUpgrading = true;
+
+  /** Whether the network key encrypts only the lengths of messages. */
+  private boolean encryptsOnce;
+
+  /** Whether the length at the start of the buffer is in the clear. */
+  private boolean isLengthDecrypted;
 
   private byte[] received = new byte[SMALL_BUFFER];
   private int receivedStart;
@@ -44,7 +54,26 @@ final class SecureChannel {
   /** Lifts the deadline of the upgrade. */
   void handshakeOver() throws IOException {
     socket.socket().readTimeout(Duration.ZERO);
-    in = socket.in();
+    in = encryptsOnce ? socket.socket().input() : socket.in();
+    isUpgrading = false;
+  }
+
+  /**
+   * Stops encrypting each message a second time with the network key, if there is one. Both sides
+   * call it between the same two messages, directly before {@link #handshakeOver}.
+   *
+   * <p>The network key keeps both of its effects. It is mixed into the keys of Noise, so an
+   * attacker who breaks X25519 still needs it to read a recording. And its XSalsa20 streams go on
+   * to encrypt the two bytes of each length, so all bytes on the wire still look random.
+   */
+  void encryptOnce() throws IOException {
+    Optional<PreSharedKey> key = socket.networkKey();
+    if (key.isPresent()) {
+      noise.sender().mixKey(key.get().toBytes());
+      noise.receiver().mixKey(key.get().toBytes());
+      out = socket.socket().output();
+      encryptsOnce = true;
+    }
   }
 
   RawConnection raw() {
@@ -73,7 +102,9 @@ final class SecureChannel {
    */
   int receive(Receiver receiver) throws IOException {
     makeRoom();
-    int count = in.read(received, receivedEnd, received.length - receivedEnd);
+    // What follows the upgrade may be encrypted differently, so the upgrade must not read ahead.
+    int end = isUpgrading ? LENGTH_BYTES + Math.max(0, messageLength()) : received.length;
+    int count = in.read(received, receivedEnd, end - receivedEnd);
     if (count < 0) {
       if (receivedEnd > receivedStart) {
         throw new EOFException("connection ended within a message");
@@ -86,6 +117,7 @@ final class SecureChannel {
       int offset = receivedStart + LENGTH_BYTES;
       int plain = noise.receiver().decrypt(received, offset, length, received, offset);
       receivedStart = offset + length;
+      isLengthDecrypted = false;
       receiver.receive(received, offset, plain);
       length = messageLength();
     }
@@ -96,6 +128,10 @@ final class SecureChannel {
   private int messageLength() {
     if (receivedEnd - receivedStart < LENGTH_BYTES) {
       return -1;
+    }
+    if (encryptsOnce && !isLengthDecrypted) {
+      socket.decrypt(received, receivedStart, LENGTH_BYTES);
+      isLengthDecrypted = true;
     }
     return ((received[receivedStart] & 0xff) << 8) | (received[receivedStart + 1] & 0xff);
   }
@@ -143,6 +179,9 @@ final class SecureChannel {
         noise.sender().encrypt(sending, LENGTH_BYTES, end - LENGTH_BYTES, sending, LENGTH_BYTES);
     sending[0] = (byte) (length >> 8);
     sending[1] = (byte) length;
+    if (encryptsOnce) {
+      socket.encrypt(sending, 0, LENGTH_BYTES);
+    }
     out.write(sending, 0, LENGTH_BYTES + length);
     return LENGTH_BYTES + length;
   }

@@ -175,6 +175,7 @@ public final class Upgrader {
     PeerId peer = channel.noise().remotePeer();
     greeting.get().exchange(peer, outbound, streams.input(), streams.output());
     streams.send();
+    channel.encryptOnce();
     return streams.unread();
   }
 

@@ -213,6 +213,7 @@ class UpgraderTest {
     accepted.join().start();
     SecureChannel channel =
         new SecureChannel(ProtectedSocket.plain(RawConnection.of(near)), session, in);
+    channel.handshakeOver();
     channel.sendBuffer(12)[channel.plaintextStart()] = 9;
     channel.send(channel.plaintextStart() + 12);
 
