@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
 /**
@@ -117,7 +118,13 @@ record Items(Map<String, List<String>> lists) {
 
   /** Replaces {NAME}, and {} if there is one list. Other braces stay, as those of awk. */
   String fill(String text, int index) {
+    return fill(text, index, UnaryOperator.identity());
+  }
+
+  /** As {@link #fill(String, int)}, but each value passes through {@code quote} first. */
+  String fill(String text, int index, UnaryOperator<String> quote) {
     Map<String, String> item = item(index);
+    item.replaceAll((_, value) -> quote.apply(value));
     if (item.size() == 1) {
       item.put("", item.values().iterator().next());
     }

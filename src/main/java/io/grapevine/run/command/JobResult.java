@@ -99,8 +99,7 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
       return "";
     }
     RunFiles files = new RunFiles(terminal, peer, run);
-    Predicate<String> leftOut =
-        files.leftOut().or(new RunRequest(run.arguments(), run.items, run.folder).unwanted());
+    Predicate<String> leftOut = files.leftOut();
     Map<String, Long> created = new TreeMap<>();
     Map<String, Long> changed = new TreeMap<>();
     List<String> moved = new ArrayList<>();

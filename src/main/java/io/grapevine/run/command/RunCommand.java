@@ -24,6 +24,7 @@ enum RunCommand implements Command {
       RunOption.IMAGE,
       RunOption.WITH,
       RunOption.OUT,
+      RunOption.FRESH,
       RunOption.KEEP,
       RunOption.ENV,
       RunOption.RETRIES,

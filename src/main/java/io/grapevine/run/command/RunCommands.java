@@ -10,6 +10,7 @@ import io.grapevine.cli.client.Words;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.cli.launcher.Installer;
+import io.grapevine.run.folder.Project;
 import java.io.IOException;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -46,7 +47,8 @@ final class RunCommands {
 
   int run(Arguments arguments) throws IOException {
     Items items = Items.parse(arguments.all(RunOption.EACH), terminal.in());
-    RunRequest request = new RunRequest(arguments, items, terminal.folder());
+    Project project = Project.around(terminal.folder(), terminal.home());
+    RunRequest request = new RunRequest(arguments, items, project);
     if (!arguments.has(RunOption.YES)) {
       request.requireReachablePaths(terminal.home());
     }
@@ -62,6 +64,7 @@ final class RunCommands {
     }
     peer.requireRunning();
     RunRecord run = runs.create(terminal.folder());
+    run.project = project;
     run.words = arguments.words();
     run.peer = peer.location();
     run.items = items;
@@ -116,7 +119,7 @@ final class RunCommands {
       return Command.DONE;
     }
     Map<String, String> variables =
-        new RunRequest(run.arguments(), run.items, run.folder).variables(terminal);
+        new RunRequest(run.arguments(), run.items, run.project).variables(terminal);
     peer.requireRunning();
     return start(
         run,

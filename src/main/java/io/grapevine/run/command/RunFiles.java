@@ -17,6 +17,7 @@ import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
 import io.grapevine.run.folder.FileChangedException;
+import io.grapevine.run.folder.FileRules;
 import io.grapevine.run.folder.Folder;
 import io.grapevine.run.folder.Ignore;
 import io.grapevine.run.folder.Listing;
@@ -58,9 +59,17 @@ final class RunFiles {
     }
   }
 
-  /** The run's folder, with the index that spares it from hashing files again. */
+  /** Tells what a result may touch in the project, given the tree from which it was made. */
+  FileRules rules(Tree sent) throws IOException {
+    List<String> forbidden = secrets(run.project.root());
+    forbidden.replaceAll(path -> path.substring(0, path.length() - 1));
+    List<String> out = new RunRequest(run.arguments(), run.items, run.project).out(0);
+    return FileRules.atRequester(run.project.root(), sent, out, forbidden);
+  }
+
+  /** The project's root, with the index that spares it from hashing files again. */
   Folder folder() throws IOException {
-    return new Folder(run.folder, cached("index", run.folder));
+    return new Folder(run.project.root(), cached("index", run.project.root()));
   }
 
   private Path cached(String kind, Path path) throws IOException {
@@ -73,8 +82,8 @@ final class RunFiles {
 
   /** The paths of the folder that neither go along nor come back. */
   Predicate<String> leftOut() throws IOException {
-    Ignore ignore = Ignore.of(run.folder);
-    List<String> paths = secrets(run.folder);
+    Ignore ignore = Ignore.of(run.project.root());
+    List<String> paths = secrets(run.project.root());
     for (Path path : with) {
       paths.add(path.getFileName() + "/");
     }

@@ -7,6 +7,7 @@ import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.files.Disk;
 import io.grapevine.run.folder.Folder;
+import io.grapevine.run.folder.Project;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -63,8 +64,11 @@ final class RunRecord {
   /** The arguments of {@code grapevine}. */
   List<String> words = List.of();
 
-  /** Where it was started, and where its files return. */
+  /** Where it was started. A sweep's results are in a folder there. */
   Path folder = Path.of("");
+
+  /** The project around {@link #folder}, whose files go along and return. */
+  Project project = new Project(Path.of(""), "");
 
   /** As {@link PeerClient#location}. */
   String peer = "";
@@ -288,7 +292,8 @@ final class RunRecord {
   RunRecord load() throws IOException {
     JsonNode json = Json.read(Files.readAllBytes(file("run.json")));
     try {
-      if (Stream.of("words", "folder", "peer", "id", "exitCode").allMatch(json::hasNonNull)) {
+      if (Stream.of("words", "folder", "root", "peer", "id", "exitCode")
+          .allMatch(json::hasNonNull)) {
         read(json);
         if (arguments().command() == RunCommand.RUN) {
           return this;
@@ -306,6 +311,8 @@ final class RunRecord {
   private void read(JsonNode json) {
     words = Json.strings(json.path("words"));
     folder = Path.of(json.path("folder").asString(""));
+    project =
+        new Project(Path.of(json.path("root").asString("")), json.path("directory").asString(""));
     peer = json.path("peer").asString("");
     Map<String, List<String>> lists = new LinkedHashMap<>();
     json.path("items").forEachEntry((name, values) -> lists.put(name, Json.strings(values)));
@@ -331,6 +338,8 @@ final class RunRecord {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("words", words);
     json.put("folder", folder);
+    json.put("root", project.root());
+    json.put("directory", project.directory());
     json.put("peer", peer);
     json.put("items", items.lists());
     json.put("pending", pending);

@@ -4,16 +4,17 @@ import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Option;
-import java.io.File;
+import io.grapevine.run.folder.Project;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TimeZone;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -21,15 +22,15 @@ import java.util.regex.Pattern;
 final class RunRequest {
   private final Arguments arguments;
   private final Items items;
-  private final Path folder;
+  private final Project project;
 
   /** The members that all items share, but those for files and variables. */
   private final Map<String, Object> needs = new LinkedHashMap<>();
 
-  RunRequest(Arguments arguments, Items items, Path folder) throws UsageException {
+  RunRequest(Arguments arguments, Items items, Project project) throws IOException {
     this.arguments = arguments;
     this.items = items;
-    this.folder = folder;
+    this.project = project;
     if (arguments.operands().isEmpty()) {
       throw new UsageException("Name a command, as in: grapevine run -- python3 train.py");
     }
@@ -53,8 +54,16 @@ final class RunRequest {
     List<String> texts = new ArrayList<>(arguments.operands());
     texts.addAll(arguments.all(RunOption.ENV));
     items.requireUsedIn(texts);
-    inside(RunOption.OUT, 0);
-    inside(RunOption.KEEP, 0);
+    out(0);
+    keep(0);
+    needs.put("project", project.id());
+    needs.put("path", project.root().toString());
+    if (!project.directory().isEmpty()) {
+      needs.put("directory", project.directory());
+    }
+    if (arguments.has(RunOption.FRESH)) {
+      needs.put("fresh", true);
+    }
   }
 
   private void putNumber(String member, Option option, int least) throws UsageException {
@@ -76,34 +85,42 @@ final class RunRequest {
     return (long) Math.ceil(Double.parseDouble(size.group(1)) * (1 << (10 * unit)));
   }
 
-  /** The paths of an option, relative to the folder. */
-  private List<String> inside(Option option, int item) throws UsageException {
+  /** The paths of {@code --keep}, relative to the project's root. */
+  private List<String> keep(int item) throws IOException {
     List<String> paths = new ArrayList<>();
-    for (String text : arguments.all(option)) {
-      Path path = folder.resolve(items.fill(text, item)).normalize();
-      if (!path.startsWith(folder) || path.equals(folder)) {
-        throw new UsageException(
-            "%s %s is not inside this folder. Name a path below it."
-                .formatted(option.word(), text));
-      }
-      paths.add(folder.relativize(path).toString().replace(File.separatorChar, '/'));
+    for (String text : arguments.all(RunOption.KEEP)) {
+      paths.add(
+          project
+              .fromRoot(items.fill(text, item))
+              .filter(path -> !path.isEmpty())
+              .orElseThrow(() -> notInside(RunOption.KEEP, text)));
     }
     return paths;
   }
 
-  /** The paths that {@code --out} excludes. A worker may send them all the same. */
-  Predicate<String> unwanted() throws UsageException {
-    List<String> wanted = inside(RunOption.OUT, 0).stream().map(path -> path + "/").toList();
-    return path ->
-        !wanted.isEmpty()
-            && wanted.stream().noneMatch(out -> out.startsWith(path + "/") || path.startsWith(out));
+  /** The patterns of {@code --out} for an item, relative to the project's root. */
+  List<String> out(int item) throws UsageException {
+    List<String> patterns = new ArrayList<>();
+    for (String text : arguments.all(RunOption.OUT)) {
+      patterns.add(
+          project
+              .patternFromRoot(items.fill(text, item, Project::escape))
+              .orElseThrow(() -> notInside(RunOption.OUT, text)));
+    }
+    return patterns;
+  }
+
+  private UsageException notInside(Option option, String text) {
+    return new UsageException(
+        "%s %s is not inside the project %s. Name a path below it."
+            .formatted(option.word(), text, project.root()));
   }
 
   /**
    * Refuses arguments that name the user's files by a path that the other machine lacks. Paths of
    * the system, and of disks that machines may share, pass.
    */
-  void requireReachablePaths(Path home) throws UsageException {
+  void requireReachablePaths(Path home) throws IOException {
     for (int item = 0; item < items.count(); item++) {
       for (String operand : arguments.operands()) {
         String word = items.fill(operand, item);
@@ -115,20 +132,25 @@ final class RunRequest {
     }
   }
 
-  private void requireReachable(String word, Path home) throws UsageException {
+  private void requireReachable(String word, Path home) throws IOException {
     boolean climbs = (word + "/").startsWith("../");
     if (!climbs && !word.startsWith("/")) {
       return;
     }
-    Path path = folder.resolve(word).normalize();
-    if (path.startsWith(folder) && folder.getParent() != null) {
-      throw new UsageException(
-          "The folder has another path on the other machine. Write ./%s for %s"
-              .formatted(folder.relativize(path), word));
+    Optional<String> inside = project.fromRoot(word);
+    if (inside.isPresent()) {
+      if (!climbs && project.root().getParent() != null) {
+        String relative = project.fromHere(inside.get());
+        throw new UsageException(
+            "The project can have another path on the other machine. Write %s for %s"
+                .formatted(relative.startsWith("../") ? relative : "./" + relative, word));
+      }
+      return;
     }
+    Path path = project.here().resolve(word).normalize();
     if (climbs || (path.startsWith(home) && home.getParent() != null)) {
       throw new UsageException(
-          ("%s is outside this folder, so it does not go along. Add --with %<s, and write %s in the"
+          ("%s is outside the project, so it does not go along. Add --with %<s, and write %s in the"
                   + " command. If the other machine has that path, add --yes.")
               .formatted(word, path.getFileName()));
     }
@@ -157,7 +179,7 @@ final class RunRequest {
   }
 
   /** The payload of an item, without its files. */
-  Map<String, Object> payload(int item, Map<String, String> variables) throws UsageException {
+  Map<String, Object> payload(int item, Map<String, String> variables) throws IOException {
     Map<String, Object> payload = new LinkedHashMap<>(needs);
     List<String> command = new ArrayList<>();
     for (String operand : arguments.operands()) {
@@ -174,10 +196,10 @@ final class RunRequest {
     }
     payload.put("env", filled);
     if (arguments.has(RunOption.OUT)) {
-      payload.put("out", inside(RunOption.OUT, item));
+      payload.put("out", out(item));
     }
     if (arguments.has(RunOption.KEEP)) {
-      payload.put("keep", inside(RunOption.KEEP, item));
+      payload.put("keep", keep(item));
     }
     return payload;
   }

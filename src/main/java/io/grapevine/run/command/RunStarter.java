@@ -44,7 +44,7 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     RunFiles files = new RunFiles(terminal, peer, run);
     Listing listing = files.list();
     files.upload(listing, status);
-    RunRequest request = new RunRequest(arguments, run.items, run.folder);
+    RunRequest request = new RunRequest(arguments, run.items, run.project);
     List<Map<String, Object>> payloads = new ArrayList<>();
     for (int item : run.pending) {
       payloads.add(request.payload(item, variables));

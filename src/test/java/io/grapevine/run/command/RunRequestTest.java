@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grapevine.cli.client.FakeTerminal;
 import io.grapevine.cli.client.Words;
 import io.grapevine.cli.commands.Arguments;
+import io.grapevine.run.folder.Project;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -21,9 +22,13 @@ class RunRequestTest {
   private static final Path FOLDER = HOME.resolve("project");
 
   private static RunRequest request(String line) throws IOException {
+    return request("", line);
+  }
+
+  private static RunRequest request(String directory, String line) throws IOException {
     Arguments arguments = Arguments.parse(List.of(("run " + line).split(" ")));
     Items items = Items.parse(arguments.all(RunOption.EACH), InputStream.nullInputStream());
-    return new RunRequest(arguments, items, FOLDER);
+    return new RunRequest(arguments, items, new Project(FOLDER, directory));
   }
 
   @ParameterizedTest
@@ -35,12 +40,39 @@ class RunRequestTest {
         .containsEntry("command", List.of("ls", "--help", "-d", "*", "--a.b=c", "--"));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "'', dist, /dist",
+    "'', *.csv, *.csv",
+    "'', ./*.csv, /*.csv",
+    "'', ., /*",
+    "api, dist/, api/dist",
+    "api, *.csv, api/**/*.csv",
+    "api, ../target/*.jar, target/*.jar",
+    "api, /home/sam/project/a/b, a/b",
+    "[id], x, \\[id]/x"
+  })
+  void outBecomesAPatternForTheRoot(String directory, String written, String pattern)
+      throws IOException {
+    assertThat(request(directory, "--out " + written + " x").out(0)).containsExactly(pattern);
+  }
+
   @Test
-  void outExcludesAllButItsPathsAndTheirFolders() throws IOException {
-    assertThat(request("--out a/b x").unwanted())
-        .accepts("train.py", "a/c", "a/bb")
-        .rejects("a", "a/b", "a/b/c");
-    assertThat(request("x").unwanted()).rejects("train.py");
+  void itemInOutIsNoPattern() throws IOException {
+    assertThat(request("--each a[1] --out o/{} x {}").out(0)).containsExactly("o/a\\[1]");
+  }
+
+  @Test
+  void payloadNamesTheProjectAndThePlaceInIt() throws IOException {
+    RunRequest request = request("api", "--fresh --keep ../state cat ../common.mk");
+    request.requireReachablePaths(HOME);
+
+    assertThat(request.payload(0, Map.of()))
+        .containsEntry("project", new Project(FOLDER, "").id())
+        .containsEntry("path", FOLDER.toString())
+        .containsEntry("directory", "api")
+        .containsEntry("fresh", true)
+        .containsEntry("keep", List.of("state"));
   }
 
   @Test
@@ -63,7 +95,7 @@ class RunRequestTest {
           cat /home/sam/project/a/b | Write ./a/b
           --memory 16 true          | 500M or 16G
           --gpu -- true             | --gpu needs a value
-          --out ../x true           | not inside this folder
+          --out ../x true           | not inside the project
           --each n=1,2 true         | Write {n}
           --gpus 1 true             | grapevine help run
           --cpus 2                  | Name a command

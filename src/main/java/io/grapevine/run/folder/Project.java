@@ -1,0 +1,143 @@
+package io.grapevine.run.folder;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
+import io.grapevine.files.FileNames;
+import io.grapevine.job.Digest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The directory whose files go along with a run, and the place in it where the command starts.
+ *
+ * @param root an absolute path without symlinks
+ * @param directory where the user stands, relative to the root and with slashes; empty at the root
+ */
+public record Project(Path root, String directory) {
+  /**
+   * Finds the project around a directory: the git work tree, or else the nearest directory with a
+   * {@code .grapevineignore}, or else the directory itself. The search ends below the user's home,
+   * since many keep their dotfiles in a repository there.
+   */
+  public static Project around(Path directory, Path home) throws IOException {
+    Path here = directory.toRealPath();
+    Path realHome = Files.exists(home) ? home.toRealPath() : home;
+    Path root = null;
+    for (Path at = here; at != null && !realHome.startsWith(at); at = at.getParent()) {
+      Path git = at.resolve(".git");
+      if ((Files.isRegularFile(git) || Files.exists(git.resolve("HEAD"))) && isOwn(git, here)) {
+        root = at;
+        break;
+      }
+      Path rules = at.resolve(FileRules.IGNORE_FILE);
+      if (root == null && Files.isRegularFile(rules) && isOwn(rules, here)) {
+        root = at;
+      }
+    }
+    return root == null
+        ? new Project(here, "")
+        : new Project(root, FileNames.of(root.relativize(here)));
+  }
+
+  /** Another user must not be able to widen the project, for example by creating /tmp/.git. */
+  private static boolean isOwn(Path marker, Path here) throws IOException {
+    UserPrincipal owner = Files.getOwner(marker, NOFOLLOW_LINKS);
+    return owner.equals(Files.getOwner(here))
+        || owner.getName().equals(System.getProperty("user.name"));
+  }
+
+  /** Names the project's workspaces: 32 hexadecimal digits that are the same for the same root. */
+  public String id() {
+    return Digest.of(FileNames.toBytes(root.toUri().getRawPath().replaceFirst("/$", "")))
+        .hex()
+        .substring(0, 32);
+  }
+
+  /** The absolute path of the directory in which the user stands. */
+  public Path here() throws IOException {
+    return directory.isEmpty() ? root : root.resolve(FileNames.toPath(directory));
+  }
+
+  /**
+   * Turns a path that the user wrote into a path from the root. Symlinks are not resolved.
+   *
+   * @param path absolute, or relative to where the user stands
+   * @return the empty string for the root itself, and nothing for a path outside the project
+   */
+  public Optional<String> fromRoot(String path) throws IOException {
+    Path absolute = here().resolve(path).normalize();
+    return absolute.startsWith(root)
+        ? Optional.of(FileNames.of(root.relativize(absolute)))
+        : Optional.empty();
+  }
+
+  /**
+   * Turns a pattern that the user wrote into one of gitignore(5) for the root. In {@code api}, the
+   * path {@code dist} becomes {@code api/dist}; at the root it becomes {@code /dist}. As in git, a
+   * wildcard without a slash, such as {@code *.csv}, matches at any depth below where it is
+   * written.
+   *
+   * @return nothing for a pattern that is outside the project
+   */
+  public Optional<String> patternFromRoot(String pattern) {
+    String text = escape(directory) + "/" + pattern;
+    if (pattern.startsWith("/")) {
+      if (!(pattern + "/").startsWith(root + "/")) {
+        return Optional.empty();
+      }
+      text = pattern.substring(root.toString().length());
+    }
+    List<String> names = new ArrayList<>();
+    for (String name : text.split("/", -1)) {
+      if (name.equals("..")) {
+        if (names.isEmpty()) {
+          return Optional.empty();
+        }
+        names.removeLast();
+      } else if (!name.isEmpty() && !name.equals(".")) {
+        names.add(name);
+      }
+    }
+    Glob glob = pattern.contains("/") ? null : Glob.parse(Glob.bytes(pattern));
+    if (glob != null && !glob.endsInLiteral()) {
+      if (directory.isEmpty()) {
+        return Optional.of(pattern);
+      }
+      names.add(names.size() - 1, "**");
+    }
+    return Optional.of(
+        names.size() > 1
+            ? String.join("/", names)
+            : names.isEmpty() ? "/*" : "/" + names.getFirst());
+  }
+
+  /** Returns the pattern that matches just this text. */
+  public static String escape(String text) {
+    StringBuilder escaped = new StringBuilder();
+    for (int i = 0; i < text.length(); i++) {
+      char sign = text.charAt(i);
+      escaped.append("*?[\\".indexOf(sign) < 0 ? "" : "\\").append(sign);
+    }
+    return escaped.toString();
+  }
+
+  /**
+   * Turns a path from the root into the one that the user would write, such as {@code ../a.txt}.
+   */
+  public String fromHere(String path) {
+    StringBuilder up = new StringBuilder();
+    String shared = directory;
+    while (!shared.isEmpty() && !(path + "/").startsWith(shared + "/")) {
+      shared = FileNames.parent(shared);
+      up.append("../");
+    }
+    String rest =
+        path.substring(Math.min(path.length(), shared.isEmpty() ? 0 : shared.length() + 1));
+    return up.isEmpty() && rest.isEmpty() ? "." : up + rest;
+  }
+}
