@@ -197,6 +197,16 @@ final class Execution {
     return state.starts() > 0;
   }
 
+  /**
+   * Sends a signal to the process group of the command, as a terminal does for Ctrl+C. The command
+   * decides what follows, and its exit status arrives as usual.
+   *
+   * @return false if the command does not run
+   */
+  boolean signal(Signal signal) {
+    return processes().contains(state.process()) && signal.sendToGroup(state.process());
+  }
+
   private Processes processes() {
     return new Processes(state.mark());
   }

@@ -29,8 +29,6 @@ import java.util.stream.Collectors;
 record Processes(long mark) {
   static final int RLIMIT_LOCKS = 10;
 
-  static final int SIGKILL = 9;
-  private static final int SIGTERM = 15;
   private static final Path PROC = Path.of("/proc");
 
   /** A process in a stuck driver or disk does not end, even after SIGKILL. */
@@ -67,7 +65,7 @@ record Processes(long mark) {
   boolean end(Duration grace) {
     boolean isKilled = false;
     List<Integer> left = ids(Duration.ZERO);
-    left.forEach(process -> Linux.call("kill", process, SIGTERM));
+    left.forEach(Signal.TERM::sendTo);
     boolean isInterrupted = false;
     long start = System.nanoTime();
     for (long pause = 2; !left.isEmpty(); pause = Math.min(2 * pause, 100)) {
@@ -77,7 +75,7 @@ record Processes(long mark) {
       left = ids(Duration.ZERO);
       if (overdue.isPositive()) {
         isKilled |= !left.isEmpty();
-        left.forEach(process -> Linux.call("kill", process, SIGKILL));
+        left.forEach(Signal.KILL::sendTo);
       }
       if (overdue.compareTo(KILL_LIMIT) > 0) {
         break;

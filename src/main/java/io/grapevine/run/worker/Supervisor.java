@@ -54,7 +54,7 @@ final class Supervisor {
    */
   private static final String SCRIPT =
       """
-      trap '' HUP INT TERM
+      trap '' HUP INT QUIT TERM
       read -r _ <&4 || exit
       read -r _ <&4 &
       exec 4<&- 5>&-
@@ -62,7 +62,7 @@ final class Supervisor {
       shift
       {
         cat | {
-          (trap - HUP INT TERM; eval "unset GRAPEVINE_ENV; $GRAPEVINE_ENV"; exec "$@") 2>&7 3>&- 6>&- 7>&-
+          (trap - HUP INT QUIT TERM; eval "unset GRAPEVINE_ENV; $GRAPEVINE_ENV"; exec "$@") 2>&7 3>&- 6>&- 7>&-
           echo "exit $?" >&3
         } 7>&1 >&6 2>/dev/null | { cat >&2; echo "copy $?" >&3; }
       } 6>&1 | { cat; echo "copy $?" >&3; }
@@ -148,7 +148,7 @@ final class Supervisor {
     try {
       processes.add(process);
     } catch (IOException refused) {
-      Linux.call("kill", process, Processes.SIGKILL);
+      Signal.KILL.sendTo(process);
       Linux.call("waitpid", process, 0, 0);
       throw refused;
     }

@@ -1,0 +1,26 @@
+package io.grapevine.run.worker;
+
+/** The signals that a peer sends to commands, with their numbers on Linux. */
+enum Signal {
+  INT(2),
+  QUIT(3),
+  KILL(9),
+  TERM(15);
+
+  private final int number;
+
+  Signal(int number) {
+    this.number = number;
+  }
+
+  /** Sends this signal to a process. Returns false if there is no such process. */
+  boolean sendTo(int process) {
+    return process > 1 && Linux.call("kill", process, number) == 0;
+  }
+
+  /** Sends this signal to a process group. Returns false if there is no such group. */
+  boolean sendToGroup(int group) {
+    // The group 1 would become -1, which means all processes of the user.
+    return group > 1 && Linux.call("kill", -group, number) == 0;
+  }
+}
