@@ -1301,6 +1301,13 @@ paths:
       summary: Invite a machine to the network
       description: This peer has to be an administrator, and to run when the new machine joins.
       security: [{key: [admin]}]
+      parameters:
+        - name: mine
+          in: query
+          description: >-
+            Whether the machine belongs to the same person. Such machines lend to each other and trust each other, so
+            the line lets its holder run commands. It works for 15 minutes.
+          schema: {type: boolean, default: false}
       responses:
         "201":
           description: Created
@@ -1472,7 +1479,7 @@ paths:
       operationId: getLenders
       tags: [lending]
       summary: Show which machines may get this peer's commands
-      description: A job of the type `run` that names no `workers` gets these, and this peer.
+      description: A job of the type `run` that names no `workers` gets these, and this peer. One that names others is refused.
       security: [{key: [read]}]
       responses:
         "200":
@@ -1493,7 +1500,7 @@ paths:
       operationId: trustLender
       tags: [lending]
       summary: Let a machine get this peer's commands
-      description: If 63 are trusted, it replaces another one. This ends trust on first use.
+      description: At most 63 are trusted. The trust ends when the machine is removed from the network.
       security: [{key: [admin]}]
       parameters:
         - $ref: "#/components/parameters/Machine"
@@ -1510,7 +1517,7 @@ paths:
       operationId: distrustLender
       tags: [lending]
       summary: Send a machine no more commands
-      description: Jobs that were accepted before keep their workers. This ends trust on first use.
+      description: Jobs that were accepted before keep their workers. The command `run` does not ask about it again.
       security: [{key: [admin]}]
       parameters:
         - $ref: "#/components/parameters/Machine"
@@ -1951,7 +1958,7 @@ components:
             status: 401
             detail: "This call needs a key. Send the header Authorization: Bearer KEY."
     Forbidden:
-      description: "The call is not allowed: `right-missing`, `foreign-request`."
+      description: "The call is not allowed: `right-missing`, `foreign-request`, `not-trusted`."
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
@@ -2670,14 +2677,15 @@ components:
       type: object
       description: The machines that may get this peer's commands, with their files and variables.
       properties:
-        open:
-          type: boolean
-          description: Whether each machine that lends gets them and stays trusted, as on the first day of commands.
+        undecided:
+          type: array
+          description: Peer ids of the members that say that they are lent, and that were neither trusted nor refused.
+          items: {type: string}
         trusted:
           type: array
           description: Peer ids.
           items: {type: string}
-      required: [open, trusted]
+      required: [trusted, undecided]
 
     Obstacles:
       type: object
@@ -2707,7 +2715,7 @@ components:
         singleUse:
           type: boolean
           description: >-
-            Whether the line works for one machine and for a day. False if the network's key comes from a file; then
+            Whether the line works for one machine, for a day or 15 minutes. False if the network's key comes from a file; then
             the line is that key.
         warning:
           type: [string, "null"]
@@ -3122,6 +3130,9 @@ components:
         administrator:
           type: boolean
           description: Whether it can invite and remove machines.
+        mine:
+          type: boolean
+          description: Whether it is another machine of this peer's owner, by invitations with `mine`.
         invitedBy:
           type: [string, "null"]
           description: Peer id of the administrator that made it a member; null for the first machine, and without a list.
@@ -3132,17 +3143,26 @@ components:
           type: [string, "null"]
           format: date-time
           description: Time of its last announcement, also before a restart; null for this peer, and if none came.
-      required: [administrator, connected, invitedBy, lastSeen, name, peerId, self]
+      required: [administrator, connected, invitedBy, lastSeen, mine, name, peerId, self]
 
     MemberPage:
       type: object
       description: Members, this peer first, then the connected ones.
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/Member"}}
+        removed:
+          type: array
+          description: The machines that were removed, and not invited again.
+          items:
+            type: object
+            properties:
+              peerId: {type: string}
+              name: {type: [string, "null"]}
+            required: [name, peerId]
         privateNetwork:
           type: boolean
           description: Whether the network has a key. Invitations and removals need one.
-      required: [items, privateNetwork]
+      required: [items, privateNetwork, removed]
 
     Network:
       type: object

@@ -46,7 +46,7 @@ public final class CommandLine {
       ClassArchive.update(status == Command.DONE && PeerClient.hasCalled());
       System.exit(status);
     }
-    List<String> settings = List.of(words).stream().filter(word -> word.startsWith("-")).toList();
+    List<String> settings = Arguments.settingsAmong(words);
     if (Installer.jar().isPresent()) {
       new PeerFolders(terminal).remember();
       CommandTable.sets().forEach(set -> set.beforePeerStarts(settings, terminal));

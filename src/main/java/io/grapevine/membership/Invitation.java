@@ -29,8 +29,10 @@ public record Invitation(
    *
    * @param network the id of the list
    * @param secret random bytes
+   * @param owner in an invitation for a machine of the same person, that person's first machine;
+   *     otherwise null
    */
-  public record Ticket(Digest network, Digest secret) {
+  public record Ticket(Digest network, Digest secret, @Nullable PeerId owner) {
     /** Does not tell the secret. */
     @Override
     public String toString() {
@@ -46,6 +48,7 @@ public record Invitation(
 
   private static final byte KEY_ONLY = 1;
   private static final byte WITH_TICKET = 2;
+  private static final byte FOR_OWN_MACHINE = 3;
   private static final int CHECKSUM_BYTES = 4;
 
   /** Keeps the first addresses. */
@@ -53,14 +56,22 @@ public record Invitation(
     addresses = addresses.stream().limit(ADDRESSES_MAX).toList();
   }
 
+  /** Whether the newcomer becomes a machine of the person who invites it. */
+  public boolean isForOwnMachine() {
+    return ticket != null && ticket.owner() != null;
+  }
+
   /** The line. */
   public String toLine() {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
-    content.write(ticket == null ? KEY_ONLY : WITH_TICKET);
+    content.write(ticket == null ? KEY_ONLY : isForOwnMachine() ? FOR_OWN_MACHINE : WITH_TICKET);
     content.writeBytes(key.toBytes());
     if (ticket != null) {
       content.writeBytes(ticket.network().toBytes());
       content.writeBytes(ticket.secret().toBytes());
+      if (ticket.owner() != null) {
+        write(content, ticket.owner().toBytes());
+      }
     }
     write(content, inviter.toBytes());
     addresses.forEach(address -> write(content, address.toBytes()));
@@ -112,13 +123,18 @@ public record Invitation(
 
   private static Invitation read(ByteBuffer content) throws MalformedException {
     byte form = content.get();
-    if (form != KEY_ONLY && form != WITH_TICKET) {
+    if (form < KEY_ONLY || form > FOR_OWN_MACHINE) {
       throw new MalformedException(
           "The invitation comes from a newer version of Grapevine. Update this machine first.");
     }
     PreSharedKey key = PreSharedKey.of(Statement.next(content, PreSharedKey.BYTES));
-    Ticket ticket =
-        form == KEY_ONLY ? null : new Ticket(Statement.digest(content), Statement.digest(content));
+    Ticket ticket = null;
+    if (form != KEY_ONLY) {
+      Digest network = Statement.digest(content);
+      Digest secret = Statement.digest(content);
+      PeerId owner = form == FOR_OWN_MACHINE ? PeerId.decode(next(content)) : null;
+      ticket = new Ticket(network, secret, owner);
+    }
     PeerId inviter = PeerId.decode(next(content));
     List<Multiaddr> addresses = new ArrayList<>();
     while (content.hasRemaining()) {

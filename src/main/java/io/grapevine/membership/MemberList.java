@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -99,7 +100,7 @@ public final class MemberList {
   private boolean isAllowed(Statement statement) {
     return switch (statement.kind) {
       case FOUND -> false;
-      case ADMIT -> true;
+      case ADMIT, ADMIT_OWN -> true;
       case APPOINT -> statement.term.equals(id()) && terms.size() < TERMS_MAX;
       case REMOVE -> !administrators.containsKey(statement.subject);
     };
@@ -109,7 +110,7 @@ public final class MemberList {
     valid.put(statement.id, statement);
     if (statement.kind == Kind.REMOVE) {
       removals.computeIfAbsent(statement.subject, _ -> new ArrayList<>()).add(statement);
-    } else if (statement.kind != Kind.ADMIT) {
+    } else if (!statement.kind.isAdmission()) {
       terms.add(statement);
     }
   }
@@ -171,6 +172,11 @@ public final class MemberList {
    */
   public MemberList admit(KeyPair author, PeerId peer, Digest nonce) throws MembershipException {
     return sign(author, Kind.ADMIT, peer, nonce, removalsOf(peer));
+  }
+
+  /** This list with a further machine of the author's owner. Fails like {@link #admit}. */
+  public MemberList admitOwn(KeyPair author, PeerId peer, Digest nonce) throws MembershipException {
+    return sign(author, Kind.ADMIT_OWN, peer, nonce, removalsOf(peer));
   }
 
   /** This list with a further administrator, the most junior one. Fails like {@link #admit}. */
@@ -244,6 +250,37 @@ public final class MemberList {
         .map(term -> term.subject);
   }
 
+  /**
+   * The machines of one person: the first one, those that it admitted as its own, those that these
+   * admitted as their own, and so on. The chain only leads away from the first machine, so an
+   * administrator outside it gains nothing by calling one of them its own. A removal also cuts off
+   * the machines that the removed one admitted, since a thief may have invited them.
+   *
+   * @return empty if the first machine is no member
+   */
+  public Set<PeerId> machinesOf(PeerId first) {
+    Set<PeerId> own = new LinkedHashSet<>(members.containsKey(first) ? Set.of(first) : Set.of());
+    for (boolean hasGrown = true; hasGrown; ) {
+      hasGrown = false;
+      for (Statement statement : valid.values()) {
+        if (statement.kind == Kind.ADMIT_OWN && ends(statement).isEmpty()) {
+          Statement term = Objects.requireNonNull(valid.get(statement.term));
+          if (own.contains(term.subject) && ends(term).isEmpty()) {
+            hasGrown |= own.add(statement.subject);
+          }
+        }
+      }
+    }
+    return own;
+  }
+
+  /** How often each peer was removed, also one that was admitted again. */
+  public Map<PeerId, Integer> removalCounts() {
+    Map<PeerId, Integer> counts = new LinkedHashMap<>();
+    removals.forEach((peer, all) -> counts.put(peer, all.size()));
+    return counts;
+  }
+
   /** Whether a peer was removed and not admitted again. */
   public boolean isRemoved(PeerId peer) {
     return removals.containsKey(peer) && !members.containsKey(peer);
@@ -252,7 +289,7 @@ public final class MemberList {
   /** The peers that were admitted with a nonce, also those that were removed since. */
   public List<PeerId> admittedWith(Digest nonce) {
     return valid.values().stream()
-        .filter(statement -> statement.kind == Kind.ADMIT && statement.nonce.equals(nonce))
+        .filter(statement -> statement.kind.isAdmission() && statement.nonce.equals(nonce))
         .map(statement -> statement.subject)
         .toList();
   }

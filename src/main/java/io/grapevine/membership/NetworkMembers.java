@@ -2,11 +2,24 @@ package io.grapevine.membership;
 
 import io.grapevine.libp2p.peer.PeerId;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
 /** Invites machines to the private network and removes them. */
 public interface NetworkMembers {
+  /** Is called on the thread that made the change, under a lock, so it must not block. */
+  interface Listener {
+    /** The list of members has changed. */
+    void membersChanged();
+
+    /** This peer has made an invitation by {@link #inviteOwn}. */
+    void ownMachineInvited();
+  }
+
+  /** Adds a listener for the life of this peer. */
+  void addListener(Listener listener);
+
   /** Whether this peer has a private network. */
   boolean isPrivate();
 
@@ -15,6 +28,15 @@ public interface NetworkMembers {
 
   /** Whether a peer is a member, or was removed. Without a list, any peer may be one. */
   boolean isOrWasMember(PeerId peer);
+
+  /** How often each peer was removed, also one that is a member again. Empty without a list. */
+  Map<PeerId, Integer> removalCounts();
+
+  /**
+   * The other members that belong to the same person as this machine, because they or this one
+   * joined by an invitation of {@link #inviteOwn}. No member can put itself among them.
+   */
+  Set<PeerId> ownMachines();
 
   /** The administrators by seniority; empty if the network has no list of members. */
   List<PeerId> administrators();
@@ -29,6 +51,13 @@ public interface NetworkMembers {
    * @throws MembershipException if this peer has no private network, or is no administrator
    */
   Invitation invite() throws MembershipException;
+
+  /**
+   * An invitation for one further machine of this machine's owner, valid for 15 minutes.
+   *
+   * @throws MembershipException if the network has no list, or this peer is no administrator
+   */
+  Invitation inviteOwn() throws MembershipException;
 
   /**
    * Makes a member an administrator, unless it is one.

@@ -29,12 +29,18 @@ public final class Statement {
     /** It becomes a member and an administrator. */
     APPOINT,
     /** It is neither any more. */
-    REMOVE
+    REMOVE,
+    /** It becomes a member, and belongs to the same person as the author. */
+    ADMIT_OWN;
+
+    boolean isAdmission() {
+      return this == ADMIT || this == ADMIT_OWN;
+    }
   }
 
   /** By their numbers on the wire. */
   private static final List<Kind> KINDS =
-      List.of(Kind.FOUND, Kind.ADMIT, Kind.APPOINT, Kind.REMOVE);
+      List.of(Kind.FOUND, Kind.ADMIT, Kind.APPOINT, Kind.REMOVE, Kind.ADMIT_OWN);
 
   private static final byte[] DOMAIN = "grapevine-member-statement:".getBytes(US_ASCII);
   private static final int SIGNATURE_BYTES = 64;

@@ -10,8 +10,10 @@ import io.grapevine.config.StorageProperties;
 import io.grapevine.config.WorkerProperties;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.run.api.RunApi;
+import io.grapevine.run.consent.Consent;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.RunHandler;
 import io.grapevine.run.worker.RunPeer;
@@ -27,6 +29,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.env.ConfigTreePropertySource;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.PropertySource;
@@ -57,6 +60,19 @@ class RunConfiguration {
   }
 
   @Bean
+  Consent grapevineConsent(
+      Lending lending, NetworkMembers members, PeerNames names, IdentityProperties identity) {
+    Path data = identity.keyFile().toAbsolutePath().resolveSibling("");
+    try {
+      return Consent.start(
+          data, lending, members, names, Thread.ofVirtual().name("grapevine-consent")::start);
+    } catch (IOException unusable) {
+      throw new StartupException(String.valueOf(unusable.getMessage()), unusable);
+    }
+  }
+
+  @Bean
+  @DependsOn("grapevineConsent") // No command of a removed machine may be resumed.
   RunHandler grapevineRunHandler(
       Lending lending,
       IdentityProperties identity,

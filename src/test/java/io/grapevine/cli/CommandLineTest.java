@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.coordination.LocalHostName;
+import io.grapevine.job.Digest;
 import io.grapevine.libp2p.identity.KeyFile;
 import io.grapevine.libp2p.identity.KeyPair;
 import io.grapevine.libp2p.pnet.PreSharedKey;
@@ -87,6 +88,21 @@ class CommandLineTest {
             KeyFile.loadOrCreate(keyFile), MembershipFile.beside(keyFile), InstantSource.system());
     assertThat(joined.keys()).containsExactly(invitation.key());
     assertThat(LocalHostName.givenBeside(keyFile)).hasContent("attic");
+  }
+
+  @Test
+  void lineForAnOwnMachineStaysUnusedWithoutATerminalOrAYes(@TempDir Path folder) {
+    Invitation any = invitation();
+    Digest secret = Digest.of(new byte[1]);
+    var ticket = new Invitation.Ticket(secret, secret, any.inviter());
+    String line = new Invitation(any.key(), any.inviter(), List.of(), ticket).toLine();
+
+    int status =
+        commands(line).run("join", "--grapevine.identity.key-file=" + folder.resolve("peer.key"));
+
+    assertThat(status).isEqualTo(Command.FAILED);
+    assertThat(errors.toString(UTF_8)).contains("grapevine join -y");
+    assertThat(folder).isEmptyDirectory();
   }
 
   @Test

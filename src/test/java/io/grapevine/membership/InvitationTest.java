@@ -24,6 +24,16 @@ class InvitationTest {
   }
 
   @Test
+  void lineForAnOwnMachineNamesTheFirstMachineOfItsOwner() throws Exception {
+    Invitation usual = invitation();
+    Digest any = Digest.of(new byte[1]);
+    var ticket = new Invitation.Ticket(any, any, KeyPair.generate(random).peerId());
+    var own = new Invitation(usual.key(), usual.inviter(), usual.addresses(), ticket);
+
+    assertThat(Invitation.parse(own.toLine())).isEqualTo(own);
+  }
+
+  @Test
   void wrappedLineIsRead() throws Exception {
     Invitation invitation = invitation();
     String line = invitation.toLine();
@@ -51,6 +61,6 @@ class InvitationTest {
         List.of(
             Multiaddr.parse("/ip4/192.168.1.5/tcp/4001"),
             Multiaddr.parse("/dns4/home.example.org/tcp/4001")),
-        new Invitation.Ticket(Digest.of(new byte[1]), Digest.of(new byte[2])));
+        new Invitation.Ticket(Digest.of(new byte[1]), Digest.of(new byte[2]), null));
   }
 }

@@ -16,10 +16,12 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
 import io.grapevine.ledger.OutcomeQuery;
 import io.grapevine.libp2p.identity.KeyFile;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
+import io.grapevine.run.consent.Consent;
 import io.grapevine.run.folder.Folder;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.Lendings;
@@ -87,7 +89,8 @@ class RunCommandIT {
     Membership.found(KeyFile.loadOrCreate(laptop), MembershipFile.beside(laptop));
     NetworkMembers members = start("laptop").getBean(NetworkMembers.class);
     Newcomer.join(members.invite(), KeyFile.loadOrCreate(box), MembershipFile.beside(box));
-    start("box");
+    PeerId lender = start("box").getBean(Peer.class).peerId();
+    Objects.requireNonNull(peers.get("laptop")).getBean(Consent.class).trust(lender);
     await()
         .atMost(PATIENCE)
         .until(
@@ -130,8 +133,7 @@ class RunCommandIT {
     assertThat(refused.errors()).contains("box does not lend to you", "grapevine lend --to laptop");
 
     assertThat(end(launch("box", "lend", "--to", "laptop")).out())
-        .startsWith("laptop may now run commands here as user ")
-        .contains("grapevine trust box");
+        .startsWith("laptop may now run commands here as user ");
   }
 
   @Test
@@ -139,12 +141,15 @@ class RunCommandIT {
     awaitThatOnlyTheBoxAnnouncesRuns();
     assertThat(run("trust", "--off", "box").out()).contains("this machine only");
     Ended refused = run("run", "true");
+    Ended named = run("run", "--yes", "--on", "box", "true");
     Ended trusted = run("trust", "box");
 
     assertThat(refused.exitCode()).isEqualTo(125);
     assertThat(refused.errors())
         .contains("box is not trusted", "grapevine trust box")
         .doesNotContain("lend --to");
+    assertThat(named.exitCode()).isEqualTo(125);
+    assertThat(named.errors()).contains("grapevine trust box");
     assertThat(trusted.out()).contains("and to box");
   }
 

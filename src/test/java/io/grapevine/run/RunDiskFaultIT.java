@@ -12,6 +12,7 @@ import io.grapevine.disk.DiskFaults.Check;
 import io.grapevine.disk.DiskFaults.Trial;
 import io.grapevine.disk.Fault;
 import io.grapevine.disk.Machine;
+import io.grapevine.run.consent.Consent;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.Lendings;
 import io.grapevine.testing.Programs;
@@ -54,6 +55,7 @@ class RunDiskFaultIT implements DiskFaults.Workload {
     assumeTrue(lending.sandbox() != Lending.Protection.NONE, "needs Landlock");
     lending.set(
         new Lending.Terms(List.of(faults.requester().bean(Peer.class).peerId()), List.of()));
+    faults.requester().bean(Consent.class).trust(faults.worker().bean(Peer.class).peerId());
   }
 
   private static void lendAsNormalUser(Machine machine, GenericApplicationContext beans) {

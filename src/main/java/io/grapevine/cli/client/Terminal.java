@@ -49,15 +49,29 @@ public record Terminal(
     errors.println("grapevine: " + printable(line));
   }
 
-  /** Asks the person at the terminal, since the input may be meant for a command. */
-  public boolean agrees(String question) throws IOException {
+  /** Asks the person at the terminal; without one, the answer is no. */
+  public boolean agrees(String question) {
+    return ask(question, false).orElse(false);
+  }
+
+  /**
+   * Asks for yes or no at the terminal itself, since stdin may be meant for a command.
+   *
+   * @param usual the meaning of an empty line
+   * @return empty if there is no terminal, or it ends without an answer
+   */
+  public Optional<Boolean> ask(String question, boolean usual) {
     if (!isInteractive || !isOpen()) {
-      return false;
+      return Optional.empty();
     }
-    errors.print("grapevine: " + question + " [y/N] ");
+    errors.print("grapevine: " + printable(question) + (usual ? " [Y/n] " : " [y/N] "));
     errors.flush();
     try (BufferedReader answers = Files.newBufferedReader(Path.of(DEVICE))) {
-      return String.valueOf(answers.readLine()).strip().matches("(?i)y|yes");
+      return Optional.ofNullable(answers.readLine())
+          .map(answer -> answer.isBlank() ? usual : answer.strip().matches("(?i)y|yes"));
+    } catch (IOException inBackground) {
+      errors.println();
+      return Optional.empty();
     }
   }
 

@@ -64,6 +64,11 @@ public record Arguments(
         words, command == null ? ServiceCommand.START : command, options, operands, settings);
   }
 
+  /** The words that are settings of the peer, and no options of a command. */
+  public static List<String> settingsAmong(String... words) {
+    return List.of(words).stream().filter(SETTING.asMatchPredicate()).toList();
+  }
+
   public static Command command(String word) throws UsageException {
     Optional<Command> command = CommandTable.named(word);
     if (command.isEmpty()) {
@@ -103,7 +108,7 @@ public record Arguments(
 
   /** Names the setting for an option that other programs have. */
   private static String advice(@Nullable Command command, String[] parts) {
-    if (command != null && !command.options().isEmpty()) {
+    if (command != null && command != ServiceCommand.JOIN && !command.options().isEmpty()) {
       return "The options are listed by: grapevine help " + command.word();
     }
     String value = parts.length > 1 ? parts[1] : "VALUE";

@@ -3,6 +3,7 @@ package io.grapevine.cli.commands;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.Terminal;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 
 /**
@@ -33,6 +34,14 @@ public interface CommandSet {
    * @throws IOException with the remedy, if the user would lose something by leaving now
    */
   default void beforePeerLeaves(PeerClient peer, Terminal terminal) throws IOException {}
+
+  /**
+   * Called when this machine has joined by a line of {@code invite --mine}, before its peer starts.
+   *
+   * @param data the directory with the identity of the peer
+   * @param mayRunHere whether the user lets the other machines run commands here
+   */
+  default void afterJoiningOwnMachines(Path data, boolean mayRunHere) throws IOException {}
 
   /** Called before a peer starts from the jar. It reports its own failures to the terminal. */
   default void beforePeerStarts(List<String> settings, Terminal terminal) {}

@@ -33,9 +33,9 @@ final class Joining {
    * Redeems the invitation; the peer starts afterwards. The invitation is the first line of the
    * input. It is no argument, because all users of the machine can read the arguments of a process.
    */
-  static void join(List<String> arguments, Settings settings, Terminal terminal)
-      throws CommandException {
-    if (!arguments.isEmpty()) {
+  static void join(Arguments arguments, Terminal terminal) throws CommandException {
+    Settings settings = new Settings(arguments.settings(), terminal.environment());
+    if (!arguments.operands().isEmpty()) {
       throw new CommandException(
           "An invitation is secret, and other users of this machine can see arguments. Run this"
               + " instead: echo LINE | grapevine join");
@@ -51,9 +51,16 @@ final class Joining {
           new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8))
               .readLine();
       Invitation invitation = Invitation.parse(line == null ? "" : line);
+      boolean mayRunHere =
+          invitation.isForOwnMachine() && (arguments.has(ServiceOption.YES) || ask(terminal));
       Path keyFile = Path.of(settings.find("grapevine.identity.key-file").orElse("data/peer.key"));
       PrivateFiles.createDirectoryOf(keyFile);
       redeem(invitation, keyFile);
+      if (invitation.isForOwnMachine()) {
+        for (CommandSet set : CommandTable.sets()) {
+          set.afterJoiningOwnMachines(keyFile.toAbsolutePath().resolveSibling(""), mayRunHere);
+        }
+      }
       Optional<String> name = settings.find("grapevine.name");
       if (name.isPresent()) {
         Files.writeString(LocalHostName.givenBeside(keyFile), name.get());
@@ -61,7 +68,8 @@ final class Joining {
       terminal
           .out()
           .println("This machine has joined. Next time, start its peer with: grapevine start");
-    } catch (MalformedException
+    } catch (CommandException
+        | MalformedException
         | MembershipException
         | KeyFileException
         | UnsafeFileException wrong) {
@@ -71,6 +79,20 @@ final class Joining {
           "The network cannot be stored: %s. Correct that, and join again with the same line."
               .formatted(unwritable));
     }
+  }
+
+  /** Asks before the invitation is used, so that a user who did not expect this can still stop. */
+  private static boolean ask(Terminal terminal) throws CommandException {
+    terminal.say(
+        "This line comes from invite --mine: your runs will go to the machines of its maker without"
+            + " a question. If these are not yours, press Ctrl+C.");
+    return terminal
+        .ask("May your machines run commands here?", true)
+        .orElseThrow(
+            () ->
+                new CommandException(
+                    "This line lets those machines run commands here, and there is no terminal to"
+                        + " ask you. To agree, use the same line with: grapevine join -y"));
   }
 
   private static void redeem(Invitation invitation, Path keyFile)

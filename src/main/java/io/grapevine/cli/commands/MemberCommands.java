@@ -3,28 +3,39 @@ package io.grapevine.cli.commands;
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
+import io.grapevine.cli.client.Terminal;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
 import tools.jackson.databind.JsonNode;
 
 /** The commands for the network and its members. */
 public record MemberCommands(PeerClient peer, PrintStream out) {
   private static final String MEMBERS = "/api/v1/network/members";
 
-  void invite() throws IOException {
-    JsonNode invitation = peer.call("POST", "/api/v1/network/invitations");
+  void invite(boolean isForOwnMachine) throws IOException {
+    JsonNode invitation =
+        peer.call("POST", "/api/v1/network/invitations" + (isForOwnMachine ? "?mine=true" : ""));
     out.println("On the new machine, run:");
     out.println();
     out.printf("echo %s | grapevine join%n", invitation.path("line").asString());
     out.println();
     out.println("If grapevine is not installed there, write java -jar grapevine.jar in its place.");
-    out.println(
-        invitation.path("singleUse").asBoolean()
-            ? "The line works for one machine, for a day, while this peer runs. Keep it secret."
-            : "The line works for any number of machines. Keep it secret: it is the key.");
+    if (isForOwnMachine) {
+      out.println("The line works for one machine, for 15 minutes, while this peer runs.");
+      out.println(
+          "Keep it secret: its holder can run commands on your machines, and gets your runs.");
+    } else if (invitation.path("singleUse").asBoolean()) {
+      out.println(
+          "The line works for one machine, for a day, while this peer runs. Keep it secret.");
+    } else {
+      out.println("The line works for any number of machines. Keep it secret: it is the key.");
+    }
     if (!invitation.path("warning").isNull()) {
       out.println("Warning: " + invitation.path("warning").asString());
     }
@@ -40,7 +51,10 @@ public record MemberCommands(PeerClient peer, PrintStream out) {
 
   private static void print(JsonNode member, PrintStream out) {
     String role = member.path("administrator").asBoolean() ? "administrator" : "";
-    out.printf("%-24s %-27s %-14s %s%n", name(member), state(member), role, id(member));
+    if (member.path("mine").asBoolean()) {
+      role = role.isEmpty() ? "yours" : "yours, " + role;
+    }
+    out.printf("%-24s %-27s %-20s %s%n", name(member), state(member), role, id(member));
   }
 
   public static String id(JsonNode member) {
@@ -81,8 +95,8 @@ public record MemberCommands(PeerClient peer, PrintStream out) {
     String id = peerId(wanted, peer);
     peer.call("DELETE", MEMBERS + "/" + id);
     out.printf(
-        "%s is removed. The others close their connections with it, and machines that are off do so"
-            + " when they are back.%n",
+        "%s is removed. The others disconnect it, end its commands, and neither lend to it nor"
+            + " trust it any more. Machines that are off do so when they are back.%n",
         label(wanted, id));
     List<JsonNode> invited =
         members(peer).stream()
@@ -120,6 +134,23 @@ public record MemberCommands(PeerClient peer, PrintStream out) {
               .formatted(wanted, String.join(", ", found)));
     }
     return found.getFirst();
+  }
+
+  /** The names of machines, with commas between them; the id of one whose name is unknown. */
+  public static String names(List<String> ids, PeerClient peer) throws IOException {
+    Map<String, String> known = new HashMap<>();
+    for (JsonNode member : members(peer)) {
+      known.put(id(member), Terminal.printable(member.path("name").asString(id(member))));
+    }
+    return String.join(", ", ids.stream().map(id -> known.getOrDefault(id, id)).toList());
+  }
+
+  /** Whether an id or a name is that of a removed machine, and of no member. */
+  public static boolean isRemoved(String wanted, PeerClient peer) throws IOException {
+    JsonNode all = peer.call("GET", MEMBERS);
+    Predicate<JsonNode> isWanted = one -> wanted.equals(id(one)) || wanted.equals(name(one));
+    return all.path("removed").valueStream().anyMatch(isWanted)
+        && all.path("items").valueStream().noneMatch(isWanted);
   }
 
   void doctor() throws IOException {

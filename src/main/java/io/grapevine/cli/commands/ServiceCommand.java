@@ -3,7 +3,6 @@ package io.grapevine.cli.commands;
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerFolders;
-import io.grapevine.cli.client.Settings;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.launcher.Installer;
 import java.io.IOException;
@@ -50,6 +49,15 @@ public enum ServiceCommand implements Command {
     return summary;
   }
 
+  @Override
+  public List<Option> options() {
+    return switch (this) {
+      case INVITE -> List.of(ServiceOption.MINE);
+      case JOIN -> List.of(ServiceOption.YES);
+      default -> List.of();
+    };
+  }
+
   /** Whether a peer starts after this command. */
   public boolean startsPeer() {
     return this == START || this == JOIN;
@@ -62,9 +70,8 @@ public enum ServiceCommand implements Command {
     MemberCommands members = new MemberCommands(peer, terminal.out());
     switch (this) {
       case START -> {}
-      case INVITE -> members.invite();
-      case JOIN ->
-          Joining.join(given, new Settings(arguments.settings(), terminal.environment()), terminal);
+      case INVITE -> members.invite(arguments.has(ServiceOption.MINE));
+      case JOIN -> Joining.join(arguments, terminal);
       case MEMBERS -> members.list();
       case LEAVE -> {
         for (CommandSet set : CommandTable.sets()) {

@@ -16,6 +16,7 @@ import io.grapevine.membership.MemberList;
 import io.grapevine.membership.MembershipException;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.membership.Statement;
+import io.grapevine.network.membership.NetworkState.OpenInvitation;
 import io.grapevine.network.wire.MemberVerdict;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -65,6 +66,9 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   private static final SecureRandom RANDOM = new SecureRandom();
   private static final Duration INVITATION_LIFE = Duration.ofDays(1);
 
+  /** Short, since the holder of such an invitation can run commands on the owner's machines. */
+  private static final Duration OWN_INVITATION_LIFE = Duration.ofMinutes(15);
+
   /** Most open invitations. A further one invalidates the oldest. */
   static final int INVITATIONS_MAX = 100;
 
@@ -74,6 +78,8 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
 
   /** One for each peer of this process. */
   private final List<ListExchange> exchanges = new CopyOnWriteArrayList<>();
+
+  private final List<Listener> listeners = new CopyOnWriteArrayList<>();
 
   /** Written under the lock of this object. */
   private volatile NetworkState state;
@@ -231,23 +237,70 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
   }
 
   @Override
-  public synchronized Invitation invite() throws MembershipException {
-    Invitation.Ticket ticket = null;
-    if (state.isListed() || !isPrivate()) {
-      MemberList list = list();
-      requireAmong(list.administrators(), "Only an administrator can invite.");
-      // Fails here, and not at the new machine, if the list has no room.
-      MemberList _ = list.admit(identity, identity.peerId(), random());
-      ticket = new Invitation.Ticket(list.id(), random());
-      Map<Digest, Instant> open = new HashMap<>();
-      state.invitations().entrySet().stream()
-          .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
-          .limit(INVITATIONS_MAX - 1)
-          .forEach(invitation -> open.put(invitation.getKey(), invitation.getValue()));
-      open.put(Digest.of(ticket.secret().toBytes()), clock.instant().plus(INVITATION_LIFE));
-      commit(state.withInvitations(open));
+  public void addListener(Listener listener) {
+    listeners.add(listener);
+  }
+
+  @Override
+  public Map<PeerId, Integer> removalCounts() {
+    MemberList list = state.list();
+    return list == null ? Map.of() : list.removalCounts();
+  }
+
+  @Override
+  public Set<PeerId> ownMachines() {
+    NetworkState now = state;
+    MemberList list = now.list();
+    if (list == null) {
+      return Set.of();
     }
+    Set<PeerId> own = new LinkedHashSet<>(list.machinesOf(firstOwnMachine(now, list)));
+    return own.remove(identity.peerId()) ? own : Set.of();
+  }
+
+  /** The machine that the invitation named, as long as this one is among its machines. */
+  private PeerId firstOwnMachine(NetworkState now, MemberList list) {
+    PeerId named = now.owner();
+    return named != null && list.machinesOf(named).contains(identity.peerId())
+        ? named
+        : identity.peerId();
+  }
+
+  @Override
+  public synchronized Invitation invite() throws MembershipException {
+    Invitation.Ticket ticket = state.isListed() || !isPrivate() ? ticket(false) : null;
     return new Invitation(keys().getFirst(), identity.peerId(), own(), ticket);
+  }
+
+  @Override
+  public synchronized Invitation inviteOwn() throws MembershipException {
+    if (isPrivate() && !state.isListed()) {
+      throw new MembershipException(
+          "This network has no list of members, so it cannot tell whose a machine is. Invite"
+              + " without --mine, and use grapevine lend and grapevine trust.");
+    }
+    Invitation.Ticket ticket = ticket(true);
+    listeners.forEach(Listener::ownMachineInvited);
+    return new Invitation(keys().getFirst(), identity.peerId(), own(), ticket);
+  }
+
+  /** Makes the secret of an invitation, and stores its digest. */
+  private Invitation.Ticket ticket(boolean isForOwnMachine) throws MembershipException {
+    MemberList list = list();
+    requireAmong(list.administrators(), "Only an administrator can invite.");
+    // Fails here, and not at the new machine, if the list has no room.
+    MemberList _ = list.admit(identity, identity.peerId(), random());
+    Digest secret = random();
+    Map<Digest, OpenInvitation> open = new HashMap<>();
+    state.invitations().entrySet().stream()
+        .sorted(Map.Entry.comparingByValue(Comparator.comparing(OpenInvitation::end).reversed()))
+        .limit(INVITATIONS_MAX - 1)
+        .forEach(invitation -> open.put(invitation.getKey(), invitation.getValue()));
+    Instant end = clock.instant().plus(isForOwnMachine ? OWN_INVITATION_LIFE : INVITATION_LIFE);
+    open.put(Digest.of(secret.toBytes()), new OpenInvitation(end, isForOwnMachine));
+    commit(state.withInvitations(open));
+    return new Invitation.Ticket(
+        list.id(), secret, isForOwnMachine ? firstOwnMachine(state, list) : null);
   }
 
   private List<Multiaddr> own() {
@@ -276,11 +329,16 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
           ? MemberVerdict.MEMBER_VERDICT_ADMITTED
           : MemberVerdict.MEMBER_VERDICT_INVITATION_USED;
     }
-    if (!clock.instant().isBefore(state.invitations().getOrDefault(invitation, Instant.MIN))) {
+    OpenInvitation open = state.invitations().get(invitation);
+    if (open == null || !clock.instant().isBefore(open.end())) {
       return MemberVerdict.MEMBER_VERDICT_INVITATION_EXPIRED;
     }
     try {
-      commit(state.withList(list.admit(identity, peer, invitation)));
+      commit(
+          state.withList(
+              open.isForOwnMachine()
+                  ? list.admitOwn(identity, peer, invitation)
+                  : list.admit(identity, peer, invitation)));
       return MemberVerdict.MEMBER_VERDICT_ADMITTED;
     } catch (MembershipException failed) {
       LOG.error("The invited peer {} cannot join. {}", peer, failed.getMessage());
@@ -407,6 +465,7 @@ public final class Membership implements PrivateNetwork, NetworkMembers {
     if (before != null && after != null && after != before) {
       log(before, after);
       exchanges.forEach(exchange -> exchange.host().connectedPeers().forEach(exchange::send));
+      listeners.forEach(Listener::membersChanged);
     }
   }
 

@@ -46,8 +46,8 @@ public final class Newcomer {
     Invitation.Ticket ticket = invitation.ticket();
     NetworkState state = NetworkState.of(List.of(invitation.key()));
     if (ticket != null) {
-      state =
-          state.withList(accepted(ask(invitation, ticket, identity), ticket, identity.peerId()));
+      MemberList list = accepted(ask(invitation, ticket, identity), ticket, identity.peerId());
+      state = state.withList(list).withOwner(ticket.owner());
     }
     List<Multiaddr> addresses =
         invitation.addresses().stream()
@@ -96,8 +96,8 @@ public final class Newcomer {
               "The invitation was used already. Run invite again: each machine needs its own line."
                   + " If you did not use it, run members there and remove the stranger.";
           case MEMBER_VERDICT_INVITATION_EXPIRED ->
-              "The invitation is not valid any more; it works for a day, or until a machine is"
-                  + " removed. Run invite again.";
+              "The invitation is not valid any more; it works for a day, with --mine for 15"
+                  + " minutes, and until a machine is removed. Run invite again.";
           default -> "The inviting machine cannot store a further member. Its log says why.";
         };
     if (refusal != null) {

@@ -134,7 +134,7 @@ final class JobController {
       throw ProblemException.of(
           ProblemType.RIGHT_MISSING, "Only the client that submitted a job may hand it over.");
     }
-    service.others().handOver(job, Parameters.peerId(peerId));
+    submissions.handOver(job, Parameters.peerId(peerId));
   }
 
   @PostMapping("/{id}/cancel")

@@ -2,6 +2,7 @@ package io.grapevine.rest.jobs;
 
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.CoordinationService.Cancellation;
+import io.grapevine.coordination.HandOverException;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.JournalException;
 import io.grapevine.coordination.PayloadError;
@@ -11,6 +12,8 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.WorkType;
+import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.model.JobView;
@@ -209,6 +212,17 @@ public final class Submissions {
   /** The same without the {@link SubmissionPolicy}, for a controller that has rules of its own. */
   public Job acceptWithoutPolicy(JobRequest request) {
     return accepted(service.submit(request), request);
+  }
+
+  /** Hands a job over to another peer, if the policies of its work type allow that. */
+  void handOver(JobId id, PeerId successor) throws HandOverException {
+    Optional<WorkType> type = service.journal().find(id).map(job -> job.spec().type());
+    for (SubmissionPolicy policy : policies) {
+      if (type.equals(Optional.of(policy.type()))) {
+        policy.admitHandOver(successor);
+      }
+    }
+    service.others().handOver(id, successor);
   }
 
   private Submission answer(JobRequest request) {

@@ -24,6 +24,7 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestMapping;
+import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
@@ -41,8 +42,9 @@ final class MemberController {
 
   @PostMapping("/invitations")
   @ResponseStatus(HttpStatus.CREATED)
-  InvitationView invite() throws MembershipException {
-    return InvitationView.of(members.invite());
+  InvitationView invite(@RequestParam(defaultValue = "false") boolean mine)
+      throws MembershipException {
+    return InvitationView.of(mine ? members.inviteOwn() : members.invite());
   }
 
   @GetMapping("/members")
@@ -50,6 +52,7 @@ final class MemberController {
     PeerId self = service.names().self();
     Set<PeerId> connected = connected();
     List<PeerId> administrators = members.administrators();
+    Set<PeerId> own = members.ownMachines();
     return new Members(
         members.members().stream()
             .map(
@@ -59,6 +62,7 @@ final class MemberController {
                         service.names().find(peer).orElse(null),
                         peer.equals(self),
                         administrators.contains(peer),
+                        own.contains(peer),
                         members.inviterOf(peer).map(PeerId::toString).orElse(null),
                         connected.contains(peer),
                         service.names().lastSeen(peer).orElse(null)))
@@ -69,7 +73,16 @@ final class MemberController {
                     .thenComparing(MemberView::name, Comparator.nullsLast(String::compareTo))
                     .thenComparing(MemberView::peerId))
             .toList(),
+        removed(),
         members.isPrivate());
+  }
+
+  private List<RemovedView> removed() {
+    Set<PeerId> present = members.members();
+    return members.removalCounts().keySet().stream()
+        .filter(peer -> !present.contains(peer))
+        .map(peer -> new RemovedView(peer.toString(), service.names().find(peer).orElse(null)))
+        .toList();
   }
 
   @DeleteMapping("/members/{peerId}")
@@ -113,13 +126,16 @@ final class MemberController {
 
   record Departure(int handedOver) {}
 
-  record Members(List<MemberView> items, boolean privateNetwork) {}
+  record Members(List<MemberView> items, List<RemovedView> removed, boolean privateNetwork) {}
+
+  record RemovedView(String peerId, @Nullable String name) {}
 
   record MemberView(
       String peerId,
       @Nullable String name,
       boolean self,
       boolean administrator,
+      boolean mine,
       @Nullable String invitedBy,
       boolean connected,
       @Nullable Instant lastSeen) {}

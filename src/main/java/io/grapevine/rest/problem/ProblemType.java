@@ -75,6 +75,11 @@ public enum ProblemType {
       "Members cannot be changed here",
       "This peer is not an administrator, or its network has no member list. The detail says what"
           + " to do."),
+  NOT_TRUSTED(
+      403,
+      "Machine is not trusted",
+      "The job would show its files to a machine that this peer does not trust. The detail says how"
+          + " to trust it."),
   CANNOT_LEND(
       409,
       "Machine cannot be lent",

@@ -1,7 +1,9 @@
 package io.grapevine.run.api;
 
 import io.grapevine.coordination.CoordinationService;
+import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PayloadError;
+import io.grapevine.job.Announcement;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.Contract;
@@ -9,6 +11,7 @@ import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.run.consent.Consent;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.work.runner.JsonSchema;
 import java.io.File;
@@ -16,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.HttpStatus;
@@ -38,16 +42,16 @@ import tools.jackson.databind.JsonNode;
 final class LendingController {
   private final JsonSchema schema = Contract.schema("LendingTerms");
   private final Lending lending;
-  private final Lenders lenders;
+  private final Consent consent;
   private final CoordinationService service;
   private final NetworkMembers members;
 
   LendingController(
-      Lending lending, Lenders lenders, CoordinationService service, NetworkMembers members) {
+      Lending lending, Consent consent, CoordinationService service, NetworkMembers members) {
     this.service = service;
     this.members = members;
     this.lending = lending;
-    this.lenders = lenders;
+    this.consent = consent;
   }
 
   @GetMapping("/lending")
@@ -90,7 +94,7 @@ final class LendingController {
   }
 
   private void set(Lending.Terms terms) throws IOException {
-    Optional<String> refusal = lending.set(terms);
+    Optional<String> refusal = consent.lend(terms);
     if (refusal.isPresent()) {
       throw ProblemException.of(ProblemType.CANNOT_LEND, refusal.get());
     }
@@ -98,8 +102,16 @@ final class LendingController {
 
   @GetMapping("/lenders")
   LendersView lenders() {
+    Set<PeerId> present = members.members();
     return new LendersView(
-        lenders.isOpen(), lenders.trusted().stream().map(PeerId::toString).toList());
+        consent.trusted().stream().map(PeerId::toString).toList(),
+        service.workers().stream()
+            .map(KnownPeer::announcement)
+            .filter(said -> said.workTypes().contains(Lending.TYPE))
+            .map(Announcement::peer)
+            .filter(peer -> present.contains(peer) && consent.isUndecided(peer))
+            .map(PeerId::toString)
+            .toList());
   }
 
   @RequestMapping(
@@ -107,7 +119,14 @@ final class LendingController {
       method = {RequestMethod.PUT, RequestMethod.DELETE})
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void trust(@PathVariable String peerId, HttpMethod method) throws IOException {
-    lenders.set(Parameters.peerId(peerId), method.equals(HttpMethod.PUT));
+    PeerId peer = Parameters.peerId(peerId);
+    if (method.equals(HttpMethod.DELETE)) {
+      consent.distrust(peer);
+    } else if (!consent.trust(peer)) {
+      throw invalid(
+          "%d machines are trusted, which is the limit. Take one back: grapevine trust --off NAME"
+              .formatted(Consent.TRUSTED_MAX));
+    }
   }
 
   @GetMapping("/jobs/{id}/obstacles")
@@ -119,7 +138,7 @@ final class LendingController {
     boolean areTrusted =
         workers.contains(job.requester())
             && (!job.requester().equals(service.names().self())
-                || (!lenders.isOpen() && workers.containsAll(lenders.trusted())));
+                || workers.containsAll(consent.trusted()));
     boolean isNamed = !areTrusted && !workers.isEmpty();
     return service
         .waitReason(job.id())
@@ -140,7 +159,7 @@ final class LendingController {
     return ProblemException.of(ProblemType.INVALID_REQUEST, detail);
   }
 
-  record LendersView(boolean open, List<String> trusted) {}
+  record LendersView(List<String> trusted, List<String> undecided) {}
 
   record LendingView(
       List<String> to,

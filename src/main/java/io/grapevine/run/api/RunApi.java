@@ -1,11 +1,7 @@
 package io.grapevine.run.api;
 
-import io.grapevine.config.IdentityProperties;
-import io.grapevine.config.StartupException;
 import io.grapevine.rest.Feature;
 import io.grapevine.rest.jobs.Submissions;
-import java.io.IOException;
-import java.time.InstantSource;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.annotation.Bean;
@@ -20,15 +16,6 @@ public class RunApi {
   @Bean
   Feature runFeature() {
     return new Feature("run", RunApi.class);
-  }
-
-  @Bean
-  Lenders lenders(IdentityProperties identity) {
-    try {
-      return new Lenders(identity.keyFile().resolveSibling("lenders"), InstantSource.system());
-    } catch (IOException damaged) {
-      throw new StartupException(String.valueOf(damaged.getMessage()), damaged);
-    }
   }
 
   @Bean

@@ -9,15 +9,13 @@ import io.grapevine.rest.access.Right;
 import io.grapevine.rest.jobs.SubmissionPolicy;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.run.consent.Consent;
 import io.grapevine.run.worker.Lending;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.core.Authentication;
 
 /** Admits a command if its client has the right {@code run}, and sends it to trusted machines. */
-record RunPolicy(CoordinationService service, Access access, Lenders lenders)
+record RunPolicy(CoordinationService service, Access access, Consent consent)
     implements SubmissionPolicy {
   @Override
   public WorkType type() {
@@ -36,20 +34,24 @@ record RunPolicy(CoordinationService service, Access access, Lenders lenders)
           ProblemType.RIGHT_MISSING,
           "A command needs the right run. Use another key, or give this one the right.");
     }
-    return request.options().workers().isEmpty() ? toLenders(request) : request;
+    request.options().workers().forEach(this::requireTrusted);
+    // The workers are part of the job, so they also bind a peer to which it is handed over.
+    return request.withDefault(consent.workers());
   }
 
-  /** The workers are part of the job, so they also bind a peer to which it is handed over. */
-  private JobRequest toLenders(JobRequest run) {
-    List<PeerId> lending =
-        service.workers().stream()
-            .filter(worker -> worker.announcement().workTypes().contains(Lending.TYPE))
-            .map(worker -> worker.announcement().peer())
-            .toList();
-    try {
-      return run.withDefault(lenders.workers(service.names().self(), lending));
-    } catch (IOException unwritable) {
-      throw new UncheckedIOException(unwritable);
+  @Override
+  public void admitHandOver(PeerId successor) {
+    requireTrusted(successor);
+  }
+
+  private void requireTrusted(PeerId machine) {
+    if (!consent.workers().contains(machine)) {
+      throw ProblemException.of(
+          ProblemType.NOT_TRUSTED,
+          "%s would get the files of this run, and is not trusted. To trust it, run: grapevine trust %s"
+              .formatted(
+                  service.names().label(machine),
+                  service.names().find(machine).orElse("" + machine)));
     }
   }
 }

@@ -6,6 +6,7 @@ import io.grapevine.rest.jobs.SubmissionPolicy;
 import io.grapevine.rest.jobs.Submissions;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.run.consent.Consent;
 import io.grapevine.run.worker.Lending;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -17,7 +18,7 @@ import org.springframework.security.core.Authentication;
  * without this policy any key could run commands on the machines that lend to this peer.
  */
 @ConditionalOnBean(Submissions.class)
-@ConditionalOnMissingBean(Lenders.class)
+@ConditionalOnMissingBean(Consent.class)
 public final class RunsRefused implements SubmissionPolicy {
   @Override
   public WorkType type() {

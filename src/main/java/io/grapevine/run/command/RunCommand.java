@@ -92,7 +92,7 @@ enum RunCommand implements Command {
       case CANCEL -> status = runs.cancel(arguments);
       case RETRY -> status = runs.retry(arguments);
       case LEND -> new LendCommand(terminal, peer).run(arguments);
-      case TRUST -> new LendCommand(terminal, peer).trust(arguments);
+      case TRUST -> new TrustCommand(terminal, peer).run(arguments);
       case COLLECT -> new Collector(terminal, peer).run();
     }
     return status;

@@ -6,7 +6,9 @@ import io.grapevine.cli.client.Settings;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.cli.commands.CommandSet;
+import io.grapevine.run.consent.ConsentFile;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -57,6 +59,11 @@ public final class RunCommandSet implements CommandSet {
                   + " grapevine fetch, or use grapevine cancel. Then leave again.")
               .formatted(String.join(", ", open)));
     }
+  }
+
+  @Override
+  public void afterJoiningOwnMachines(Path data, boolean mayRunHere) throws IOException {
+    ConsentFile.recordJoin(data, mayRunHere);
   }
 
   /** After a restart of the machine, the files of open runs come back without a command. */

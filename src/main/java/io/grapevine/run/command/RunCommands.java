@@ -63,6 +63,7 @@ final class RunCommands {
       return Command.DONE;
     }
     peer.requireRunning();
+    new TrustCommand(terminal, peer).askBefore(arguments);
     RunRecord run = runs.create(terminal.folder());
     run.project = project;
     run.words = arguments.words();
@@ -121,6 +122,7 @@ final class RunCommands {
     Map<String, String> variables =
         new RunRequest(run.arguments(), run.items, run.project).variables(terminal);
     peer.requireRunning();
+    new TrustCommand(terminal, peer).askBefore(run.arguments());
     return start(
         run,
         arguments.has(RunOption.DETACH),

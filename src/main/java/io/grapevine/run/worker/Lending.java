@@ -8,9 +8,12 @@ import io.grapevine.work.JobContext;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -129,11 +132,45 @@ public final class Lending {
     }
     Optional<String> refusal = refusal();
     if (refusal.isEmpty()) {
-      Stored stored = new Stored(texts(wanted.to()), texts(wanted.read()));
-      SecretFile.replace(file, JsonMapper.shared().writeValueAsBytes(stored));
+      store(wanted);
       terms = wanted;
     }
     return refusal;
+  }
+
+  /**
+   * Lends to further peers without the owner at hand, and therefore only inside a sandbox.
+   *
+   * @return why that is not possible, and what to do; empty if they may run commands now
+   */
+  public synchronized Optional<String> extendInSandbox(Collection<PeerId> peers)
+      throws IOException {
+    return set(
+        new Terms(Stream.concat(terms.to().stream(), peers.stream()).toList(), terms.read()));
+  }
+
+  /**
+   * Stops lending to some peers, even if the settings name them. Their commands end.
+   *
+   * @throws IOException if that cannot be stored; it holds until the peer stops nevertheless
+   */
+  public synchronized void revoke(Predicate<PeerId> ends) throws IOException {
+    if (terms.to().stream().anyMatch(ends)) {
+      List<PeerId> rest = terms.to().stream().filter(ends.negate()).toList();
+      terms = rest.isEmpty() ? Terms.NONE : new Terms(rest, terms.read());
+      if (!isFixed) {
+        store(terms);
+      }
+    }
+  }
+
+  private void store(Terms kept) throws IOException {
+    if (kept.to().isEmpty()) {
+      Files.deleteIfExists(file);
+    } else {
+      Stored stored = new Stored(texts(kept.to()), texts(kept.read()));
+      SecretFile.replace(file, JsonMapper.shared().writeValueAsBytes(stored));
+    }
   }
 
   private static List<String> texts(List<?> values) {

@@ -1,7 +1,10 @@
 package io.grapevine.run.api;
 
 import io.grapevine.config.IdentityProperties;
+import io.grapevine.coordination.CoordinationService;
+import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.access.AccessProperties;
+import io.grapevine.run.consent.Consent;
 import io.grapevine.run.worker.Lending;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,5 +24,16 @@ public class RunSlice {
   @Bean
   Lending lending(IdentityProperties identity, AccessProperties access) throws IOException {
     return new Lending(identity.keyFile().resolveSibling("lending.json"), access.open());
+  }
+
+  @Bean
+  Consent consent(
+      IdentityProperties identity,
+      Lending lending,
+      NetworkMembers members,
+      CoordinationService service)
+      throws IOException {
+    Path data = identity.keyFile().resolveSibling("");
+    return Consent.start(data, lending, members, service.names(), Runnable::run);
   }
 }

@@ -26,6 +26,8 @@ import io.grapevine.network.membership.Membership;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
 import io.grapevine.rest.access.Access;
+import io.grapevine.run.consent.Consent;
+import io.grapevine.run.consent.ConsentFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -94,6 +96,7 @@ class LendingIT {
   @BeforeEach
   void lend() throws Exception {
     lendTo(laptop);
+    call(laptop, "PUT", "/api/v1/lenders/" + peer(box).peerId(), null);
   }
 
   @AfterAll
@@ -205,29 +208,50 @@ class LendingIT {
   }
 
   @Test
-  void machineThatIsNotTrustedGetsOnlyCommandsThatNameIt() throws Exception {
+  void machineThatIsNotTrustedGetsNoCommandEvenIfItIsNamed() throws Exception {
     String id = peer(box).peerId().toString();
     assertThat(call(laptop, "DELETE", "/api/v1/lenders/" + id, null).statusCode()).isEqualTo(204);
-    try {
-      String kept = submit(sh("true"));
-      var named = Map.of("type", "run", "payload", sh("true"), "workers", List.of(id));
-      var _ =
-          result(
-              call(laptop, "POST", "/api/v1/jobs", named)
-                  .headers()
-                  .firstValue("Location")
-                  .orElseThrow());
+    String kept = submit(sh("true"));
+    var named = Map.of("type", "run", "payload", sh("true"), "workers", List.of(id));
+    var batch = Map.of("type", "run", "items", List.of(sh("true")));
 
-      JsonNode job = JSON.readTree(call(laptop, "GET", kept, null).body());
-      call(laptop, "POST", kept + "/cancel", null);
-      assertThat(job.path("attempts")).isEmpty();
-      assertThat(job.path("workers").toString())
-          .contains("" + peer(laptop).peerId())
-          .doesNotContain(id);
-    } finally {
-      call(laptop, "PUT", "/api/v1/lenders/" + id, null);
+    List<HttpResponse<String>> refused =
+        List.of(
+            call(laptop, "POST", "/api/v1/jobs", named),
+            call(laptop, "POST", "/api/v1/batches?worker=" + id, batch),
+            call(laptop, "PUT", kept + "/requester/" + id, null));
+
+    JsonNode job = JSON.readTree(call(laptop, "GET", kept, null).body());
+    call(laptop, "POST", kept + "/cancel", null);
+    assertThat(refused)
+        .allSatisfy(
+            answer -> assertThat(answer.body()).contains("not-trusted", "grapevine trust "));
+    assertThat(job.path("attempts")).isEmpty();
+    assertThat(job.path("workers").toString())
+        .contains("" + peer(laptop).peerId())
+        .doesNotContain(id);
+  }
+
+  @Test
+  void ownMachineRunsCommandsWithoutFurtherConsentUntilItIsRemoved() throws Exception {
+    Invitation invitation = laptop.getBean(NetworkMembers.class).inviteOwn();
+    Newcomer.join(invitation, KeyFile.loadOrCreate(key("nas")), MembershipFile.beside(key("nas")));
+    ConsentFile.recordJoin(data.resolve("nas"), false);
+    try (ConfigurableApplicationContext nas = start("nas")) {
+      call(nas, "POST", "/api/v1/jobs", Map.of("type", "run", "payload", sh("sleep 765.432")));
+      await().atMost(PATIENCE).until(() -> isRunning("765.432"));
+
+      call(laptop, "DELETE", "/api/v1/network/members/" + peer(nas).peerId(), null);
+
+      await().atMost(PATIENCE).until(() -> !isRunning("765.432"));
+      assertThat(laptop.getBean(Lending.class).terms().to()).isEmpty();
+      assertThat(laptop.getBean(Consent.class).trusted()).containsOnly(peer(box).peerId());
     }
-    assertThat(result(submit(sh("true"))).path("machine").asString()).isEqualTo("box");
+  }
+
+  private static boolean isRunning(String argument) {
+    return ProcessHandle.allProcesses()
+        .anyMatch(one -> one.info().commandLine().orElse("").endsWith("sleep " + argument));
   }
 
   @Test

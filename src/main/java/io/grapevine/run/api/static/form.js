@@ -86,7 +86,7 @@ function needFields(given, options) {
   const memory = h('input', { id: 'memory', type: 'number', min: 0, step: 'any', value: given.memoryMb && given.memoryMb / 1024 });
   const gpus = h('input', { id: 'gpus', type: 'number', min: 0, placeholder: 0, value: given.gpus });
   const image = h('input', { id: 'image', autocapitalize: 'off', spellcheck: 'false', value: given.image });
-  // Several are those that were trusted then. To name one of them would pass by today's list.
+  // Several are those that were trusted then, and no choice of the user.
   const chosen = options.workers?.length === 1 ? options.workers[0] : undefined;
   const machine = h('select', { id: 'worker' }, [['', 'any free machine'], ...network.workerChoices(chosen)]
     .map(([id, name]) => h('option', { value: id, selected: id === chosen }, name)));

@@ -1,0 +1,34 @@
+package io.grapevine.cli.commands;
+
+import java.util.List;
+
+/** The options of the commands of the service; {@link ServiceCommand} says which has which. */
+enum ServiceOption implements Option {
+  MINE(
+      "--mine",
+      "For a machine of your own: your machines lend to each other, and trust each other"),
+  YES("-y --yes", "Agrees without asking that your other machines may run commands here");
+
+  private final String spellings;
+  private final String summary;
+
+  ServiceOption(String spellings, String summary) {
+    this.spellings = spellings;
+    this.summary = summary;
+  }
+
+  @Override
+  public List<String> spellings() {
+    return List.of(spellings.split(" "));
+  }
+
+  @Override
+  public String value() {
+    return "";
+  }
+
+  @Override
+  public String summary() {
+    return summary;
+  }
+}
