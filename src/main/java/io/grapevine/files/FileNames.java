@@ -85,6 +85,10 @@ public final class FileNames {
 
   /** The text of a relative path. */
   public static String of(Path relative) {
+    String plain = relative.toString();
+    if (!IS_WINDOWS && !relative.isAbsolute() && isAscii(plain) && !plain.endsWith("/")) {
+      return plain;
+    }
     StringJoiner path = new StringJoiner("/");
     for (Path name : relative) {
       String text = name.toString();

@@ -175,7 +175,7 @@ class RunCommandIT {
   @Tag("quick")
   void commandRunsAsIfItRanHere() throws Exception {
     Files.writeString(folder.resolve("data.txt"), "file ");
-    Files.createDirectory(folder.resolve(".git"));
+    Files.writeString(folder.resolve(".env"), "TOKEN=1");
     String script = "cat data.txt -; echo \"$1\" >&2; echo made >new.txt; exit 3";
     Process command = launch("laptop", "run", "--", "sh", "-c", script, "sh", "a  $b *");
     command.getOutputStream().write("input".getBytes(UTF_8));
@@ -185,7 +185,7 @@ class RunCommandIT {
     assertThat(ended.out()).as(ended.errors()).isEqualTo("file input");
     assertThat(ended.errors())
         .containsSubsequence(
-            " on box; sent 1 file, 5 B; left out .git\n",
+            " on box; sent 1 file, 5 B; left out .env\n",
             "a  $b *\n",
             "grapevine: exit code 3 after ",
             "; new here: new.txt (5 B)\n");

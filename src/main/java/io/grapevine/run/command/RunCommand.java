@@ -25,6 +25,7 @@ enum RunCommand implements Command {
       RunOption.WITH,
       RunOption.OUT,
       RunOption.FRESH,
+      RunOption.DRY_RUN,
       RunOption.KEEP,
       RunOption.ENV,
       RunOption.RETRIES,

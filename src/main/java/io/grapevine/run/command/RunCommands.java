@@ -12,6 +12,7 @@ import io.grapevine.cli.commands.Command;
 import io.grapevine.cli.launcher.Installer;
 import io.grapevine.run.folder.Project;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
@@ -48,6 +49,13 @@ final class RunCommands {
   int run(Arguments arguments) throws IOException {
     Items items = Items.parse(arguments.all(RunOption.EACH), terminal.in());
     Project project = Project.around(terminal.folder(), terminal.home());
+    if (arguments.has(RunOption.DRY_RUN)) {
+      RunRecord unsaved = new RunRecord(0, Path.of(""));
+      unsaved.words = arguments.words();
+      unsaved.project = project;
+      new RunFiles(terminal, peer, unsaved).scan().print(terminal.out());
+      return Command.DONE;
+    }
     RunRequest request = new RunRequest(arguments, items, project);
     if (!arguments.has(RunOption.YES)) {
       request.requireReachablePaths(terminal.home());

@@ -7,7 +7,6 @@ import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerFolders;
 import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
-import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.client.Words;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.files.Blocks;
@@ -21,23 +20,21 @@ import io.grapevine.run.folder.FileRules;
 import io.grapevine.run.folder.Folder;
 import io.grapevine.run.folder.Ignore;
 import io.grapevine.run.folder.Listing;
-import java.io.File;
+import io.grapevine.run.folder.Project;
+import io.grapevine.run.folder.SendMemory;
+import io.grapevine.run.git.TrackedFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Predicate;
 
-/** The files that go along with a run: its folder, those of {@code --with}, those of its items. */
+/** The files that go along with a run: its project, those of {@code --with}, those of its items. */
 final class RunFiles {
   private static final long BYTES_UNASKED_MAX = 1_000_000_000;
   private static final int FILES_UNASKED_MAX = 50_000;
@@ -45,7 +42,8 @@ final class RunFiles {
   private final Terminal terminal;
   private final PeerClient peer;
   private final RunRecord run;
-  private final List<Path> with = new ArrayList<>();
+  private final Project project;
+  private final List<RunSources.With> with;
 
   private final Map<String, Object> shared = new HashMap<>();
   private final Map<Integer, BlobId> own = new HashMap<>();
@@ -54,22 +52,34 @@ final class RunFiles {
     this.terminal = terminal;
     this.peer = peer;
     this.run = run;
-    for (String text : run.arguments().all(RunOption.WITH)) {
-      with.add(run.folder.resolve(text).normalize());
-    }
+    project = run.project;
+    with = RunSources.with(project, run.arguments().all(RunOption.WITH));
   }
 
   /** Tells what a result may touch in the project, given the tree from which it was made. */
   FileRules rules(Tree sent) throws IOException {
-    List<String> forbidden = secrets(run.project.root());
-    forbidden.replaceAll(path -> path.substring(0, path.length() - 1));
-    List<String> out = new RunRequest(run.arguments(), run.items, run.project).out(0);
-    return FileRules.atRequester(run.project.root(), sent, out, forbidden);
+    List<String> out = new RunRequest(run.arguments(), run.items, project).out(0);
+    return FileRules.atRequester(project.root(), sent, out, untouchable());
+  }
+
+  /** The paths of the project that no result changes. Those of {@code --with} are read-only. */
+  private List<String> untouchable() throws IOException {
+    List<String> paths =
+        new ArrayList<>(RunSources.ownPaths(project.root(), ownFolders()).keySet());
+    with.forEach(one -> paths.add(one.place()));
+    paths.addAll(sweepFolder());
+    return paths;
+  }
+
+  private List<String> sweepFolder() {
+    return run.items.isSweep()
+        ? List.of(FileNames.join(project.directory(), run.name()))
+        : List.of();
   }
 
   /** The project's root, with the index that spares it from hashing files again. */
   Folder folder() throws IOException {
-    return new Folder(run.project.root(), cached("index", run.project.root()));
+    return new Folder(project.root(), cached("index", project.root()));
   }
 
   private Path cached(String kind, Path path) throws IOException {
@@ -80,74 +90,53 @@ final class RunFiles {
     return folders.resolve(Digest.of(path.toString().getBytes(UTF_8)) + "." + kind);
   }
 
-  /** The paths of the folder that neither go along nor come back. */
+  /** The paths of the folder that do not come back. */
   Predicate<String> leftOut() throws IOException {
-    Ignore ignore = Ignore.of(run.project.root());
-    List<String> paths = secrets(run.project.root());
-    for (Path path : with) {
-      paths.add(path.getFileName() + "/");
-    }
-    if (run.items.isSweep()) {
-      paths.add(run.name() + "/");
-    }
-    return path -> ignore.test(path) || isBelow(path, paths);
+    Ignore ignore = Ignore.of(project.root());
+    List<String> paths = untouchable();
+    return path ->
+        ignore.test(path) || paths.stream().anyMatch(it -> (path + "/").startsWith(it + "/"));
   }
 
-  /** The folders below a base that have the keys of a peer, or the records of runs. */
-  private List<String> secrets(Path base) throws IOException {
+  /** The real paths of the folders that have the keys of a peer, or the records of runs. */
+  private List<Path> ownFolders() throws IOException {
     List<Path> folders = new ArrayList<>(List.of(peer.data(), terminal.state(), terminal.cache()));
     for (Path known : new PeerFolders(terminal).known()) {
       folders.add(known.resolve("data"));
     }
-    List<String> paths = new ArrayList<>();
-    Path realBase = base.toRealPath();
+    List<Path> real = new ArrayList<>();
     for (Path folder : folders) {
-      Path real = Files.exists(folder) ? folder.toRealPath() : folder;
-      if (realBase.startsWith(real)) {
-        throw new CommandException(
-            "%s has the keys or the records of Grapevine, which must stay here. Use another folder."
-                .formatted(real));
-      } else if (real.startsWith(realBase)) {
-        paths.add(realBase.relativize(real).toString().replace(File.separatorChar, '/') + "/");
-      }
+      real.add(Files.exists(folder) ? folder.toRealPath() : folder);
     }
-    return paths;
+    return real;
   }
 
-  private static boolean isBelow(String path, List<String> folders) {
-    for (String folder : folders) {
-      if (folder.startsWith(path)
-          ? folder.length() == path.length() + 1
-          : path.startsWith(folder)) {
-        return true;
-      }
-    }
-    return false;
+  /** Finds the files that would go. It sends nothing, and asks nothing. */
+  RunSources scan() throws IOException {
+    SendMemory memory = SendMemory.load(cached("memory", project.root()));
+    Path gitCache = terminal.cache().resolve("git");
+    return new RunSources(
+        project,
+        with,
+        ownFolders(),
+        sweepFolder(),
+        root -> new TrackedFiles(root, gitCache, terminal.environment()),
+        memory);
   }
 
-  /** Lists the folder. The first time that it is large, or the home folder, the user must agree. */
-  Listing list() throws IOException {
-    Set<String> names = new HashSet<>();
-    for (Path path : with) {
-      Path here = run.folder.resolve(String.valueOf(path.getFileName()));
-      if (!Files.exists(path) || path.getParent() == null) {
-        throw new UsageException("--with %s does not exist. Check the path.".formatted(path));
-      } else if (!names.add(here.toString()) || (!here.equals(path) && Files.exists(here))) {
-        throw new UsageException(
-            "--with %s would hide another %s. Rename one of them."
-                .formatted(path, path.getFileName()));
-      }
-    }
-    Listing listing = folder().list(leftOut());
+  /** Scans the files. The first time that a project is large, or the home, the user must agree. */
+  RunSources list() throws IOException {
+    RunSources sources = scan();
+    Listing listing = sources.project().listing();
     boolean isHome = terminal.home().startsWith(run.folder);
-    if ((isHome || listing.size() > BYTES_UNASKED_MAX || listing.sizes().size() > FILES_UNASKED_MAX)
-        && Files.notExists(cached("agreed", run.folder))) {
+    if ((isHome || listing.size() > BYTES_UNASKED_MAX || listing.files().size() > FILES_UNASKED_MAX)
+        && Files.notExists(cached("agreed", project.root()))) {
       if (!run.arguments().has(RunOption.YES)) {
-        ask(listing, isHome ? "Your home folder" : "This folder");
+        ask(listing, isHome ? "Your home folder" : "The project " + project.root());
       }
-      Files.write(cached("agreed", run.folder), new byte[0]);
+      Files.write(cached("agreed", project.root()), new byte[0]);
     }
-    return listing;
+    return sources;
   }
 
   private void ask(Listing listing, String subject) throws IOException {
@@ -156,7 +145,7 @@ final class RunFiles {
     terminal.say(
         "%s would go along: %s, %s. The largest:"
             .formatted(
-                subject, Words.count(listing.sizes().size(), "file"), Words.size(listing.size())));
+                subject, Words.count(listing.files().size(), "file"), Words.size(listing.size())));
     tops.entrySet().stream()
         .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
         .limit(5)
@@ -164,34 +153,32 @@ final class RunFiles {
             top -> terminal.say("%8s  %s".formatted(Words.size(top.getValue()), top.getKey())));
     if (!terminal.agrees("Send all this?")) {
       throw new CommandException(
-          "Nothing was sent. List in %s what to leave out, or add --yes.".formatted(Ignore.FILE));
+          "Nothing was sent. List in %s what to leave out, or add --yes."
+              .formatted(FileRules.IGNORE_FILE));
     }
   }
 
   /** Gives the files to the peer, and notes in the run what they are. */
-  void upload(Listing listing, StatusLine status) throws IOException {
+  void upload(RunSources sources, StatusLine status) throws IOException {
     try {
-      uploadOnce(listing, status);
+      uploadOnce(sources, status);
     } catch (FileChangedException once) {
-      uploadOnce(folder().list(leftOut()), status);
+      uploadOnce(scan(), status);
     }
   }
 
-  private void uploadOnce(Listing listing, StatusLine status) throws IOException {
+  private void uploadOnce(RunSources sources, StatusLine status) throws IOException {
+    Listing listing = sources.project().listing();
     status.show(run + " reads " + Words.size(listing.size()));
     Folder.Snapshot snapshot = folder().snapshot(listing);
-    Tree all = snapshot.tree();
-    Set<String> ofItems = new HashSet<>();
-    for (int item = 0; item < run.items.count(); item++) {
-      filesOf(item, all).forEach(entry -> ofItems.add(entry.path()));
-    }
-    List<Tree> trees = new ArrayList<>();
-    trees.add(ofItems.isEmpty() ? all : all.filter(path -> !ofItems.contains(path)));
+    Tree all = withStartDirectory(snapshot.tree());
+    ItemFiles items = new ItemFiles(project, run.items, run.arguments().operands(), all, listing);
+    List<Tree> trees = new ArrayList<>(List.of(items.shared()));
     List<Integer> owners = new ArrayList<>();
     for (int item : run.pending) {
-      if (!filesOf(item, all).isEmpty()) {
+      if (!items.of(item).isEmpty()) {
         owners.add(item);
-        trees.add(Tree.of(filesOf(item, all)));
+        trees.add(Tree.of(items.of(item)));
       }
     }
     List<BlobId> ids = upload(trees, snapshot.blocks(), all.size(), status);
@@ -200,55 +187,55 @@ final class RunFiles {
       own.put(owners.get(i), ids.get(i + 1));
     }
     Files.write(run.file("sent"), trees.getFirst().toBytes());
-    run.sent =
-        "sent " + Words.count(listing.sizes().size(), "file") + ", " + Words.size(all.size());
-    run.sent += uploadWith(status) + describeLeftOut(listing);
+    uploadWith(sources, status);
+    report(sources, status);
   }
 
-  /** The files of the folder that an item names. */
-  private List<Tree.Entry> filesOf(int item, Tree all) {
-    List<Tree.Entry> files = new ArrayList<>();
-    for (String value : run.items.item(item).values()) {
-      all.find(value.startsWith("./") ? value.substring(2) : value)
-          .filter(entry -> entry.content() != null)
-          .ifPresent(files::add);
-    }
-    return files;
-  }
-
-  private String uploadWith(StatusLine status) throws IOException {
-    List<BlobId> ids = new ArrayList<>();
-    List<String> names = new ArrayList<>();
-    run.withSize = 0;
-    for (Path path : with) {
-      status.show(run + " reads " + path);
-      Path real = path.toRealPath();
-      Path parent = Objects.requireNonNull(real.getParent());
-      List<String> top = List.of(real.getFileName() + "/");
-      List<String> secrets = secrets(parent);
-      Folder source = new Folder(parent, cached("with", real));
-      Folder.Snapshot snapshot =
-          source.snapshot(source.list(it -> !isBelow(it, top) || isBelow(it, secrets)));
-      Tree tree = renamed(snapshot.tree(), real, String.valueOf(path.getFileName()));
-      ids.addAll(upload(List.of(tree), snapshot.blocks(), tree.size(), status));
-      names.add(path.getFileName() + " (" + Words.size(tree.size()) + ")");
-      run.withSize += tree.size();
-    }
-    if (ids.isEmpty()) {
-      return "";
-    }
-    shared.put("with", ids);
-    return "; with " + Words.some(names);
-  }
-
-  /** A link is sent as what it leads to, under its own name. */
-  private static Tree renamed(Tree tree, Path real, String name) {
-    String old = String.valueOf(real.getFileName());
-    Tree.Entry top = tree.find(old).orElse(null);
-    if (top == null || old.equals(name)) {
+  /** The command needs the directory in which it starts, even if the rules leave that out. */
+  private Tree withStartDirectory(Tree tree) {
+    String directory = project.directory();
+    if (directory.isEmpty() || tree.entry(directory) != null || FileRules.isGit(directory)) {
       return tree;
     }
-    return top.content() == null ? tree.subtree(old).under(name) : Tree.of(List.of(top.at(name)));
+    return tree.plus(onlyFolder(directory));
+  }
+
+  /** The salt is fixed so that the id is the same in each run. It guards no content. */
+  private static Tree onlyFolder(String path) {
+    return Tree.of(List.of(Tree.Entry.folder(path)), new byte[Digest.SIZE_BYTES]);
+  }
+
+  private void uploadWith(RunSources sources, StatusLine status) throws IOException {
+    List<BlobId> ids = new ArrayList<>();
+    run.withSize = 0;
+    for (RunSources.Source source : sources.with()) {
+      status.show(run + " reads " + source.real());
+      Folder.Snapshot snapshot =
+          new Folder(source.real(), cached("with", source.real())).snapshot(source.listing());
+      Tree tree = source.base().isEmpty() ? snapshot.tree() : snapshot.tree().under(source.base());
+      if (tree.isEmpty() && Files.isDirectory(source.real())) {
+        tree = onlyFolder(source.place());
+      }
+      ids.addAll(upload(List.of(tree), snapshot.blocks(), tree.size(), status));
+      run.withSize += tree.size();
+    }
+    if (!ids.isEmpty()) {
+      shared.put("with", ids);
+    }
+  }
+
+  /** Notes the first line of the run, and remembers what the next run need not say again. */
+  private void report(RunSources sources, StatusLine status) throws IOException {
+    String leftOut = sources.describeLeftOut();
+    run.sent = sources.describeSent(run.arguments().has(RunOption.FRESH));
+    if (!leftOut.isEmpty()) {
+      run.sent += "; " + leftOut;
+      if (run.arguments().has(RunOption.DETACH)) {
+        // No terminal shows the first line of a detached run.
+        status.say(leftOut);
+      }
+    }
+    sources.memory().save(cached("memory", project.root()));
   }
 
   private List<BlobId> upload(List<Tree> trees, Blocks blocks, long size, StatusLine status)
@@ -266,19 +253,6 @@ final class RunFiles {
                         + Words.size(size)));
   }
 
-  private String describeLeftOut(Listing listing) {
-    Set<String> names = new TreeSet<>();
-    for (Map.Entry<String, String> entry : listing.leftOut().entrySet()) {
-      String path = FileNames.printable(entry.getKey());
-      // A project has a __pycache__ in each of its folders.
-      String name = path.endsWith("/__pycache__") ? "__pycache__" : path;
-      names.add(entry.getValue().isEmpty() ? name : path + " (" + entry.getValue() + ")");
-    }
-    with.forEach(path -> names.remove(String.valueOf(path.getFileName())));
-    names.remove(run.name());
-    return names.isEmpty() ? "" : "; left out " + Words.some(names);
-  }
-
   /** The members of an item's payload that name its files, after the upload. */
   Map<String, Object> members(int item) {
     Map<String, Object> members = new HashMap<>(shared);
@@ -290,7 +264,7 @@ final class RunFiles {
 
   /** A word that runs with the same files share, and that tells others nothing about them. */
   String affinity() throws IOException {
-    Path file = cached("word", with.isEmpty() ? run.folder : with.getFirst());
+    Path file = cached("word", with.isEmpty() ? project.root() : with.getFirst().path());
     if (Files.notExists(file)) {
       Disk.replace(file, UUID.randomUUID().toString().getBytes(UTF_8));
     }

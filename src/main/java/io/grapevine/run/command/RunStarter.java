@@ -11,7 +11,6 @@ import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.MemberCommands;
-import io.grapevine.run.folder.Listing;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,8 +41,8 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
       throw new UsageException("That is this machine. Name another one, or leave --home out.");
     }
     RunFiles files = new RunFiles(terminal, peer, run);
-    Listing listing = files.list();
-    files.upload(listing, status);
+    RunSources sources = files.list();
+    files.upload(sources, status);
     RunRequest request = new RunRequest(arguments, run.items, run.project);
     List<Map<String, Object>> payloads = new ArrayList<>();
     for (int item : run.pending) {
@@ -56,7 +55,7 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     Map<String, Object> options = new HashMap<>();
     arguments.value(RunOption.TIMEOUT).ifPresent(time -> options.put("timeout", time));
     Map<String, Object> requirements = new HashMap<>();
-    if (listing.size() + run.withSize > BYTES_FOR_AFFINITY) {
+    if (sources.project().listing().size() + run.withSize > BYTES_FOR_AFFINITY) {
       // No worker meets it, but the last one that had the same soft requirement is preferred.
       requirements.put("soft", requirement("files", "EQUALS", files.affinity()));
     }

@@ -260,13 +260,11 @@ public final class FileRules {
 
   private boolean hasSentFiles(String folder) {
     return sent.entry(folder) != null
-        && foldersWithSentFiles.computeIfAbsent(folder, _ -> hasFiles(sent, folder));
-  }
-
-  /** Whether a tree has a file or a symlink at any depth below a folder. */
-  static boolean hasFiles(Tree tree, String folder) {
-    return tree.entry(folder) != null
-        && tree.subtree(folder).entries().stream().anyMatch(it -> it.type() != Tree.Type.FOLDER);
+        && foldersWithSentFiles.computeIfAbsent(
+            folder,
+            _ ->
+                sent.subtree(folder).entries().stream()
+                    .anyMatch(entry -> entry.type() != Tree.Type.FOLDER));
   }
 
   private Scope scope(String folder) throws IOException {
@@ -280,7 +278,7 @@ public final class FileRules {
             Files.exists(place.resolve(name)) || sent.entry(FileNames.join(folder, name)) != null;
     scope =
         folder.isEmpty()
-            ? Scope.top("", has)
+            ? Scope.top(root, has)
             : scope(FileNames.parent(folder)).enter(folder, has, this::hasSentFiles);
     if (!scope.isCache()) {
       try (InputStream rules = openRules(folder, place.resolve(IGNORE_FILE))) {

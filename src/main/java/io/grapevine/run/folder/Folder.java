@@ -80,20 +80,13 @@ public final class Folder {
   }
 
   /**
-   * Finds the entries. A link that stays inside is kept; one that leads outside is replaced by what
-   * it leads to.
+   * Finds the entries, without the rules of a project; {@link Selection} applies those.
    *
    * @param isLeftOut is asked for a folder before its content
    * @throws IOException if there are more than 200 000 entries
    */
   public Listing list(Predicate<String> isLeftOut) throws IOException {
-    Listing listing = Listing.of(root, isLeftOut, true);
-    if (!listing.isComplete()) {
-      throw new IOException(
-          "%s has too many files: the limit is %d. Name some in %s, or pack them into an archive."
-              .formatted(root, Listing.ENTRIES_MAX, Ignore.FILE));
-    }
-    return listing;
+    return Listing.of(root, isLeftOut).requireComplete();
   }
 
   /**
@@ -157,7 +150,7 @@ public final class Folder {
   public Changes collect(Tree base, Predicate<String> isLeftOut, long bytesMax, Blocks.Sink into)
       throws IOException {
     makeRootUsable();
-    Listing listing = Listing.of(root, isLeftOut, false);
+    Listing listing = Listing.of(root, isLeftOut);
     Map<String, String> leftOut = new ConcurrentSkipListMap<>(listing.leftOut());
     List<Found> bySize = new ArrayList<>(listing.files());
     bySize.sort(Comparator.comparingLong(file -> file.stamp().size()));

@@ -7,18 +7,22 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What is in a folder, found without reading a file. */
+/**
+ * The entries of a folder, found with one {@code stat} for each. A symlink is never followed: one
+ * that stays inside is listed with a relative target, and one that leads out is left out.
+ */
 public final class Listing {
   // These leave room in a tree for a few more entries and a folder around all of them.
   public static final int ENTRIES_MAX = 200_000;
@@ -26,36 +30,91 @@ public final class Listing {
   private static final int PATH_LENGTH_MAX = Tree.PATH_LENGTH_MAX - 256;
   private static final int DEPTH_MAX = 100;
 
+  /** No name of this many characters has more than 255 bytes in UTF-8. */
+  private static final int NAME_LENGTH_SAFE = 85;
+
+  /** The reason for a symlink that is left out. */
+  public static final String LEADS_OUTSIDE = "is a link that leads outside";
+
   /** A file that is at {@code place} below {@code root}, and at {@code path} in the tree. */
   public record Found(String path, Path root, String place, FileStamp stamp) {}
 
-  /** The root, or a folder outside that a link leads to, and its path in the tree. */
-  private record Base(Path root, String path) {
-    String place(String inTree) {
-      return path.isEmpty() ? inTree : inTree.substring(path.length() + 1);
-    }
+  /** Chooses among the entries of one folder, and reports by itself what it rejects. */
+  interface Filter {
+    /** Whether an entry is listed. For a folder, {@link #enter} has the last word. */
+    boolean accepts(String path, String name, FileStamp stamp) throws IOException;
+
+    /**
+     * Returns the filter for the entries of a folder, or null to leave the folder out.
+     *
+     * @param path empty for the root
+     * @param names of all its entries
+     */
+    @Nullable Filter enter(String path, Set<String> names) throws IOException;
   }
 
+  private final Path root;
   private final List<Found> files = new ArrayList<>();
   private final List<Tree.Entry> others = new ArrayList<>();
   private final Map<String, String> leftOut = new TreeMap<>();
-  private final Deque<Path> entered = new ArrayDeque<>();
-  private final Predicate<String> isLeftOut;
-  private final boolean followsLinks;
   private int count;
   private long encodedSize;
 
-  private Listing(Predicate<String> isLeftOut, boolean followsLinks) {
-    this.isLeftOut = isLeftOut;
-    this.followsLinks = followsLinks;
+  private Listing(Path root) {
+    this.root = root;
   }
 
-  /** Stops at the limits, and is not complete then. */
-  public static Listing of(Path root, Predicate<String> isLeftOut, boolean followsLinks)
-      throws IOException {
-    Listing listing = new Listing(isLeftOut, followsLinks);
-    Parallel.forEach(List.of(root.toRealPath()), real -> listing.addBase(new Base(real, "")));
+  /**
+   * Lists a folder. The walk stops at the limits, and the listing is not complete then.
+   *
+   * @param isLeftOut is asked for a folder before its content
+   */
+  public static Listing of(Path root, Predicate<String> isLeftOut) throws IOException {
+    Listing listing = new Listing(root.toRealPath());
+    return listing.walk(
+        new Filter() {
+          @Override
+          public boolean accepts(String path, String name, FileStamp stamp) {
+            boolean isRejected = isLeftOut.test(path);
+            if (isRejected) {
+              listing.leftOut.put(path, "");
+            }
+            return !isRejected;
+          }
+
+          @Override
+          public Filter enter(String path, Set<String> names) {
+            return this;
+          }
+        });
+  }
+
+  static Listing of(Path root, Filter filter) throws IOException {
+    return new Listing(root.toRealPath()).walk(filter);
+  }
+
+  /** Lists one file, given by its real path, under the name that it has in the tree. */
+  static Listing ofFile(Path file, String name) throws IOException {
+    Listing listing = new Listing(Objects.requireNonNull(file.getParent()));
+    FileStamp stamp = FileStamp.of(file);
+    if (stamp != null) {
+      listing.addFile(name, FileNames.of(listing.root.relativize(file)), stamp);
+    }
     return listing;
+  }
+
+  /**
+   * Returns this listing.
+   *
+   * @throws IOException if the walk has stopped at a limit
+   */
+  Listing requireComplete() throws IOException {
+    if (!isComplete()) {
+      throw new IOException(
+          "%s has too many files: the limit is %d. Name some in %s, or pack them into an archive."
+              .formatted(root, ENTRIES_MAX, FileRules.IGNORE_FILE));
+    }
+    return this;
   }
 
   /** The size of each file in bytes, by its path. */
@@ -70,7 +129,7 @@ public final class Listing {
     return files.stream().mapToLong(file -> file.stamp().size()).sum();
   }
 
-  /** Why a path is left out, such as "is a loop". The reason is empty if a rule said so. */
+  /** Why a path is left out, such as "cannot be read". The reason is empty if a rule said so. */
   public Map<String, String> leftOut() {
     return Collections.unmodifiableMap(leftOut);
   }
@@ -88,93 +147,123 @@ public final class Listing {
     return count <= ENTRIES_MAX && encodedSize <= ENCODED_SIZE_MAX;
   }
 
-  private void addBase(Base base) throws IOException {
-    try (OpenFolder folder = OpenFolder.of(base.root(), "")) {
-      addContent(base, folder, base.path());
-    }
-  }
-
-  private void addContent(Base base, OpenFolder folder, String path) throws IOException {
-    entered.push(folder.path());
-    try {
-      folder.forEachName(name -> add(base, folder, FileNames.join(path, name)));
-    } catch (Full full) {
-      leftOut.put(path.isEmpty() ? "." : path, "has too many files");
-    } finally {
-      entered.pop();
-    }
-  }
-
-  private void add(Base base, OpenFolder folder, String path) throws IOException {
-    int length = FileNames.toBytes(path).length;
-    count++;
-    encodedSize += length + 64;
-    if (!isComplete()) {
-      throw new Full();
-    }
-    String name = FileNames.name(path);
-    try {
-      if (isLeftOut.test(path)) {
-        leftOut.put(path, "");
-      } else if (length > PATH_LENGTH_MAX || entered.size() > DEPTH_MAX) {
-        leftOut.put(path, "is nested too deeply");
-      } else {
-        FileStamp stamp = folder.stamp(name);
-        if (stamp != null && stamp.isFolder()) {
-          try (OpenFolder inner = folder.enter(name)) {
-            others.add(Tree.Entry.folder(path));
-            addContent(base, inner, path);
+  private Listing walk(Filter filter) throws IOException {
+    Parallel.forEach(
+        List.of(root),
+        _ -> {
+          try (OpenFolder folder = OpenFolder.of(root, "")) {
+            addContent(folder, "", 0, filter);
           }
-        } else if (stamp != null && stamp.type() == Tree.Type.LINK) {
-          addLink(base, folder, path);
-        } else {
-          addFile(path, base.root(), base.place(path), stamp);
+        });
+    return this;
+  }
+
+  /** Returns false if the filter leaves the folder out. */
+  private boolean addContent(OpenFolder folder, String path, int depth, Filter outer)
+      throws IOException {
+    Set<String> names = new HashSet<>();
+    try {
+      folder.forEachName(
+          name -> {
+            if (names.add(name) && names.size() > ENTRIES_MAX) {
+              throw new Full();
+            }
+          });
+    } catch (Full full) {
+      // These names are enough to pass the limit below.
+    }
+    Filter filter = outer.enter(path, names);
+    if (filter == null) {
+      return false;
+    }
+    String prefix = path.isEmpty() ? "" : path.concat("/");
+    for (String name : names) {
+      String child = prefix.concat(name);
+      int length = FileNames.toBytes(child).length;
+      count++;
+      encodedSize += length + 64;
+      if (!isComplete()) {
+        leftOut.put(path.isEmpty() ? "." : path, "has too many files");
+        break;
+      } else if (length > PATH_LENGTH_MAX || depth >= DEPTH_MAX) {
+        leftOut.put(child, "is nested too deeply");
+      } else {
+        add(folder, child, name, depth, filter);
+      }
+    }
+    return true;
+  }
+
+  private void add(OpenFolder folder, String path, String name, int depth, Filter filter)
+      throws IOException {
+    Parallel.checkInterrupt();
+    try {
+      FileStamp stamp = folder.stamp(name);
+      if (stamp == null || !filter.accepts(path, name, stamp)) {
+        return;
+      }
+      if (stamp.isFolder()) {
+        Tree.Entry entry = Tree.Entry.folder(path, stamp.mode());
+        try (OpenFolder inner = folder.enter(name)) {
+          if (addContent(inner, path, depth + 1, filter)) {
+            others.add(entry);
+          }
         }
+      } else if (stamp.type() == Tree.Type.LINK) {
+        addLink(folder, path, name);
+      } else if (name.length() > NAME_LENGTH_SAFE && FileNames.toBytes(name).length > 255) {
+        leftOut.put(path, "has a name of more than 255 bytes");
+      } else {
+        addFile(path, path, stamp);
       }
     } catch (FileSystemException | IllegalArgumentException unreadable) {
       leftOut.put(path, "cannot be read");
     }
   }
 
-  private void addFile(String path, Path root, String place, @Nullable FileStamp stamp) {
-    if (stamp == null) {
-      return;
-    }
+  private void addFile(String path, String place, FileStamp stamp) {
     if (!stamp.isFile()) {
       leftOut.put(path, "is a pipe, a socket or a device");
     } else if (stamp.size() > BlobId.SIZE_MAX) {
       leftOut.put(path, "has more than 512 GiB");
     } else {
-      // The entry checks the name.
-      files.add(new Found(Tree.Entry.folder(path).path(), root, place, stamp));
+      files.add(new Found(path, root, place, stamp));
     }
   }
 
-  private void addLink(Base base, OpenFolder folder, String path) throws IOException {
-    Path target = folder.path().resolve(folder.target(FileNames.name(path)));
-    if (target.normalize().startsWith(base.root())) {
-      String relative = FileNames.of(folder.path().relativize(target.normalize()));
+  private void addLink(OpenFolder folder, String path, String name) throws IOException {
+    Path written = folder.path().resolve(folder.target(name));
+    Path target = written.normalize();
+    // The text alone can mislead: "link/.." is not ".", and the root can have a second path.
+    Path parent = written.getParent();
+    if (parent != null
+        && (!target.startsWith(root) || climbsLate(folder.target(name)))
+        && Files.isDirectory(parent)) {
+      target = parent.toRealPath().resolve(written.getFileName()).normalize();
+    }
+    if (target.startsWith(root)) {
+      String relative = FileNames.of(folder.path().relativize(target));
       encodedSize += FileNames.toBytes(relative).length;
       others.add(Tree.Entry.link(path, relative.isEmpty() ? "." : relative));
-    } else if (!followsLinks) {
-      leftOut.put(path, "leads outside");
-    } else if (!Files.exists(target)) {
-      leftOut.put(path, "leads nowhere");
     } else {
-      Path real = target.toRealPath();
-      if (entered.stream().anyMatch(above -> above.startsWith(real))) {
-        leftOut.put(path, "is a loop");
-      } else if (Files.isDirectory(real)) {
-        addBase(new Base(real, path));
-        others.add(Tree.Entry.folder(path));
-      } else {
-        Path parent = real.resolveSibling("");
-        addFile(path, parent, FileNames.of(parent.relativize(real)), FileStamp.of(real));
-      }
+      leftOut.put(path, LEADS_OUTSIDE);
     }
   }
 
-  /** Ends the walk through a folder. */
+  /** Whether a target has ".." after a name. */
+  private static boolean climbsLate(Path target) {
+    boolean hasName = false;
+    for (Path step : target) {
+      boolean climbs = step.toString().equals("..");
+      if (climbs && hasName) {
+        return true;
+      }
+      hasName |= !climbs;
+    }
+    return false;
+  }
+
+  /** Ends the reading of a folder's names. */
   private static final class Full extends IOException {
     private static final long serialVersionUID = 1;
   }

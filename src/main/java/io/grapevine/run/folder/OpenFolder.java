@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -106,7 +107,7 @@ final class OpenFolder implements Closeable {
     try {
       for (Path entry : stream) {
         Parallel.checkInterrupt();
-        task.run(FileNames.of(path.relativize(entry)));
+        task.run(FileNames.of(Objects.requireNonNull(entry.getFileName())));
       }
     } catch (DirectoryIteratorException failed) {
       throw failed.getCause();

@@ -2,6 +2,7 @@ package io.grapevine.run.folder;
 
 import io.grapevine.files.FileNames;
 import io.grapevine.run.folder.IgnoreRules.Match;
+import java.nio.file.Path;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -44,10 +45,10 @@ record Scope(
           ".stack-work",
           ".zig-cache");
 
-  /** The scope of a folder that is never a cache or a secret itself, such as the project's root. */
-  static Scope top(String path, Predicate<String> has) {
-    String name = FileRules.fold(FileNames.name(path));
-    return new Scope(path, name, IgnoreRules.NONE, has, false, false, 0);
+  /** The scope of the root of a walk, which is never a cache or a secret itself. */
+  static Scope top(Path root, Predicate<String> has) {
+    String name = FileRules.fold(String.valueOf(root.getFileName()));
+    return new Scope("", name, IgnoreRules.NONE, has, false, false, 0);
   }
 
   Scope with(IgnoreRules rules) {

@@ -2,12 +2,20 @@ package io.grapevine.run.folder;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
 import java.util.Set;
 
 /** Recognises files that hold credentials. All names are as {@link FileRules#fold} returns them. */
 final class Secrets {
   /** No larger file is searched for a private key. An RSA key of 16 384 bits has 12.6 kB. */
   static final int KEY_SIZE_MAX = 16 << 10;
+
+  /** Mozilla's bundle of all root certificates has 0.3 MB. */
+  private static final int BUNDLE_SIZE_MAX = 1 << 20;
 
   /** The files by which a command takes a folder for the data of the user's peer. */
   static final Set<String> PEER_KEYS = Set.of("peer.key", "access.key", "network.keys");
@@ -121,8 +129,10 @@ final class Secrets {
   }
 
   /** Whether the content of a {@code .pem} file is only certificates or public keys. */
-  static boolean isPublic(byte[] content) {
-    String text = new String(content, ISO_8859_1);
-    return text.contains("-----BEGIN ") && !text.contains("PRIVATE KEY");
+  static boolean isPublic(Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
+      String text = new String(in.readNBytes(BUNDLE_SIZE_MAX), ISO_8859_1);
+      return in.read() < 0 && text.contains("-----BEGIN ") && !text.contains("PRIVATE KEY");
+    }
   }
 }

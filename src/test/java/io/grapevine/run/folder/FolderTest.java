@@ -63,22 +63,6 @@ class FolderTest {
   }
 
   @Test
-  void listingFollowsLinksOutsideAndNamesWhatItLeavesOut() throws Exception {
-    sh(
-        """
-        cd here; mkdir .venv; mkfifo pipe; ln -s ../outside out; ln -s ../outside/key key
-        ln -s ../here ../outside/back; ln -s /dev/zero zero; ln -s /no/such/file gone
-        """);
-
-    Listing listing = folder("here").list(IGNORED);
-
-    assertThat(listing.sizes()).isEqualTo(Map.of("key", 7L, "out/key", 7L));
-    assertThat(listing.leftOut())
-        .containsOnlyKeys(".venv", "pipe", "zero", "gone", "out/back")
-        .containsEntry("out/back", "is a loop");
-  }
-
-  @Test
   void unchangedFolderHasTheSameTreeAndAnEditWithTheOldTimeIsSeen() throws Exception {
     sh("echo a > here/f; touch -d @1000 here/f");
     byte[] first = snapshot().tree().toBytes();
@@ -162,10 +146,9 @@ class FolderTest {
 
     assertThat(changes.tree().filter(path -> !path.startsWith("d")).entries())
         .extracting(Entry::path)
-        .containsExactly("edited", "empty", "self", "tool", "trick");
-    assertThat(changes.tree().find("trick")).contains(Entry.link("trick", "outside/key"));
+        .containsExactly("edited", "empty", "self", "tool");
     assertThat(changes.leftOut())
-        .containsOnlyKeys("__pycache__", "pipe", "out", "sparse", "d/".repeat(100) + "d");
+        .containsOnlyKeys("__pycache__", "pipe", "out", "trick", "sparse", "d/".repeat(100) + "d");
   }
 
   @Test
@@ -215,7 +198,7 @@ class FolderTest {
     Tree sent = send();
     sh(
         """
-        cd there; mkdir -p new/empty .git
+        cd there; mkdir -p new/empty .git out
         for f in kept edited both out/key .git/hook .grapevineignore; do echo 2 > $f; done
         cd ../here; echo 3 > edited; echo 3 > both
         """);

@@ -10,7 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** Runs shell scripts as a user whose home is a given directory. */
-record Shell(Path home) {
+public record Shell(Path home) {
   private static final String CONFIG =
       """
       [user]
@@ -22,18 +22,18 @@ record Shell(Path home) {
       allow = always
       """;
 
-  static Shell withGitConfig(Path home) throws IOException {
+  public static Shell withGitConfig(Path home) throws IOException {
     Files.writeString(Files.createDirectories(home).resolve(".gitconfig"), CONFIG);
     return new Shell(home);
   }
 
-  Map<String, String> environment() {
+  public Map<String, String> environment() {
     return new HashMap<>(
         Map.of("HOME", home.toString(), "PATH", System.getenv("PATH"), "GIT_CONFIG_NOSYSTEM", "1"));
   }
 
   /** The output and the errors of a script that must succeed. */
-  String run(Path directory, String script) throws IOException, InterruptedException {
+  public String run(Path directory, String script) throws IOException, InterruptedException {
     ProcessBuilder builder =
         new ProcessBuilder("sh", "-ec", script)
             .directory(Files.createDirectories(directory).toFile())

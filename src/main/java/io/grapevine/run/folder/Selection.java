@@ -1,0 +1,272 @@
+package io.grapevine.run.folder;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
+import io.grapevine.files.FileNames;
+import io.grapevine.files.Tree;
+import io.grapevine.run.folder.SendMemory.Fact;
+import io.grapevine.run.git.TrackedFiles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the files that leave this machine, in one walk over a project or over a folder of {@code
+ * --with}. {@link FileRules} describes the kinds of file.
+ *
+ * <p>Caches stay here unless git tracks them. Secrets stay here unless git tracks them and they are
+ * unchanged, since such a file is already known to everyone who can clone the repository. No line
+ * of {@code .grapevineignore} can send a secret, because a clone or a worker can write such lines.
+ * Symlinks are never followed.
+ *
+ * <p>An ordinary file costs one {@code stat} and a few set lookups. Git is asked only about paths
+ * that would stay, and a file is opened only if it is new and looks like a private key.
+ */
+public final class Selection {
+  /** The reason for a path that is a cache by its name or by a marker. */
+  public static final String CACHE = "a cache";
+
+  /** The reason for a path that a line of the user excludes. */
+  public static final String IGNORED = "in " + FileRules.IGNORE_FILE;
+
+  /** The reason for a path that holds credentials. */
+  public static final String SECRET = "a secret";
+
+  /** The reason for a path that holds the keys of a peer or the records of runs. */
+  public static final String OWN = "Grapevine's own files";
+
+  private final Path root;
+  private final TrackedFiles tracked;
+  private final Map<String, String> excluded;
+  private final SendMemory memory;
+
+  /** Keeps the paths of several selections apart in one memory. */
+  private final long rootHash;
+
+  private final SortedMap<String, String> leftOut = new TreeMap<>();
+  private final SortedSet<String> trackedThoughIgnored = new TreeSet<>();
+  private int changedFiles;
+  private long changedBytes;
+
+  /**
+   * @param root a real path
+   * @param excluded paths below the root that never go, each with its reason; a path whose reason
+   *     is empty is not reported
+   * @param memory tells what the last run sent, and learns what this one sends
+   */
+  public Selection(
+      Path root, TrackedFiles tracked, Map<String, String> excluded, SendMemory memory) {
+    this.root = root;
+    this.tracked = tracked;
+    this.excluded = excluded;
+    this.memory = memory;
+    this.rootHash = root.hashCode();
+  }
+
+  /**
+   * Walks over the root, which is a folder. Call this or {@link #listFile} once.
+   *
+   * @throws IOException if there are too many files, or a {@code .grapevineignore} is unusable
+   */
+  public Listing list() throws IOException {
+    Scope top = Scope.top(root, _ -> false);
+    Listing listing = Listing.of(root, new Filter(null, top)).requireComplete();
+    leftOut.putAll(listing.leftOut());
+    return listing;
+  }
+
+  /** Lists the root, which is a file that the user has named, whatever the rules say about it. */
+  public Listing listFile(String name) throws IOException {
+    Listing listing = Listing.ofFile(root, name);
+    listing.files().forEach(file -> count(name, file.stamp()));
+    leftOut.putAll(listing.leftOut());
+    return listing;
+  }
+
+  /** The paths that stay here, each with its reason. The content of a folder is not listed. */
+  public SortedMap<String, String> leftOut() {
+    return Collections.unmodifiableSortedMap(leftOut);
+  }
+
+  /** The files that go because git tracks them, although a line of the user matches them. */
+  public SortedSet<String> trackedThoughIgnored() {
+    return Collections.unmodifiableSortedSet(trackedThoughIgnored);
+  }
+
+  /** The number of listed files that the last run did not send as they are now. */
+  public int changedFiles() {
+    return changedFiles;
+  }
+
+  /** The bytes of the {@linkplain #changedFiles changed files}. */
+  public long changedBytes() {
+    return changedBytes;
+  }
+
+  /** Whether a real path is a secret by its name, by a folder above it, or by its content. */
+  public static boolean isSecret(Path path) throws IOException {
+    FileStamp stamp = FileStamp.of(path);
+    String folder = "";
+    int remaining = path.getNameCount();
+    for (Path part : path) {
+      String name = FileRules.fold(part.toString());
+      boolean isFolder = --remaining > 0 || (stamp != null && stamp.isFolder());
+      if (Secrets.isSecret(folder, name, isFolder)) {
+        return true;
+      }
+      folder = name;
+    }
+    return stamp != null && stamp.isFile() && Secrets.isKey(beginning(path));
+  }
+
+  private static byte[] beginning(Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file, NOFOLLOW_LINKS)) {
+      return in.readNBytes(Secrets.KEY_SIZE_MAX);
+    }
+  }
+
+  private Path place(String path) throws IOException {
+    return root.resolve(FileNames.toPath(path));
+  }
+
+  private void count(String path, FileStamp stamp) {
+    boolean isKnown = memory.record(Fact.FILE_SENT, path, rootHash + SendMemory.detail(stamp));
+    if (!isKnown && stamp.isFile()) {
+      changedFiles++;
+      changedBytes += stamp.size();
+    }
+  }
+
+  private boolean hasSources(String folder) {
+    return memory.knows(Fact.FOLDER_HAD_FILES, folder, rootHash) || tracked.isTracked(folder);
+  }
+
+  private boolean leaveOut(String path, String reason) {
+    if (!reason.isEmpty()) {
+      leftOut.put(path, reason);
+    }
+    return false;
+  }
+
+  /** Judges the entries of one folder. */
+  private final class Filter implements Listing.Filter {
+    private final @Nullable Filter parent;
+    private final Scope scope;
+    private boolean isIgnored;
+    private boolean hasFiles;
+
+    Filter(@Nullable Filter parent, Scope scope) {
+      this.parent = parent;
+      this.scope = scope;
+    }
+
+    @Override
+    public boolean accepts(String path, String name, FileStamp stamp) throws IOException {
+      String folded = FileRules.fold(name);
+      String reason = FileRules.isGitName(folded) ? "" : excluded.get(path);
+      if (reason != null) {
+        return leaveOut(path, reason);
+      }
+      if (stamp.isFolder()) {
+        // This saves opening a cache, which can be huge or unreadable. Markers are seen in enter.
+        return admits(path, scope.enter(path, _ -> false, _ -> false));
+      }
+      if (stamp.type() == Tree.Type.LINK
+          && name.equals(FileRules.IGNORE_FILE)
+          && !scope.isCache()) {
+        throw new IOException(
+            "%s is a symlink, and rules are not read through one. Replace it with a copy."
+                .formatted(FileNames.printable(path)));
+      }
+      // The worker needs the rules, also those that match their own file.
+      boolean isCache =
+          name.equals(FileRules.IGNORE_FILE) ? scope.isCache() : scope.isCacheFile(path);
+      boolean byLine = isCache && (isIgnored || !scope.isCache());
+      if (isCache && !tracked.isTracked(path)) {
+        return leaveOut(path, scope.isSecretFile(folded) ? SECRET : byLine ? IGNORED : CACHE);
+      }
+      if (isSecretFile(path, folded, stamp)
+          && !(stamp.isFile() ? tracked.isUnchanged(path) : tracked.isTracked(path))) {
+        return leaveOut(path, SECRET);
+      }
+      if (byLine) {
+        trackedThoughIgnored.add(path);
+      }
+      count(path, stamp);
+      for (Filter above = this; above != null && !above.hasFiles; above = above.parent) {
+        above.hasFiles = true;
+        memory.record(Fact.FOLDER_HAD_FILES, above.scope.path(), rootHash);
+      }
+      return true;
+    }
+
+    private boolean isSecretFile(String path, String folded, FileStamp stamp) throws IOException {
+      if (scope.isSecretFile(folded)) {
+        return scope.isSecret()
+            || !(folded.endsWith(".pem") && stamp.isFile() && Secrets.isPublic(place(path)));
+      }
+      if (!stamp.isFile() || !Secrets.mayBeKey(folded, stamp.mode(), stamp.size())) {
+        return false;
+      }
+      long detail = rootHash + SendMemory.detail(stamp);
+      if (!memory.knows(Fact.FILE_INSPECTED, path, detail)
+          && Secrets.isKey(beginning(place(path)))) {
+        return true;
+      }
+      memory.record(Fact.FILE_INSPECTED, path, detail);
+      return false;
+    }
+
+    /** A cache or a folder of secrets is entered only for the files that git tracks in it. */
+    private boolean admits(String path, Scope inner) {
+      return !(inner.isCache() || inner.isSecret())
+          || tracked.isTracked(path)
+          || leaveOut(path, inner.isSecret() ? SECRET : isIgnored(path) ? IGNORED : CACHE);
+    }
+
+    private boolean isIgnored(String folder) {
+      return isIgnored || scope.ignore().match(folder, true) == IgnoreRules.Match.EXCLUDED;
+    }
+
+    @Override
+    public Listing.@Nullable Filter enter(String path, Set<String> names) throws IOException {
+      Scope inner;
+      if (path.isEmpty()) {
+        inner = Scope.top(root, names::contains);
+      } else {
+        inner = scope.enter(path, names::contains, Selection.this::hasSources);
+        if (names.contains("peer.key") && names.contains("access.key")) {
+          leaveOut(path, OWN);
+          return null;
+        } else if (!admits(path, inner)) {
+          return null;
+        }
+      }
+      if (!inner.isCache() && names.contains(FileRules.IGNORE_FILE)) {
+        inner = inner.with(readRules(path, inner.ignore()));
+      }
+      Filter filter = new Filter(this, inner);
+      filter.isIgnored = inner.isCache() && isIgnored(path);
+      return filter;
+    }
+
+    private IgnoreRules readRules(String folder, IgnoreRules above) throws IOException {
+      Path file = place(FileNames.join(folder, FileRules.IGNORE_FILE));
+      if (!Files.isRegularFile(file, NOFOLLOW_LINKS)) {
+        return above;
+      }
+      try (InputStream in = Files.newInputStream(file, NOFOLLOW_LINKS)) {
+        return above.plus(folder, in);
+      }
+    }
+  }
+}
