@@ -326,10 +326,13 @@ paths:
       operationId: cancelJob
       tags: [jobs]
       summary: Cancel a job
-      description: The answer is 202 when the cancellation is stored, and 503 if that takes more than eight seconds.
+      description: >-
+        The answer is 202 when the cancellation is stored, and 503 if that takes more than eight seconds. The job gets no
+        further attempt. It is CANCELLED by then, unless it is long-running work that has begun; see signal.
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
+        - $ref: "#/components/parameters/Signal"
       responses:
         "202":
           description: Accepted
@@ -633,6 +636,7 @@ paths:
       security: [{key: [submit]}]
       parameters:
         - $ref: "#/components/parameters/Id"
+        - $ref: "#/components/parameters/Signal"
       responses:
         "202":
           description: Accepted
@@ -1775,6 +1779,16 @@ components:
       scheme: bearer
 
   parameters:
+    Signal:
+      name: signal
+      in: query
+      description: >-
+        For long-running work that has begun, such as a command. Its worker gets this signal, and the job stays RUNNING
+        until the worker has delivered what it has; then it is CANCELLED and has that result. After INTERRUPT the work
+        decides whether it ends, and may still succeed. After TERMINATE it has some seconds, and after KILL none. A later
+        call may name a stronger signal. The job ends without a result if its worker is silent for 15 seconds, an hour
+        after TERMINATE or KILL, and at once with NONE.
+      schema: {type: string, enum: [INTERRUPT, TERMINATE, KILL, NONE], default: TERMINATE}
     BatchLabel:
       name: label
       in: query
@@ -2843,10 +2857,11 @@ components:
             far as it had come when a worker was chosen. AWARDED (3): the chosen worker is dialled. ATTEMPT_STARTED (3): it
             confirmed, or may have begun. PAYLOAD_SENT (4). FAILED_OVER (5): a further attempt follows.
             RESULT_ACKNOWLEDGED, OUTCOME_BROADCAST (6): sent to the worker and to all peers when the outcome is stored;
-            neither is confirmed. CONCLUDED is always the last event.
+            neither is confirmed. STOP_REQUESTED: long-running work was cancelled or has expired, and its worker is asked for
+            what it has. CONCLUDED is always the last event.
           enum:
             [SUBMITTED, RESUMED, OFFER_ANNOUNCED, BID_RECEIVED, BID_REFUSED, AWARDED, ATTEMPT_STARTED, PAYLOAD_SENT,
-            PROGRESS_REPORTED, ATTEMPT_ENDED, FAILED_OVER, RESULT_ACKNOWLEDGED, OUTCOME_BROADCAST, CONCLUDED]
+            PROGRESS_REPORTED, STOP_REQUESTED, ATTEMPT_ENDED, FAILED_OVER, RESULT_ACKNOWLEDGED, OUTCOME_BROADCAST, CONCLUDED]
         step:
           type: integer
           format: int32
@@ -2875,6 +2890,10 @@ components:
           type: integer
           format: int32
           description: Slots that the bid reserved.
+        signal:
+          type: string
+          enum: [INTERRUPT, TERMINATE, KILL]
+          description: Of STOP_REQUESTED, what the worker was sent.
         reusedSlot:
           type: boolean
           description: Whether an earlier attempt has run in the slot since the bid that won it.

@@ -111,7 +111,7 @@ class Run:
         """Does nothing if the job is over. A peer that is off keeps the job."""
         if self.is_open:
             try:
-                self._peer.request("POST", self._path + "/cancel", patience=0)
+                self._peer.request("POST", self._path + "/cancel?signal=NONE", patience=0)
             except GrapevineError as failed:
                 if getattr(failed, "status", 0) != 409:
                     print(f"grapevine: job {self._job['id']} may still be running. {failed}", file=sys.stderr)

@@ -4,12 +4,14 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.WaitReason;
 import io.grapevine.ledger.OutcomeLedger;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The service of a peer for its clients. Safe for use by many threads. Only methods that say so
@@ -32,15 +34,22 @@ public interface CoordinationService {
   /** What a job waits for; empty if it has a worker, or is not an unfinished job of this peer. */
   Optional<WaitReason> waitReason(JobId id);
 
+  /** Does {@link #cancel(JobId, String, StopSignal)} without waiting for any worker. */
+  default Optional<Cancellation> cancel(JobId id, String reason) {
+    return cancel(id, reason, null);
+  }
+
   /**
-   * Cancels a job, and waits until its outcome is durable, so that no restart runs it again. It has
-   * no effect on a job that is over, and does not wait for a live job.
+   * Cancels a job, and waits until that is durable, so that no restart runs it again. It has no
+   * effect on a job that is over, and does not wait for a live job.
    *
+   * @param signal for long-running work that has begun. The job then ends later, with what its
+   *     worker delivers. Without a signal, and for all other work, it ends at once
    * @return the job as it was before; empty if there is no such job
-   * @throws JournalException if the outcome is not durable after some seconds. Unless this process
-   *     ends, the job is still cancelled as soon as the journal works.
+   * @throws JournalException if the cancellation is not durable after some seconds. Unless this
+   *     process ends, the job is still cancelled as soon as the journal works.
    */
-  Optional<Cancellation> cancel(JobId id, String reason);
+  Optional<Cancellation> cancel(JobId id, String reason, @Nullable StopSignal signal);
 
   /** The payload; empty if there is no such job. */
   Optional<Content> payload(JobId id);

@@ -6,6 +6,7 @@ import io.grapevine.job.Failure;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.Usage;
 import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
@@ -60,6 +61,11 @@ public interface JobRunner extends AutoCloseable {
    * from now on. {@code failed} follows when the handler has returned or a grace period is over.
    */
   void stop(Assignment assignment);
+
+  /** Passes a signal to the handler of a run. One that handles no signals is stopped. */
+  default void signal(Assignment assignment, StopSignal signal) {
+    stop(assignment);
+  }
 
   /**
    * Stops every run, and waits for a limited time until each has been reported. Other workers may

@@ -101,6 +101,15 @@ public sealed interface JobEvent {
       @Nullable Failure verdict)
       implements JobEvent {}
 
+  /**
+   * The job is to end, and its worker is asked for what it has so far.
+   *
+   * @param isExpired whether the job's time is over; otherwise a client has cancelled it
+   * @param reason for people; may be empty
+   */
+  record StopRequested(JobId job, Instant at, StopSignal signal, boolean isExpired, String reason)
+      implements JobEvent {}
+
   /** The job is over. */
   record Concluded(JobId job, Instant at, Outcome outcome) implements JobEvent {}
 }

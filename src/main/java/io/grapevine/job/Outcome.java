@@ -45,7 +45,10 @@ public record Outcome(
     }
   }
 
-  /** Whether a worker delivered a result, which may report a failure. */
+  /**
+   * Whether a worker delivered a result, which may report a failure. A job that was cancelled or
+   * has expired has one if its handler {@linkplain StopSignal was stopped in an orderly way}.
+   */
   public boolean hasResult() {
     return receipt != null && (failure == null || failure.code() == FailureCode.FAILED_RESULT);
   }

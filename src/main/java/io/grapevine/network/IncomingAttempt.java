@@ -231,6 +231,10 @@ final class IncomingAttempt {
         payloadArriving();
         yield true;
       }
+      case WorkMessage.Signal(var signal) -> {
+        report(new WorkerEvent.SignalReceived(assignment, signal));
+        yield true;
+      }
       case WorkMessage.Acknowledgement _ -> {
         report(new WorkerEvent.ResultAcknowledged(assignment));
         yield false;

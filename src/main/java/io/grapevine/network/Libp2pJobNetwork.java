@@ -141,6 +141,7 @@ public final class Libp2pJobNetwork implements JobNetwork {
       case SchedulerEffect.Dial award -> outgoing.dial(award);
       case SchedulerEffect.SendPayload(var id, var payload) ->
           outgoing.sendPayload(id, payload, tracing.ofAttempt(id).orElse(null));
+      case SchedulerEffect.SignalAttempt(var id, var signal) -> outgoing.signal(id, signal);
       case SchedulerEffect.AbandonAttempt(var id, var reason) -> outgoing.abandon(id, reason);
       case SchedulerEffect.AcknowledgeResult(var id) -> outgoing.acknowledge(id);
       case SchedulerEffect.Detach(var job) -> outgoing.detach(job);

@@ -16,6 +16,7 @@ import io.grapevine.job.KeyedDigest;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.multiformats.MalformedException;
 import io.grapevine.libp2p.transport.Sockets;
@@ -215,6 +216,11 @@ final class OutgoingAttempt {
   synchronized void acknowledge(boolean isLast) {
     send(new WorkChannel.Outbound(new WorkMessage.Acknowledgement(), null, isLast));
     over.countDown();
+  }
+
+  /** Asks the worker to end the work, and to deliver what it has. */
+  void signal(StopSignal signal) {
+    send(new WorkChannel.Outbound(new WorkMessage.Signal(signal), null, false));
   }
 
   /** Tells the worker to stop. The stream ends. */

@@ -4,6 +4,7 @@ import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect;
@@ -118,6 +119,14 @@ final class OutgoingAttempts {
     Placed placed = attempts.get(id);
     if (placed != null) {
       placed.attempt().sendPayload(payload, trace);
+    }
+  }
+
+  /** Asks the worker of an attempt to end the work. */
+  void signal(AttemptId id, StopSignal signal) {
+    Placed placed = attempts.get(id);
+    if (placed != null) {
+      placed.attempt().signal(signal);
     }
   }
 

@@ -61,6 +61,7 @@ public final class JobLog implements CoordinationListener {
           JobEvent.OfferAnnounced _,
           JobEvent.BidRefused _,
           JobEvent.AttemptStarted _,
+          JobEvent.StopRequested _,
           JobEvent.ProgressReported _ -> {}
     }
   }

@@ -164,7 +164,10 @@ public final class JobMeters implements CoordinationListener {
         job.ifPresent(known -> known.ended(ended));
       }
       case JobEvent.Concluded concluded -> concluded(concluded);
-      case JobEvent.Resumed _, JobEvent.OfferAnnounced _, JobEvent.ProgressReported _ -> {}
+      case JobEvent.Resumed _,
+          JobEvent.OfferAnnounced _,
+          JobEvent.StopRequested _,
+          JobEvent.ProgressReported _ -> {}
     }
   }
 

@@ -44,6 +44,7 @@ final class JobSpans {
           JobEvent.Resumed _,
           JobEvent.OfferAnnounced _,
           JobEvent.BidRefused _,
+          JobEvent.StopRequested _,
           JobEvent.ProgressReported _,
           JobEvent.Concluded _ -> {}
     }

@@ -8,6 +8,7 @@ import io.grapevine.job.Digest;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Labels;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.access.Access;
@@ -68,6 +69,22 @@ public final class Parameters {
         .filter(status -> status.name().equals(text))
         .findFirst()
         .orElseThrow(() -> wrong("status", "must be one of " + all));
+  }
+
+  /**
+   * The parameter {@code signal} of a cancellation; {@code TERMINATE} if it is absent.
+   *
+   * @return null for {@code NONE}
+   */
+  public static @Nullable StopSignal stopSignal(@Nullable String text) {
+    return switch (text) {
+      case "INTERRUPT" -> StopSignal.INTERRUPT;
+      case null -> StopSignal.TERMINATE;
+      case "TERMINATE" -> StopSignal.TERMINATE;
+      case "KILL" -> StopSignal.KILL;
+      case "NONE" -> null;
+      default -> throw wrong("signal", "must be one of [INTERRUPT, TERMINATE, KILL, NONE]");
+    };
   }
 
   public static @Nullable WorkType workType(@Nullable String text) {

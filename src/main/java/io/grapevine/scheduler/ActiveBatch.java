@@ -18,6 +18,7 @@ import io.grapevine.job.Kind;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.StopSignal;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.RetryPause;
 import io.grapevine.scheduler.batch.FoundItems;
@@ -37,7 +38,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +76,7 @@ final class ActiveBatch extends ActiveJob {
   private final Instant deadline;
   private final PeerId self;
   private final boolean isLongRunning;
-  private final BiConsumer<JobId, String> cancelShare;
+  private final Consumer<SchedulerEvent.CancelRequested> cancelShare;
 
   private final BatchPlan plan;
   private final Frontier frontier;
@@ -110,10 +111,13 @@ final class ActiveBatch extends ActiveJob {
   private Instant checkAt = Instant.MAX;
   private @Nullable Failure ending;
 
+  /** What the shares of an ending batch get; absent if they end at once. */
+  private @Nullable StopSignal signal;
+
   /**
    * A batch that waits for {@link #start} or {@link #resume}.
    *
-   * @param cancelShare cancels a share with a reason, after the current step
+   * @param cancelShare cancels a share, after the current step
    */
   ActiveBatch(
       JobEvent.Submitted entry,
@@ -121,7 +125,7 @@ final class ActiveBatch extends ActiveJob {
       SchedulerConfig config,
       Dispatcher dispatcher,
       Effects effects,
-      BiConsumer<JobId, String> cancelShare,
+      Consumer<SchedulerEvent.CancelRequested> cancelShare,
       Runnable finished) {
     super(entry.spec(), dispatcher, effects, finished);
     this.deadline = entry.at().plus(spec.timeout());
@@ -238,6 +242,12 @@ final class ActiveBatch extends ActiveJob {
   @Override
   void resume(List<JobEvent> history) {
     restoring = true;
+    for (JobEvent event : history) {
+      if (event instanceof JobEvent.StopRequested stop) {
+        end(Failure.permanent(FailureCode.CANCELLED, stop.reason()));
+        signal = stop.signal();
+      }
+    }
     effects.add(new SchedulerEffect.ReadShares(spec.id(), null, plan));
   }
 
@@ -276,7 +286,7 @@ final class ActiveBatch extends ActiveJob {
       // The share may have ended since, or belong to another requester.
       readShare(share.id());
       if (ending != null) {
-        cancelShare.accept(share.id(), ending.detail());
+        cancelShare(share.id(), ending.detail());
       }
     }
     start();
@@ -287,7 +297,7 @@ final class ActiveBatch extends ActiveJob {
     if (job.equals(spec.id())) {
       start();
     } else if (ending != null) {
-      cancelShare.accept(job, ending.detail());
+      cancelShare(job, ending.detail());
     }
   }
 
@@ -323,15 +333,25 @@ final class ActiveBatch extends ActiveJob {
   }
 
   @Override
-  void cancel(String reason) {
+  void cancel(String reason, @Nullable StopSignal asked) {
+    StopSignal next = isLongRunning ? asked : null;
+    // The shares may take long to deliver, and a restart meanwhile must not start further items.
+    if (next != null && !isOver() && (signal == null || !signal.covers(next))) {
+      outbox.record(new JobEvent.StopRequested(spec.id(), effects.now(), next, false, reason));
+    }
     end(Failure.permanent(FailureCode.CANCELLED, reason));
-    cancelShares(reason);
+    cancelShares(reason, next != null && signal != null && signal.covers(next) ? signal : next);
     start();
   }
 
-  /** Cancels the shares that are not over. */
-  void cancelShares(String reason) {
-    open.keySet().forEach(share -> cancelShare.accept(share, reason));
+  /** Cancels the shares that are not over, at once if there is no signal. */
+  void cancelShares(String reason, @Nullable StopSignal with) {
+    signal = with;
+    open.keySet().forEach(share -> cancelShare(share, reason));
+  }
+
+  private void cancelShare(JobId share, String reason) {
+    cancelShare.accept(new SchedulerEvent.CancelRequested(share, reason, signal));
   }
 
   @Override
@@ -346,6 +366,7 @@ final class ActiveBatch extends ActiveJob {
     }
     if (!now.isBefore(deadline) && !restoring) {
       // The shares end by themselves, since their time is that of the batch.
+      signal = ending == null && isLongRunning ? StopSignal.TERMINATE : signal;
       end(
           Failure.transientFailure(
               FailureCode.DEADLINE_EXCEEDED,

@@ -3,11 +3,13 @@ package io.grapevine.scheduler;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Refusal;
+import io.grapevine.job.StopSignal;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** An unfinished job or batch, as the {@link Scheduler} drives it. */
 abstract sealed class ActiveJob implements WaitingJob permits JobAttempts, ActiveBatch {
@@ -58,7 +60,8 @@ abstract sealed class ActiveJob implements WaitingJob permits JobAttempts, Activ
   /** Continues after a restart or a take-over. */
   abstract void resume(List<JobEvent> history);
 
-  abstract void cancel(String reason);
+  /** Handles {@link SchedulerEvent.CancelRequested}. */
+  abstract void cancel(String reason, @Nullable StopSignal signal);
 
   /** It leaves this scheduler. Workers that have it continue. */
   abstract void detach();

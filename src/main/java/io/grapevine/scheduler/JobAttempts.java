@@ -23,6 +23,7 @@ import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
 import io.grapevine.job.ScoredBid;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.StopSignal;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.Attempt.Phase;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
@@ -60,6 +61,9 @@ import org.jspecify.annotations.Nullable;
  * job is out of reach, a replacement is dialled beside it, and the first of the two to confirm
  * keeps the job.
  *
+ * <p>A long-running job that is cancelled or expires does not end at once: see {@link
+ * GracefulStop}.
+ *
  * <p>Every change is recorded through the {@link Outbox}, and {@link #resume} rebuilds the state
  * from those entries after a restart. Workers that may have the job are then dialled before any
  * other one gets it, since they may have finished meanwhile.
@@ -67,6 +71,8 @@ import org.jspecify.annotations.Nullable;
 final class JobAttempts extends ActiveJob {
   /** How long a job waits for new bidders when all known workers pause until after its deadline. */
   private static final Duration LAST_CHANCE = Duration.ofSeconds(1);
+
+  private static final String TIME_IS_OVER = "the time of the job is over";
 
   private final SchedulerConfig config;
   private final WorkerPool pool;
@@ -82,6 +88,9 @@ final class JobAttempts extends ActiveJob {
   private Instant lastChance = Instant.MAX;
 
   private boolean mayRunTwice;
+
+  /** Present while the job waits for the last result of a worker that has had a signal. */
+  private @Nullable GracefulStop stop;
 
   /** Whether a timer has expired, and its handling waits until the latest award is durable. */
   private boolean isDeadlineWaiting;
@@ -152,6 +161,7 @@ final class JobAttempts extends ActiveJob {
   /** Whether the job needs a slot now: its first one, the next one, or one for a replacement. */
   private boolean wantsSlot() {
     return !isOver()
+        && stop == null
         && isTimeLeft()
         && !attempts.isUsedUp()
         && (hasWorker() ? detector.awaitsReplacement() : !backoff.isPausing(now()));
@@ -230,9 +240,12 @@ final class JobAttempts extends ActiveJob {
     if (isOver() || (!(event instanceof AttemptEvent.ResultReceived) && wakeUp())) {
       return;
     }
+    if (!(event instanceof AttemptEvent.ResultReceived) && !isTimeLeft()) {
+      expire();
+    }
     switch (event) {
       case AttemptEvent.ResultReceived result -> resultReceived(attempt, result);
-      case AttemptEvent _ when !isTimeLeft() -> expire();
+      case AttemptEvent _ when isOver() -> {}
       case AttemptEvent.OutputBegun _ -> outputBegun(attempt);
       case AttemptEvent _ when !attempt.isLive() -> {}
       case AttemptEvent.AwardConfirmed _ -> confirmed(attempt);
@@ -249,10 +262,66 @@ final class JobAttempts extends ActiveJob {
   }
 
   @Override
-  void cancel(String reason) {
-    if (!isOver()) {
+  void cancel(String reason, @Nullable StopSignal signal) {
+    if (isOver()) {
+      return;
+    }
+    if (signal != null && mayStillDeliver()) {
+      // Only a worker that is in touch can let the work decide.
+      boolean isHeard = attempts.has(each -> each.phase == Phase.RUNNING);
+      StopSignal next = isHeard ? signal : max(signal, StopSignal.TERMINATE);
+      requestStop(new JobEvent.StopRequested(spec.id(), now(), next, false, reason));
+    } else {
       end(outcomes.cancelled(endAll(AttemptEnd.CANCELLED, reason), reason), null);
     }
+  }
+
+  /** Whether a worker may have done work that is worth waiting for. */
+  private boolean mayStillDeliver() {
+    return isLongRunning
+        && !spec.isLive()
+        && attempts.has(
+            each ->
+                each.isLost()
+                    || (each.phase == Phase.RUNNING && (each.isPayloadSent || stop != null)));
+  }
+
+  /** Signals the workers that may have the job, unless they have had as strong a signal. */
+  private void requestStop(JobEvent.StopRequested request) {
+    if (stop != null && stop.signal().covers(request.signal())) {
+      return;
+    }
+    outbox.record(request);
+    GracefulStop next = noteStop(request);
+    for (Attempt each : attempts.live()) {
+      if (each.phase == Phase.DIALING) {
+        end(each, next.attemptEnd(), request.reason());
+      } else if (each.phase == Phase.RUNNING) {
+        outbox.signal(each, next.signal());
+      }
+    }
+  }
+
+  private GracefulStop noteStop(JobEvent.StopRequested request) {
+    stop = stop == null ? GracefulStop.of(request, now()) : stop.escalated(request.signal(), now());
+    extendStop();
+    return stop;
+  }
+
+  /** A worker that is heard may still be sending its result. */
+  private void extendStop() {
+    if (stop != null) {
+      deadline = stop.deadline(deadline, now(), config.lease());
+    }
+  }
+
+  /** Ends a job that has had a signal, and for which no result will come. */
+  private void endStopped(GracefulStop stopped) {
+    String reason = stopped.first().reason();
+    Optional<Attempt> last = endAll(stopped.attemptEnd(), reason).or(attempts::last);
+    end(
+        stopped.first().isExpired() ? outcomes.expired(last) : outcomes.cancelled(last, reason),
+        null);
   }
 
   /** Ends a job whose earlier state machine failed because of a defect or of damaged data. */
@@ -299,6 +368,9 @@ final class JobAttempts extends ActiveJob {
     attempts.live().stream()
         .filter(each -> isPast(each.timer()))
         .forEach(each -> detector.timeUp(each).ifPresent(this::failOver));
+    if (stop != null && !stop.isBinding() && detector.awaitsReplacement()) {
+      endStopped(stop);
+    }
   }
 
   private boolean mayAnyoneStart() {
@@ -317,7 +389,12 @@ final class JobAttempts extends ActiveJob {
 
   private void expire() {
     List<Refusal> limits = limit().map(List::of).orElseGet(() -> dispatcher.limits(spec, now()));
-    if (!hasWorker() && attempts.starts() == 0 && !limits.isEmpty()) {
+    if (stop != null && stop.isBinding()) {
+      endStopped(stop);
+    } else if (mayStillDeliver()) {
+      requestStop(
+          new JobEvent.StopRequested(spec.id(), now(), StopSignal.TERMINATE, true, TIME_IS_OVER));
+    } else if (!hasWorker() && attempts.starts() == 0 && !limits.isEmpty()) {
       end(outcomes.expiredAtLimit(limits.getFirst().detail()), null);
     } else if (attempts.last().isPresent()) {
       end(outcomes.expired(endAll(AttemptEnd.EXPIRED, "")), null);
@@ -405,8 +482,11 @@ final class JobAttempts extends ActiveJob {
       return;
     }
     recordStart(attempt, true);
-    // A worker that has the payload ignores another copy; one that has lost it needs it.
-    if (attempt.isLost() || !attempt.isEarly) {
+    if (stop != null) {
+      extendStop();
+      outbox.signal(attempt, stop.signal());
+    } else if (attempt.isLost() || !attempt.isEarly) {
+      // A worker that has the payload ignores another copy; one that has lost it needs it.
       outbox.sendPayload(attempt);
     }
     detector.confirmed(attempt);
@@ -441,6 +521,7 @@ final class JobAttempts extends ActiveJob {
   private void heartbeat(Attempt attempt, @Nullable Progress reported) {
     if (attempt.phase == Phase.RUNNING) {
       detector.renewLease(attempt);
+      extendStop();
       pool.worker(attempt.worker).works(now());
       attempt
           .progress
@@ -465,6 +546,10 @@ final class JobAttempts extends ActiveJob {
   /** The handler failed, or was stopped, or will not start. */
   private void workFailed(Attempt attempt, AttemptEvent.WorkFailed event) {
     if (attempt.isLost() || (attempt.phase == Phase.DIALING && event.started())) {
+      return;
+    }
+    if (stop != null) {
+      endStopped(stop);
       return;
     }
     Failure failure = event.failure();
@@ -540,7 +625,11 @@ final class JobAttempts extends ActiveJob {
       end(attempt, AttemptEnd.FAILED_RESULT, failure.detail());
     }
     // The client of a live job has its output already.
-    end(outcomes.delivered(attempt, event.receipt(), failure), hasOutput ? null : event.result());
+    Outcome outcome =
+        stop == null || failure == null
+            ? outcomes.delivered(attempt, event.receipt(), failure)
+            : outcomes.deliveredWhenStopped(attempt, event.receipt(), stop.first());
+    end(outcome, hasOutput ? null : event.result());
     outbox.acknowledge(attempt.id);
   }
 
@@ -580,7 +669,11 @@ final class JobAttempts extends ActiveJob {
         worker.forgetSlots();
       }
     }
-    if (hasOutput) {
+    if (stop != null) {
+      if (!hasWorker()) {
+        endStopped(stop);
+      }
+    } else if (hasOutput) {
       end(outcomes.outputBroken(attempt), null);
     } else if (mayHaveStarted && spec.options().delivery() == Delivery.AT_MOST_ONCE) {
       end(outcomes.possiblyStarted(attempt), null);
@@ -685,6 +778,7 @@ final class JobAttempts extends ActiveJob {
         case JobEvent.AttemptEnded ended when ended.end().hasResult() ->
             attempts.get(ended.attempt()).phase = Phase.LOST;
         case JobEvent.AttemptEnded ended -> endedLast = Optional.of(restore(ended));
+        case JobEvent.StopRequested request -> noteStop(request);
         default -> {}
       }
     }
@@ -745,7 +839,9 @@ final class JobAttempts extends ActiveJob {
   /** The end may have been decided before the restart without being written. */
   private void continueWithoutWorkers(Optional<Attempt> endedLast) {
     Optional<Attempt> started = attempts.first(each -> each.startedAt != null);
-    if (spec.options().delivery() == Delivery.AT_MOST_ONCE && started.isPresent()) {
+    if (stop != null) {
+      endStopped(stop);
+    } else if (spec.options().delivery() == Delivery.AT_MOST_ONCE && started.isPresent()) {
       end(outcomes.possiblyStarted(started.get()), null);
     } else if (endedLast.filter(each -> each.end == AttemptEnd.CANCELLED).isPresent()) {
       // If another attempt ended after it, that one decided the job, and not the client.

@@ -7,6 +7,7 @@ import io.grapevine.job.Delivery;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.StopSignal;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
@@ -125,6 +126,10 @@ final class Outbox {
           attempt.isPayloadSent |= attempt.isLive();
           sendIfLive(attempt, new SchedulerEffect.SendPayload(attempt.id, spec.payload()));
         });
+  }
+
+  void signal(Attempt attempt, StopSignal signal) {
+    inOrder(() -> sendIfLive(attempt, new SchedulerEffect.SignalAttempt(attempt.id, signal)));
   }
 
   /** The attempt may have ended while its dial or payload waited for the journal. */

@@ -15,6 +15,7 @@ import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEffect.Rejection;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
+import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -88,10 +89,10 @@ public final class Scheduler {
   private final Map<JobId, ActiveJob> jobs = new LinkedHashMap<>();
 
   /**
-   * The reasons of cancellations whose outcomes are not durable yet. A job that is suspended in
-   * between is cancelled again when it resumes.
+   * The strongest cancellation of each job whose outcome is not durable yet. A job that is
+   * suspended in between is cancelled again when it resumes.
    */
-  private final Map<JobId, String> cancellations = new LinkedHashMap<>();
+  private final Map<JobId, CancelRequested> cancellations = new LinkedHashMap<>();
 
   /** Actions that run after the current step, like separate events. */
   private final Queue<Runnable> later = new ArrayDeque<>();
@@ -160,7 +161,7 @@ public final class Scheduler {
       case SchedulerEvent.BidReceived(var bid) -> dispatcher.bidReceived(bid, now);
       case SchedulerEvent.RefusalReceived(var refusal) -> dispatcher.refusalReceived(refusal, now);
       case SchedulerEvent.Disconnected(var peer) -> dispatcher.disconnected(peer);
-      case SchedulerEvent.CancelRequested(var job, var reason) -> cancel(job, reason);
+      case CancelRequested request -> cancel(request);
       case SchedulerEvent.Recovered(var history) -> recovered(history);
       case SchedulerEvent.HistoriesRead(var _, var histories) -> recover(histories);
       case SchedulerEvent.ReadFailed(SchedulerEffect.ReadShares request) ->
@@ -287,7 +288,7 @@ public final class Scheduler {
             config,
             dispatcher,
             effects,
-            (share, reason) -> later.add(() -> cancel(share, reason)),
+            share -> later.add(() -> cancel(share)),
             () -> concluded(spec));
     jobs.put(spec.id(), batch);
     return batch;
@@ -374,7 +375,7 @@ public final class Scheduler {
     }
     if (jobs.get(id) instanceof JobAttempts job) {
       job.outbox.withdraw();
-      job.cancel("");
+      job.cancel("", null);
     }
     remove(id);
     leaveQueue(id);
@@ -382,16 +383,29 @@ public final class Scheduler {
   }
 
   private void cancel(JobId id, String reason) {
+    cancel(new CancelRequested(id, reason));
+  }
+
+  private void cancel(CancelRequested request) {
+    JobId id = request.job();
     if (jobs.containsKey(id)) {
-      cancellations.putIfAbsent(id, reason);
-      step(id, ActiveJob.class, "its cancellation", job -> job.cancel(reason));
+      cancellations.merge(id, request, Scheduler::stronger);
+      step(id, ActiveJob.class, "its cancellation", this::cancelAgain);
     } else if (recovery.has(id) || admissions.containsKey(id)) {
-      cancellations.putIfAbsent(id, reason);
+      cancellations.merge(id, request, Scheduler::stronger);
       // The shares of a suspended batch may still be active.
       jobs.values().stream()
           .filter(job -> id.equals(job.spec.batch()))
-          .forEach(share -> later.add(() -> cancel(share.spec.id(), reason)));
+          .map(share -> new CancelRequested(share.spec.id(), request.reason(), request.signal()))
+          .forEach(share -> later.add(() -> cancel(share)));
     }
+  }
+
+  private static CancelRequested stronger(CancelRequested first, CancelRequested later) {
+    return first.signal() == null
+            || (later.signal() != null && first.signal().covers(later.signal()))
+        ? first
+        : later;
   }
 
   /** Cancels a job that has become active, if it or its batch was cancelled before. */
@@ -399,8 +413,8 @@ public final class Scheduler {
     Stream.of(job.spec.id(), job.spec.batch())
         .map(cancellations::get)
         .filter(Objects::nonNull)
-        .findFirst()
-        .ifPresent(job::cancel);
+        .reduce(Scheduler::stronger)
+        .ifPresent(request -> job.cancel(request.reason(), request.signal()));
   }
 
   private void deadlineReached() {
@@ -459,7 +473,7 @@ public final class Scheduler {
    */
   private void abort(JobId id, String on, RuntimeException defect) {
     if (jobs.get(id) instanceof ActiveBatch batch) {
-      batch.cancelShares(BATCH_FAULTED);
+      batch.cancelShares(BATCH_FAULTED, null);
     }
     remove(id);
     effects.add(new SchedulerEffect.Faulted(id, on, defect));

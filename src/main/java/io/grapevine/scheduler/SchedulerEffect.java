@@ -11,6 +11,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Outcome;
 import io.grapevine.job.ReservationId;
+import io.grapevine.job.StopSignal;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import java.time.Duration;
@@ -85,6 +86,9 @@ public sealed interface SchedulerEffect {
 
   /** Cancel the attempt at its worker, if it can be reached, and close the stream. */
   record AbandonAttempt(AttemptId attempt, AttemptEnd reason) implements AttemptEffect {}
+
+  /** Ask the worker to end the work and to deliver what it has. The stream stays open. */
+  record SignalAttempt(AttemptId attempt, StopSignal signal) implements AttemptEffect {}
 
   /** Acknowledge the result to its worker. The stream stays open for the next award. */
   record AcknowledgeResult(AttemptId attempt) implements AttemptEffect {}

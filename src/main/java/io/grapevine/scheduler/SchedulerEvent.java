@@ -12,6 +12,7 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
+import io.grapevine.job.StopSignal;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.scheduler.batch.FoundItems;
 import io.grapevine.scheduler.batch.ShareResult;
@@ -60,8 +61,19 @@ public sealed interface SchedulerEvent {
   /** The last connection with a peer has ended, so its slots cannot be used. */
   record Disconnected(PeerId peer) implements SchedulerEvent {}
 
-  /** The client cancels a job. */
-  record CancelRequested(JobId job, String reason) implements SchedulerEvent {}
+  /**
+   * A client cancels a job or a batch.
+   *
+   * @param signal for a long-running job that has begun, which then ends with what its worker
+   *     delivers. Without a signal, and for all other jobs, the end comes at once
+   */
+  record CancelRequested(JobId job, String reason, @Nullable StopSignal signal)
+      implements SchedulerEvent {
+    /** A cancellation that waits for no worker. */
+    public CancelRequested(JobId job, String reason) {
+      this(job, reason, null);
+    }
+  }
 
   /** The journal has an unfinished job of this requester, after a start or a take-over. */
   record Recovered(List<JobEvent> history) implements SchedulerEvent {}

@@ -4,6 +4,7 @@ import io.grapevine.job.AttemptId;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.OutputStream;
@@ -56,6 +57,15 @@ public interface JobContext {
    * blocking need to check; blocking calls are interrupted.
    */
   boolean isCancelled();
+
+  /**
+   * The strongest signal so far, for a handler that {@linkplain WorkHandler#handlesSignals handles
+   * them}. Check it a few times a second. The end of the job's time is {@link
+   * StopSignal#TERMINATE}.
+   */
+  default Optional<StopSignal> signal() {
+    return Optional.empty();
+  }
 
   /**
    * Whether a {@linkplain WorkHandler#isLongRunning long-running} run was interrupted only because

@@ -69,6 +69,16 @@ public interface WorkHandler {
   }
 
   /**
+   * Whether a long-running handler watches {@link JobContext#signal}. Then a cancellation and the
+   * end of the job's time do not interrupt it. It ends the work, and returns what it has
+   * {@linkplain WorkResult#asFailure as a failure}; the job is {@code CANCELLED} or {@code
+   * EXPIRED}, and has that result. A cancellation without a signal still interrupts the handler.
+   */
+  default boolean handlesSignals() {
+    return false;
+  }
+
+  /**
    * The requirements that follow from a payload, such as the model that it names. A job has the
    * hard ones, except for attributes that its client requires itself. They must be the same for all
    * items of a batch. Called for each payload that is submitted.

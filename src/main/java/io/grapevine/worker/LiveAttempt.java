@@ -32,8 +32,8 @@ final class LiveAttempt {
   final Assignment assignment;
   final Reservation bid;
 
-  /** The job's deadline. */
-  final Instant endsAt;
+  /** The job's deadline; once long-running work has begun, the latest time for its result. */
+  Instant endsAt;
 
   /** Absent if the requester names none. */
   final @Nullable Client submitter;

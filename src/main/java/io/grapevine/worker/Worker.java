@@ -14,6 +14,7 @@ import io.grapevine.job.Load;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import java.time.Duration;
@@ -161,6 +162,8 @@ public final class Worker {
           running(id).ifPresent(one -> runFailed(one, failure));
       case WorkerEvent.CancelReceived(Assignment id) ->
           find(id).ifPresentOrElse(this::stop, () -> results.expire(id));
+      case WorkerEvent.SignalReceived(Assignment id, StopSignal signal) ->
+          find(id).ifPresent(one -> signalReceived(one, signal));
       case WorkerEvent.RequesterLost(Assignment id) ->
           find(id).ifPresentOrElse(this::requesterLost, () -> results.requesterLost(id));
       case WorkerEvent.ResultAcknowledged it -> results.acknowledged(it.assignment());
@@ -273,6 +276,10 @@ public final class Worker {
     attempt.startedAt = context.now();
     attempt.heard(context.now());
     Duration limit = Duration.between(context.now(), attempt.endsAt);
+    if (isStored(attempt)) {
+      // The runner signals the handler when its time is over, and it may deliver a result then.
+      attempt.endsAt = attempt.endsAt.plus(StopSignal.DELIVERY_MAX);
+    }
     return new WorkerEffect.StartRun(
         attempt.assignment, attempt.type(), payload, limit, attempt.submitter);
   }
@@ -338,6 +345,16 @@ public final class Worker {
   }
 
   // Requester
+
+  private void signalReceived(LiveAttempt attempt, StopSignal signal) {
+    if (attempt.isRunning()) {
+      context.emit(new WorkerEffect.SignalRun(attempt.assignment, signal));
+    } else {
+      Failure early = Failure.transientFailure(FailureCode.CANCELLED, "the work had not begun");
+      sendFailure(attempt, early, Duration.ZERO);
+      stop(attempt);
+    }
+  }
 
   /** The requester cannot be reached. A running attempt continues. */
   private void requesterLost(LiveAttempt attempt) {

@@ -7,6 +7,7 @@ import io.grapevine.job.DeclineReason;
 import io.grapevine.job.Failure;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Refusal;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -51,6 +52,9 @@ public sealed interface WorkerEffect {
 
   /** Interrupt the handler; its result is ignored. */
   record StopRun(Assignment assignment) implements WorkerEffect {}
+
+  /** Pass a signal to the handler. Its end is reported as any other. */
+  record SignalRun(Assignment assignment, StopSignal signal) implements WorkerEffect {}
 
   /**
    * Ask a requester that has lost its stream whether it still wants an attempt. Only a no is

@@ -7,6 +7,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Progress;
 import io.grapevine.job.Readiness;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -79,6 +80,9 @@ public sealed interface WorkerEvent {
 
   /** The requester cancels the attempt. */
   record CancelReceived(Assignment assignment) implements WorkerEvent {}
+
+  /** The requester wants the work to end, and to get what it has so far. */
+  record SignalReceived(Assignment assignment, StopSignal signal) implements WorkerEvent {}
 
   /** The work stream broke. The attempt continues, and its result is kept. */
   record RequesterLost(Assignment assignment) implements WorkerEvent {}

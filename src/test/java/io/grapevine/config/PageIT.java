@@ -323,10 +323,19 @@ class PageIT extends PageFixture {
 
     int port = port("attic-nas");
     peer("attic-nas").close();
-    browser.see("may lack the jobs of attic-nas");
-    start("attic-nas", port, "requester,worker");
+    try {
+      // Replicas that other tests have stopped may be named, too.
+      await().atMost(PATIENCE).until(PageIT::missingReplicas, it -> it.contains("attic-nas"));
+      browser.see("may lack the jobs of");
+    } finally {
+      start("attic-nas", port, "requester,worker");
+    }
 
-    browser.seeNo("may lack the jobs of attic-nas");
+    await().atMost(PATIENCE).until(PageIT::missingReplicas, it -> !it.contains("attic-nas"));
+  }
+
+  private static String missingReplicas() {
+    return browser.script("return document.getElementById('partial').textContent");
   }
 
   @Test

@@ -249,6 +249,53 @@ class RunCommandIT {
   }
 
   @Test
+  void interruptLetsTheCommandSaveAndBringsItsFilesBack() throws Exception {
+    String script = "trap 'echo saved >last; exit 3' INT; echo begun; while :; do sleep 1; done";
+    Process command = launch("laptop", "run", "--retries", "2", "sh", "-c", script);
+    assertThat(command.inputReader().readLine()).isEqualTo("begun");
+
+    interrupt(command);
+
+    Ended ended = end(command);
+    assertThat(ended.exitCode()).as(ended.errors()).isEqualTo(3);
+    assertThat(ended.out()).doesNotContain("begun");
+    assertThat(folder.resolve("last")).hasContent("saved");
+  }
+
+  @Test
+  void secondInterruptTerminatesAndTheThirdKills() throws Exception {
+    String script =
+        "trap 'echo INT' INT; trap 'echo TERM' TERM; echo 1 >log; echo begun;"
+            + " while :; do sleep 1; done";
+    Process command = launch("laptop", "run", "sh", "-c", script);
+
+    for (String line : List.of("begun", "INT", "TERM")) {
+      assertThat(command.inputReader().readLine()).isEqualTo(line);
+      interrupt(command);
+    }
+
+    assertThat(end(command).exitCode()).isEqualTo(130);
+    await().atMost(PATIENCE).until(() -> Files.exists(folder.resolve("log")));
+  }
+
+  private static void interrupt(Process command) throws Exception {
+    new ProcessBuilder("sh", "-c", "kill -INT " + command.pid()).start().waitFor();
+  }
+
+  @Test
+  void cancelBringsTheFilesAndTheOutputBack() throws Exception {
+    Process command = launch("laptop", "run", "sh", "-c", "echo 1 >log; echo begun; sleep 600");
+    assertThat(command.inputReader().readLine()).isEqualTo("begun");
+    String number = run("jobs").out().lines().toList().getLast().split(" ", 2)[0];
+
+    assertThat(run("cancel", number).errors()).contains("is cancelled");
+
+    assertThat(end(command).exitCode()).isEqualTo(130);
+    assertThat(folder.resolve("log")).hasContent("1");
+    assertThat(run("logs", number).out()).isEqualTo("begun\n");
+  }
+
+  @Test
   void filesOfADetachedRunComeBackAndTheNextRunGetsThem() throws Exception {
     String number = run("run", "-d", "sh", "-c", "echo said; echo made >new.txt").out().strip();
 
@@ -457,6 +504,8 @@ class RunCommandIT {
     List<String> command = Programs.java("-cp", System.getProperty("java.class.path"));
     command.add(GrapevineApplication.class.getName());
     command.addAll(List.of(words));
+    // A build in the background of a shell would pass SIGINT on as ignored.
+    command.addAll(0, List.of("/usr/bin/env", "--default-signal=INT"));
     ProcessBuilder process = new ProcessBuilder(command).directory(folder.toFile());
     process.environment().clear();
     process.environment().put("HOME", home.toString());

@@ -160,7 +160,7 @@ class ActiveBatchTest {
     ActiveBatch batch = batch("1\n2\n3");
     batch.start();
     JobSpec open = batch.cut(job(shares++), peer(1), 1, 100);
-    batch.cancel("changed my mind");
+    batch.cancel("changed my mind", null);
     assertThat(batch.slotsWanted()).isZero();
     assertThat(cancelled).containsExactly(open.id());
     assertThat(outcome()).isNull();
@@ -284,7 +284,7 @@ class ActiveBatchTest {
         config,
         JobFixture.dispatcher(config, new JobQueue(config.queue()), effects),
         effects,
-        (share, _) -> cancelled.add(share),
+        share -> cancelled.add(share.job()),
         () -> {});
   }
 

@@ -21,6 +21,7 @@ import io.grapevine.job.Progress;
 import io.grapevine.job.Receipt;
 import io.grapevine.job.Refusal;
 import io.grapevine.job.RefusalReason;
+import io.grapevine.job.StopSignal;
 import io.grapevine.scheduler.SchedulerEvent.AttemptEvent;
 import io.grapevine.testing.JobSamples;
 import io.grapevine.testing.Settings;
@@ -188,7 +189,11 @@ final class JobFixture {
   }
 
   JobFixture cancel() {
-    return step(() -> attempts.cancel("changed my mind"));
+    return step(() -> attempts.cancel("changed my mind", null));
+  }
+
+  JobFixture cancel(StopSignal signal) {
+    return step(() -> attempts.cancel("changed my mind", signal));
   }
 
   JobFixture refused(int worker, RefusalReason reason) {
@@ -313,6 +318,7 @@ final class JobFixture {
       case SchedulerEffect.Dial award -> dial(award);
       case SchedulerEffect.SendPayload(var id, var _) -> story.add("payload #" + id.number());
       case SchedulerEffect.AbandonAttempt(var id, var _) -> story.add("abandon #" + id.number());
+      case SchedulerEffect.SignalAttempt(var id, var it) -> story.add(it + " #" + id.number());
       case SchedulerEffect.AcknowledgeResult(var id) -> story.add("acknowledge #" + id.number());
       default -> {}
     }

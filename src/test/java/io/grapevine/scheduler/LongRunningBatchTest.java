@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grapevine.job.FailureCode;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.Outcome;
+import io.grapevine.job.StopSignal;
 import io.grapevine.scheduler.SchedulerFixture.Machine;
 import io.grapevine.testing.Settings;
 import java.time.Duration;
@@ -94,6 +95,22 @@ class LongRunningBatchTest {
         .filteredOn(SchedulerEffect.AbandonAttempt.class::isInstance)
         .hasSize(2);
     assertThat(fixture.scheduler.load().unfinished()).isZero();
+  }
+
+  @Test
+  void interruptedBatchStartsNoFurtherItemAndWaitsForThoseThatRun() {
+    fixture.worker(1, 2, WORK);
+    start(5);
+
+    fixture.handle(new SchedulerEvent.CancelRequested(job(1), "enough", StopSignal.INTERRUPT));
+
+    assertThat(fixture.effects)
+        .filteredOn(SchedulerEffect.SignalAttempt.class::isInstance)
+        .hasSize(2);
+    assertThat(fixture.outcome(1)).isEmpty();
+    fixture.run(WORK.plus(MINUTE));
+    assertThat(outcome().status()).isEqualTo(JobStatus.CANCELLED);
+    assertThat(fixture.started).hasSize(2);
   }
 
   private void start(int items) {

@@ -7,6 +7,8 @@ import io.grapevine.job.JobSpec;
 import io.grapevine.job.Outcome;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEffect;
+import io.grapevine.testing.Settings;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -16,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** One job and what was seen of it. */
 final class ObservedJob {
+  /** How long a job waits for a silent worker after it has sent a signal, twice. */
+  static final Duration LAST_DELIVERY = Duration.ofSeconds(30);
+
   SimulatedPeer requester;
   SchedulerConfig config;
   final Instant deadline;
@@ -77,7 +82,8 @@ final class ObservedJob {
   Instant latestEnd() {
     Instant back = resumedAt;
     Instant asked = back == null ? Instant.MIN : back.plus(config.reconnect().grace());
-    return asked.isAfter(deadline) ? asked : deadline;
+    Instant end = asked.isAfter(deadline) ? asked : deadline;
+    return job.spec().type().equals(Settings.LONG_RUNNING) ? end.plus(LAST_DELIVERY) : end;
   }
 
   /** Notes that an attempt is presented, and says whether it is for the first time. */

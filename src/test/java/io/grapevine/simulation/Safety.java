@@ -171,7 +171,7 @@ final class Safety {
       slotKept(requester, news);
     } else if (event instanceof SchedulerEvent.BidReceived(Bid bid)) {
       bids.add(new ReceivedBid(requester.id(), requester.life(), bid.worker(), bid.reservation()));
-    } else if (event instanceof SchedulerEvent.CancelRequested(JobId job, String _)
+    } else if (event instanceof SchedulerEvent.CancelRequested(JobId job, String _, var _)
         && jobs.containsKey(job)
         && !requester.requester().store().isShared()) {
       observed(job).cancelledIn = requester.life();
@@ -277,7 +277,7 @@ final class Safety {
               watched.outcome != null,
               "a worker may forget its result only when the outcome is durable",
               attempt);
-      case SchedulerEffect.AbandonAttempt _ -> {}
+      case SchedulerEffect.AbandonAttempt _, SchedulerEffect.SignalAttempt _ -> {}
     }
   }
 

@@ -8,6 +8,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Offer;
 import io.grapevine.job.Readiness;
+import io.grapevine.job.StopSignal;
 import io.grapevine.scheduler.Scheduler;
 import io.grapevine.scheduler.SchedulerConfig;
 import io.grapevine.scheduler.SchedulerEffect;
@@ -122,6 +123,8 @@ final class SimulatedRequester {
       case SchedulerEffect.Dial dial -> dial(dial);
       case SchedulerEffect.SendPayload(AttemptId attempt, Content payload) ->
           sendPayload(attempt, payload);
+      case SchedulerEffect.SignalAttempt(AttemptId attempt, StopSignal signal) ->
+          signal(attempt, signal);
       case SchedulerEffect.AbandonAttempt abandon ->
           closeWith(abandon.attempt(), WorkerEvent.CancelReceived::new);
       case SchedulerEffect.AcknowledgeResult(AttemptId attempt) ->
@@ -262,6 +265,13 @@ final class SimulatedRequester {
     WorkStream stream = streams.get(attempt);
     if (stream != null) {
       network.toWorker(stream, new WorkerEvent.PayloadReceived(stream.assignment, payload));
+    }
+  }
+
+  private void signal(AttemptId attempt, StopSignal signal) {
+    WorkStream stream = streams.get(attempt);
+    if (stream != null) {
+      network.toWorker(stream, new WorkerEvent.SignalReceived(stream.assignment, signal));
     }
   }
 

@@ -26,10 +26,12 @@ import io.grapevine.worker.WorkerEffect;
 import io.grapevine.worker.WorkerEvent;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Carries out what the desk of one peer wants, as far as the peer's behaviour allows. */
@@ -41,6 +43,7 @@ final class SimulatedWorker {
   private final Map<Assignment, WorkStream> streams = new LinkedHashMap<>();
   private final Map<Assignment, Copy> disk = new LinkedHashMap<>();
   private final Map<Assignment, Copy> writing = new LinkedHashMap<>();
+  private final Set<Assignment> shares = new HashSet<>();
   private final Map<Assignment, StoredAttempt> attempts = new LinkedHashMap<>();
   private long recovered;
 
@@ -122,6 +125,7 @@ final class SimulatedWorker {
       case WorkerEffect.StoreAttempt(StoredAttempt one) -> attempts.put(one.assignment(), one);
       case WorkerEffect.DeleteAttempt(Assignment assignment) -> attempts.remove(assignment);
       case WorkerEffect.StopRun stop -> stopped(stop.assignment());
+      case WorkerEffect.SignalRun it -> signalled(it.assignment());
       case WorkerEffect.CheckAttempt(Assignment assignment) -> check(assignment);
       case WorkerEffect.SendHeartbeat heartbeat -> {
         if (behaviour != Behaviour.SILENT) {
@@ -239,6 +243,9 @@ final class SimulatedWorker {
 
   private void run(WorkerEffect.StartRun start) {
     Assignment assignment = start.assignment();
+    if (ShareFormat.isShare(start.payload())) {
+      shares.add(assignment);
+    }
     long longest = behaviour == Behaviour.SLOW ? 40_000 : 2_000;
     Duration needed = world.upTo(longest);
     boolean inTime = behaviour != Behaviour.SILENT && needed.compareTo(start.limit()) < 0;
@@ -247,6 +254,17 @@ final class SimulatedWorker {
     later(inTime ? needed : start.limit(), ending);
     if (ShareFormat.isShare(start.payload()) && ending instanceof WorkerEvent.RunCompleted done) {
       sendAhead(assignment, done.result(), needed);
+    }
+  }
+
+  /** Some handlers ignore the signal, and the others soon deliver what they have. */
+  private void signalled(Assignment assignment) {
+    if (!shares.contains(assignment) && world.random().nextBoolean()) {
+      Content part = Simulation.resultOf(assignment.attempt().job());
+      later(
+          world.upTo(500),
+          new WorkerEvent.RunCompleted(
+              assignment, part, JobSamples.usage(part), Failure.ofResult("stopped")));
     }
   }
 

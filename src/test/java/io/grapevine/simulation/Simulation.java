@@ -22,6 +22,7 @@ import io.grapevine.job.JobStatus;
 import io.grapevine.job.Load;
 import io.grapevine.job.SelectionPolicy;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.Comparables;
@@ -56,7 +57,8 @@ import java.util.random.RandomGenerator;
 final class Simulation {
   private static final WorkType RARE = Settings.LONG_RUNNING;
   private static final Duration STORM = Duration.ofSeconds(15);
-  private static final Duration LONGEST_JOB = Duration.ofSeconds(20);
+  private static final Duration LONGEST_JOB =
+      Duration.ofSeconds(20).plus(ObservedJob.LAST_DELIVERY);
   private static final Duration PROBE_TIME = Duration.ofMinutes(2);
 
   /** Timers are late, and what happens counts when it is written. */
@@ -275,9 +277,11 @@ final class Simulation {
     SimulatedPeer requester = requesters.get(random.nextInt(requesters.size()));
     requester.requester().submit(spec);
     if (random.nextInt(6) == 0) {
-      world.after(
-          world.upTo(5_000),
-          () -> requester.requester().handle(new SchedulerEvent.CancelRequested(spec.id(), "")));
+      int choice = random.nextInt(StopSignal.values().length + 1);
+      var cancel =
+          new SchedulerEvent.CancelRequested(
+              spec.id(), "", choice == 0 ? null : List.of(StopSignal.values()).get(choice - 1));
+      world.after(world.upTo(5_000), () -> requester.requester().handle(cancel));
     }
   }
 

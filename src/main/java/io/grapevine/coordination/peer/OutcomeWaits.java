@@ -11,14 +11,18 @@ import io.grapevine.coordination.loop.EventPriority;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.StopSignal;
 import io.grapevine.limits.Comparables;
-import io.grapevine.scheduler.SchedulerEvent;
+import io.grapevine.scheduler.SchedulerEvent.CancelRequested;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Lets clients wait until the outcome of a job is durable, also after they have cancelled it. */
@@ -38,8 +42,8 @@ final class OutcomeWaits {
   private final JobWatches watches;
   private final GracefulShutdown shutdown;
 
-  /** Jobs whose cancellation waits for the loop thread, so that repeated ones do not pile up. */
-  private final Set<JobId> cancelling = ConcurrentHashMap.newKeySet();
+  /** Cancellations that wait for the loop thread, so that repeated ones do not pile up. */
+  private final Set<CancelRequested> cancelling = ConcurrentHashMap.newKeySet();
 
   OutcomeWaits(
       JobJournal journal,
@@ -55,34 +59,38 @@ final class OutcomeWaits {
   }
 
   /** See {@link CoordinationService#cancel}. */
-  Optional<Cancellation> cancel(JobId id, String reason) {
+  Optional<Cancellation> cancel(JobId id, String reason, @Nullable StopSignal signal) {
+    CancelRequested request = new CancelRequested(id, reason, signal);
     Optional<Job> job = journal.find(id);
     boolean isOpen = job.isPresent() && !job.get().status().isFinal();
     StoreTrouble trouble = journal.health().trouble();
-    if (isOpen && cancelling.add(id)) {
+    if (isOpen && cancelling.add(request)) {
       loop.post(
           EventPriority.COMMANDS,
           () -> {
-            cancelling.remove(id);
-            scheduler.handle(new SchedulerEvent.CancelRequested(id, reason));
+            cancelling.remove(request);
+            scheduler.handle(request);
           });
     }
     if (isOpen && !job.orElseThrow().spec().isLive()) {
-      awaitCancellation(id, trouble);
+      awaitCancellation(id, signal, trouble);
     }
     return job.map(found -> new Cancellation(found, found.status().isFinal()));
   }
 
   /**
-   * Until the outcome is durable, a restart would run the job that its client has cancelled.
+   * Until the outcome or the signal is durable, a restart would run the job that its client has
+   * cancelled.
    *
    * @param trouble of the store when the client asked. It is the cause of a delay also if it has
    *     passed since
    */
-  private void awaitCancellation(JobId id, @Nullable StoreTrouble trouble) {
+  private void awaitCancellation(
+      JobId id, @Nullable StopSignal signal, @Nullable StoreTrouble trouble) {
+    Predicate<Job> isStored = job -> isOver(job) || (signal != null && hasHad(id, signal));
     try {
       Duration limit = trouble == null ? CANCEL_LIMIT : RECHECK_INTERVAL;
-      if (await(id, limit).filter(job -> !job.status().isFinal()).isEmpty()) {
+      if (await(id, limit, isStored).filter(isStored.negate()).isEmpty()) {
         return;
       }
     } catch (InterruptedException stopping) {
@@ -94,25 +102,43 @@ final class OutcomeWaits {
         null);
   }
 
+  private boolean hasHad(JobId id, StopSignal signal) {
+    return journal.history(id).stream()
+        .anyMatch(
+            event -> event instanceof JobEvent.StopRequested stop && stop.signal().covers(signal));
+  }
+
+  private static boolean isOver(Job job) {
+    return job.status().isFinal();
+  }
+
   /** See {@link CoordinationService#await}. */
   Optional<Job> await(JobId id, Duration limit) throws InterruptedException {
-    CountDownLatch over = new CountDownLatch(1);
+    return await(id, limit, OutcomeWaits::isOver);
+  }
+
+  private Optional<Job> await(JobId id, Duration limit, Predicate<Job> isAwaited)
+      throws InterruptedException {
+    AtomicReference<CountDownLatch> news = new AtomicReference<>(new CountDownLatch(1));
     Consumer<JobEvent> consumer =
         event -> {
-          if (event instanceof JobEvent.Concluded) {
-            over.countDown();
+          if (event instanceof JobEvent.Concluded || event instanceof JobEvent.StopRequested) {
+            news.getAndSet(new CountDownLatch(1)).countDown();
           }
         };
     try (Watch _ = watches.add(id, consumer)) {
       long deadline = System.nanoTime() + limit.toNanos();
       boolean mayWait = true;
       while (true) {
+        CountDownLatch next = Objects.requireNonNull(news.get());
         Optional<Job> job = journal.find(id);
         Duration left = Duration.ofNanos(deadline - System.nanoTime());
-        if (job.isEmpty() || job.get().status().isFinal() || !left.isPositive() || !mayWait) {
+        if (job.isEmpty() || isAwaited.test(job.get()) || !left.isPositive() || !mayWait) {
           return job;
         }
-        mayWait = !shutdown.awaitUnlessOver(over, Comparables.min(left, RECHECK_INTERVAL));
+        boolean isWoken = shutdown.awaitUnlessOver(next, Comparables.min(left, RECHECK_INTERVAL));
+        // Without news, only the end of this peer wakes a wait.
+        mayWait = !isWoken || !next.equals(news.get());
       }
     }
   }

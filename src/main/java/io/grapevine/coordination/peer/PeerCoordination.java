@@ -36,6 +36,7 @@ import io.grapevine.job.Offer;
 import io.grapevine.job.OutcomeEnvelope;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.WaitReason;
 import io.grapevine.job.WorkType;
 import io.grapevine.ledger.LedgerEntry;
@@ -256,8 +257,8 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
   }
 
   @Override
-  public Optional<Cancellation> cancel(JobId id, String reason) {
-    return outcomes.cancel(id, reason);
+  public Optional<Cancellation> cancel(JobId id, String reason, @Nullable StopSignal signal) {
+    return outcomes.cancel(id, reason, signal);
   }
 
   @Override

@@ -289,6 +289,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
         case WorkerEffect.StartRun start -> start(start, false);
         case WorkerEffect.ResumeRun(WorkerEffect.StartRun run) -> start(run, true);
         case WorkerEffect.StopRun stop -> stop(stop.assignment());
+        case WorkerEffect.SignalRun it -> runner.signal(it.assignment(), it.signal());
         case WorkerEffect.StorageEffect task -> carryOut(task);
         case WorkerEffect.Report(var report) ->
             listeners.notifyEach(each -> each.workerReport(report));

@@ -48,16 +48,7 @@ public final class WorkCodec {
           frame.getPayloadBuilder().setTraceparent(ByteString.copyFromUtf8(payload.trace().text()));
         }
       }
-      case WorkMessage.Heartbeat heartbeat -> {
-        Heartbeat.Builder encoded = frame.getHeartbeatBuilder();
-        Progress progress = heartbeat.progress();
-        if (progress != null) {
-          encoded
-              .getProgressBuilder()
-              .setPercent(progress.percent())
-              .setMessage(progress.message());
-        }
-      }
+      case WorkMessage.Heartbeat heartbeat -> frame.setHeartbeat(encode(heartbeat));
       case WorkMessage.Output output ->
           frame
               .getOutputBuilder()
@@ -82,10 +73,21 @@ public final class WorkCodec {
               .setNextAwardMs(WireFields.millis(failed.slotFor(), 0));
       case WorkMessage.Acknowledgement _ ->
           frame.setAcknowledgement(Acknowledgement.getDefaultInstance());
+      case WorkMessage.Signal(var signal) ->
+          frame.getSignalBuilder().setSignal(WireFields.wireConstant(StopSignal.class, signal));
       case WorkMessage.Cancel cancel ->
           frame.getCancelBuilder().setReason(WireFields.shortened(cancel.reason()));
     }
     return frame.build().toByteArray();
+  }
+
+  private static Heartbeat encode(WorkMessage.Heartbeat heartbeat) {
+    Heartbeat.Builder encoded = Heartbeat.newBuilder();
+    Progress progress = heartbeat.progress();
+    if (progress != null) {
+      encoded.getProgressBuilder().setPercent(progress.percent()).setMessage(progress.message());
+    }
+    return encoded.build();
   }
 
   private static Award encode(WorkMessage.Award award) {
@@ -138,6 +140,10 @@ public final class WorkCodec {
               !frame.getFailure().getNotBegun(),
               WireFields.duration(frame.getFailure().getNextAwardMs(), 0));
       case ACKNOWLEDGEMENT -> new WorkMessage.Acknowledgement();
+      case SIGNAL ->
+          new WorkMessage.Signal(
+              WireFields.constant(
+                  io.grapevine.job.StopSignal.class, frame.getSignal().getSignal()));
       case CANCEL -> new WorkMessage.Cancel(WireFields.detail(frame.getCancel().getReason()));
       case KIND_NOT_SET -> throw new MalformedException("work frame of no known kind");
     };

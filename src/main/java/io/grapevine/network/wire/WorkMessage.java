@@ -96,6 +96,9 @@ public sealed interface WorkMessage {
   /** From the requester: it has stored the result. */
   record Acknowledgement() implements WorkMessage {}
 
+  /** From the requester: the work is to end, and to deliver what it has. */
+  record Signal(io.grapevine.job.StopSignal signal) implements WorkMessage {}
+
   /** From the requester: it has ended the attempt. */
   record Cancel(String reason) implements WorkMessage {}
 }

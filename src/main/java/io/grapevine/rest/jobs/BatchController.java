@@ -120,8 +120,12 @@ public final class BatchController {
   /** Cancels a batch, and shows it. */
   @PostMapping(PATH + "/{id}/cancel")
   @ResponseStatus(HttpStatus.ACCEPTED)
-  public BatchView cancel(@PathVariable String id) {
-    return view(submissions.cancel(batch(id).id()).orElseThrow(() -> Parameters.batchNotFound(id)));
+  public BatchView cancel(
+      @PathVariable String id, @RequestParam(required = false) @Nullable String signal) {
+    return view(
+        submissions
+            .cancel(batch(id).id(), Parameters.stopSignal(signal))
+            .orElseThrow(() -> Parameters.batchNotFound(id)));
   }
 
   /**

@@ -139,9 +139,11 @@ final class JobController {
 
   @PostMapping("/{id}/cancel")
   @ResponseStatus(HttpStatus.ACCEPTED)
-  JobView cancel(@PathVariable String id) {
+  JobView cancel(@PathVariable String id, @RequestParam(required = false) @Nullable String signal) {
     return view(
-        submissions.cancel(Parameters.jobId(id)).orElseThrow(() -> Parameters.jobNotFound(id)));
+        submissions
+            .cancel(Parameters.jobId(id), Parameters.stopSignal(signal))
+            .orElseThrow(() -> Parameters.jobNotFound(id)));
   }
 
   /** The job with its result, which is read only if there is one. */

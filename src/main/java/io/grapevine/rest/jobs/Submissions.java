@@ -12,6 +12,7 @@ import io.grapevine.job.Job;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobStatus;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.Parameters;
@@ -42,7 +43,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 @Component
 public final class Submissions {
-  /** Longest wait for the outcome of a cancellation, for large batches or a store that is stuck. */
+  /** Longest wait for the outcome of a live job that was cancelled. */
   private static final Duration CANCELLATION_LIMIT = Duration.ofSeconds(5);
 
   /** Pause between two questions about a job of another peer. */
@@ -302,20 +303,22 @@ public final class Submissions {
   }
 
   /**
-   * Cancels a job or batch, and waits some seconds at most for its outcome. Once that is in the
-   * journal, a crash cannot undo the cancellation.
+   * Cancels a job or batch, and waits some seconds at most until that is in the journal, so that a
+   * crash cannot undo it.
    *
+   * @param signal for long-running work, which then ends later; absent to end it at once
    * @return empty if it is unknown
    * @throws ProblemException if it ended in another way before
    * @throws JournalException if the outcome is not in the journal in time
    */
-  public Optional<Job> cancel(JobId id) {
-    return service.cancel(id, "cancelled by the client").map(this::cancelled);
+  public Optional<Job> cancel(JobId id, @Nullable StopSignal signal) {
+    return service.cancel(id, "cancelled by the client", signal).map(this::cancelled);
   }
 
   private Job cancelled(Cancellation answer) {
     // The service has waited already, unless it is a live job.
-    Job job = answer.tooLate() ? answer.job() : awaited(answer.job(), CANCELLATION_LIMIT);
+    Duration limit = answer.job().spec().isLive() ? CANCELLATION_LIMIT : Duration.ZERO;
+    Job job = answer.tooLate() ? answer.job() : awaited(answer.job(), limit);
     if (answer.tooLate() || (job.status().isFinal() && job.status() != JobStatus.CANCELLED)) {
       throw ProblemException.of(
           ProblemType.JOB_FINISHED,

@@ -96,6 +96,8 @@ public final class JobTimeline {
             .put("detail", it.detail())
             .put("failure", FailureView.of(it.verdict()));
       }
+      case JobEvent.StopRequested it ->
+          add(EventKind.STOP_REQUESTED, at).put("signal", it.signal()).put("detail", it.reason());
       case JobEvent.Concluded it -> concluded(it.outcome(), at);
     }
   }

@@ -57,7 +57,7 @@ final class ConsoleClient {
 
   private synchronized void notice(int attempt) throws IOException {
     if (latestAttempt != 0 && attempt > latestAttempt && isInputDropped) {
-      peer.call("POST", path + "/cancel");
+      peer.call("POST", path + "/cancel?signal=NONE");
       throw new CommandException(
           "The command had to start again, and its input is too large to be sent twice. The run is"
               + " cancelled. Put the input into a file.");

@@ -10,6 +10,7 @@ import io.grapevine.cli.client.Words;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.cli.launcher.Installer;
+import io.grapevine.job.StopSignal;
 import io.grapevine.run.folder.Project;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,17 +20,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import tools.jackson.databind.JsonNode;
 
 /** The commands that start, show and end runs. Each returns its exit code. */
 final class RunCommands {
   private static final int LISTED = 20;
-
-  /** How long Ctrl+C waits for the peer, and for the results that a sweep has. */
-  private static final long CANCEL_SECONDS = 5;
 
   private static final int CONFIRM_TRIES = 10;
   private static final long CONFIRM_PAUSE_MILLIS = 500;
@@ -66,9 +62,16 @@ final class RunCommands {
     }
     Optional<RunRecord> namesake = holderOfName(arguments);
     if (namesake.isPresent()) {
-      terminal.say(namesake.get() + " has that name, and was started before; nothing to do");
+      RunRecord earlier = namesake.get();
+      int code = earlier.isClosed() ? earlier.exitCode : Command.DONE;
+      terminal.say(
+          earlier
+              + " has that name, and was started before; "
+              + (code == 0
+                  ? "nothing to do"
+                  : "it did not succeed. To try again: grapevine retry " + earlier.number));
       new Collector(terminal, peer).ensure();
-      return Command.DONE;
+      return code;
     }
     peer.requireRunning();
     new TrustCommand(terminal, peer).askBefore(arguments);
@@ -147,12 +150,10 @@ final class RunCommands {
     void run() throws IOException;
   }
 
-  /** Starts a run, and follows it unless it is detached. Meanwhile Ctrl+C cancels it. */
+  /** Starts a run, and follows it unless it is detached. Meanwhile it gets the signals. */
   private int start(RunRecord run, boolean isDetached, Start start) throws IOException {
-    CountDownLatch over = new CountDownLatch(1);
-    Thread onSignal = new Thread(() -> cancelAtExit(run, over), "cancel");
-    Runtime.getRuntime().addShutdownHook(onSignal);
-    try (var _ = new Collector(terminal, peer).standBy(run)) {
+    try (var _ = new Interrupts(terminal, peer, run, status);
+        var _ = new Collector(terminal, peer).standBy(run)) {
       run.isDetached = isDetached;
       submit(run, start);
       if (isDetached && awaitAnswer(run)) {
@@ -164,13 +165,6 @@ final class RunCommands {
         status.say(run + ": " + Words.count(run.pending.size(), "item") + "; " + run.sent);
       }
       return new RunFollower(terminal, peer, run, RunFollower.Role.OWNER, status).follow();
-    } finally {
-      over.countDown();
-      try {
-        Runtime.getRuntime().removeShutdownHook(onSignal);
-      } catch (IllegalStateException endsAlready) {
-        // The exit code is that of the signal.
-      }
     }
   }
 
@@ -202,30 +196,6 @@ final class RunCommands {
       lookAt(run);
     }
     return !run.isClosed() || !run.id.isEmpty();
-  }
-
-  private void cancelAtExit(RunRecord run, CountDownLatch over) {
-    try {
-      boolean isNoted;
-      synchronized (RunStarter.SUBMITTING) {
-        isNoted = run.requestCancel();
-        if (!run.isSubmitted() && run.variables.isEmpty()) {
-          status.say("cancelled; nothing was started");
-          run.abandon("It was cancelled.");
-          return;
-        }
-      }
-      if (over.await(CANCEL_SECONDS, TimeUnit.SECONDS)) {
-        return;
-      } else if (isNoted) {
-        new Collector(terminal, peer).ensure();
-        status.say(run + " is being cancelled in the background. See: grapevine jobs");
-        return;
-      }
-    } catch (IOException | InterruptedException failed) {
-      // The advice below is all that is left.
-    }
-    terminal.say(run + " may still be running. End it: grapevine cancel " + run.number);
   }
 
   int logs(Arguments arguments) throws IOException {
@@ -299,9 +269,14 @@ final class RunCommands {
   }
 
   private void cancel(RunRecord run) throws IOException {
-    boolean isNoted = run.requestCancel();
+    boolean isNoted = run.requestCancel(StopSignal.TERMINATE);
     RunWatch watch = lookAt(run);
-    if (run.isClosed()) {
+    if (!run.isClosed() && watch.isRunning() && watch.problem().isEmpty()) {
+      // The command has some seconds to end, and then its files come back.
+      try (var _ = new Collector(terminal, peer).standBy(run)) {
+        int _ = new RunFollower(terminal, peer, run, RunFollower.Role.SILENT, status).follow();
+      }
+    } else if (run.isClosed()) {
       status.say(run.report);
     } else if (watch.isFinal()) {
       status.say(run + " " + peek(run));

@@ -5,6 +5,7 @@ import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
+import io.grapevine.job.StopSignal;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +62,7 @@ final class RunFollower {
         if (role != Role.OWNER) {
           return UNREAD;
         }
-        run.requestCancel();
+        run.requestCancel(StopSignal.TERMINATE);
       }
       if (run.isClosed()) {
         return end();

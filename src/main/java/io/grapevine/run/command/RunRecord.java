@@ -1,11 +1,14 @@
 package io.grapevine.run.command;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.files.Disk;
+import io.grapevine.job.StopSignal;
 import io.grapevine.run.folder.Folder;
 import io.grapevine.run.folder.Project;
 import java.io.Closeable;
@@ -20,6 +23,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -117,7 +122,7 @@ final class RunRecord {
   boolean isRetry;
 
   /** Outlasts the record, which Ctrl+C removes if nothing was submitted. */
-  private volatile boolean isCancelledHere;
+  private volatile @Nullable StopSignal signalHere;
 
   RunRecord(int number, Path directory) {
     this.number = number;
@@ -157,10 +162,11 @@ final class RunRecord {
    *
    * @return false if the disk refused the note, so that only this process knows of it
    */
-  boolean requestCancel() {
-    isCancelledHere = true;
+  synchronized boolean requestCancel(StopSignal signal) {
+    StopSignal strongest = signal().filter(earlier -> earlier.covers(signal)).orElse(signal);
+    signalHere = strongest;
     try {
-      Disk.replace(file("cancel"), new byte[0]);
+      Disk.replace(file("cancel"), strongest.name().getBytes(UTF_8));
       return true;
     } catch (IOException unwritable) {
       return false;
@@ -168,7 +174,22 @@ final class RunRecord {
   }
 
   boolean isCancelRequested() {
-    return isCancelledHere || Files.exists(file("cancel"));
+    return signal().isPresent();
+  }
+
+  /** The strongest signal that any process has asked for. */
+  Optional<StopSignal> signal() {
+    return Stream.of(signalHere, storedSignal()).filter(Objects::nonNull).max(Enum::compareTo);
+  }
+
+  private @Nullable StopSignal storedSignal() {
+    try {
+      return file("cancel").toFile().exists()
+          ? StopSignal.valueOf(Files.readString(file("cancel")))
+          : null;
+    } catch (IOException | IllegalArgumentException damaged) {
+      return StopSignal.TERMINATE;
+    }
   }
 
   /** Forgets the job that has ended, so that these items can be submitted. */

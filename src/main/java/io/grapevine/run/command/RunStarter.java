@@ -11,6 +11,8 @@ import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.MemberCommands;
+import io.grapevine.job.StopSignal;
+import io.grapevine.run.folder.Listing;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -221,7 +223,7 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
       if (failed.status() == PeerException.NO_ANSWER) {
         throw failed;
       }
-      run.requestCancel();
+      run.requestCancel(StopSignal.TERMINATE);
       throw new CommandException(
           "%s did not accept %s. It is cancelled. %s".formatted(name, run, failed.getMessage()));
     }

@@ -8,6 +8,7 @@ import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Command;
+import io.grapevine.job.StopSignal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -53,6 +54,9 @@ final class RunWatch {
   private int failures;
   private long retryAt = System.nanoTime();
   private boolean wasFinal;
+
+  /** The signal that the peer has accepted from this watch. */
+  private @Nullable StopSignal signalled;
 
   /** The peer's reasons, once this watch has cancelled a job that no machine would ever take. */
   private @Nullable JsonNode hopeless;
@@ -158,8 +162,9 @@ final class RunWatch {
       return;
     }
     // This needs no lock, so a process that is busy with files cannot delay it.
-    if (run.isCancelRequested() && !isFinal()) {
-      cancel();
+    StopSignal signal = run.signal().orElse(null);
+    if (signal != null && signal != signalled && !isFinal()) {
+      cancel(signal);
     }
     describe();
     if (isFinal() && !wasFinal) {
@@ -234,7 +239,7 @@ final class RunWatch {
     isWaiting = !earlier.run.isClosed();
     String why = earlier.problem.isEmpty() ? "" : ": " + earlier.problem;
     state = isWaiting ? "waits for " + earlier.run + why : "";
-    if (earlier.run.exitCode == 0) {
+    if (earlier.run.exitCode == 0 && !earlier.run.isCancelRequested()) {
       new RunStarter(terminal, peer, status).start(run, run.variables);
     } else if (earlier.run.isClosed()) {
       run.close(
@@ -341,7 +346,7 @@ final class RunWatch {
     } else if (System.nanoTime() - hopefulAt > HOPELESS_NANOS) {
       hopeless = obstacles;
       isWaiting = false;
-      cancel();
+      cancel(StopSignal.TERMINATE);
     } else {
       isWaiting = false;
     }
@@ -359,9 +364,10 @@ final class RunWatch {
         run + " cannot start: " + text + home);
   }
 
-  private void cancel() throws IOException {
+  private void cancel(StopSignal signal) throws IOException {
     try {
-      peer.call("POST", run.path() + "/cancel");
+      peer.call("POST", run.path() + "/cancel?signal=" + signal);
+      signalled = signal;
     } catch (PeerException refused) {
       if (refused.status() != 409) {
         throw refused;
@@ -391,7 +397,16 @@ final class RunWatch {
     } else if (job.hasNonNull("result")) {
       JsonNode result = job.path("result").path("json");
       String report = new JobResult(terminal, peer, run, job, result).bringBack(status);
-      run.close(JobResult.exitCode(result), report);
+      int own = JobResult.exitCode(result);
+      // The worker notices the end of the time first if this machine sleeps.
+      if (code == RunRecord.TIMED_OUT || result.path("timedOut").asBoolean(false)) {
+        run.close(RunRecord.TIMED_OUT, run + " is out of time\n" + report);
+      } else if (code == RunRecord.CANCELLED) {
+        boolean hasDecided = own != 0 && run.signal().equals(Optional.of(StopSignal.INTERRUPT));
+        run.close(hasDecided ? own : code, run + " is cancelled\n" + report);
+      } else {
+        run.close(own, report);
+      }
     } else if (code == RunRecord.FAILED) {
       run.close(code, run + " failed: " + job.path("failure").path("detail").asString(outcome));
     } else {

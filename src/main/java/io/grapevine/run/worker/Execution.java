@@ -51,6 +51,7 @@ final class Execution {
   private final Supervisor supervisor;
   private final CompletableFuture<Boolean> savedAtStop = new CompletableFuture<>();
   private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
+  private final StopSequence stop;
   private State state;
   private boolean isChild;
   private boolean isEnded;
@@ -89,6 +90,7 @@ final class Execution {
     this.folder = folder;
     this.machine = machine;
     this.state = state;
+    this.stop = new StopSequence(machine.times().grace());
     this.isEnded = state.starts() == 0;
     this.supervisor = new Supervisor(folder);
   }
@@ -162,6 +164,9 @@ final class Execution {
       if (!machine.lending().allows(job)) {
         throw WorkException.retryable(TAKEN_BACK);
       }
+      if (job.signal().isPresent()) {
+        throw WorkException.retryable("The run was stopped before its command began.");
+      }
       start(payload, space);
     }
     Runnable checkpoint = () -> checkpoint(payload, space, peer, job.requester(), awarded);
@@ -182,7 +187,10 @@ final class Execution {
       if (isOrderly && supervisor.status().isPresent() && !supervisor.hasWholeOutput()) {
         throw new DiskShortageException(OUTPUT_LOST);
       }
-      if (status == 0 || isOutOfMemory || state.starts() > payload.retries()) {
+      if (status == 0
+          || isOutOfMemory
+          || job.signal().isPresent()
+          || state.starts() > payload.retries()) {
         explain(status, payload, space);
         return result(status, Math.max(0, nanos), space, peer);
       }
@@ -256,6 +264,10 @@ final class Execution {
       OptionalInt status = supervisor.status();
       if (status.isPresent() || !isAlive) {
         return status.orElse(KILLED);
+      }
+      if (stop.advance(job, this::signal)) {
+        endProcesses(Duration.ZERO);
+        return KILLED;
       }
       requireRoom();
       long now = System.nanoTime();
@@ -395,6 +407,10 @@ final class Execution {
     result.put("bytesFetched", state.bytesFetched()).put("outOfMemory", isOutOfMemory);
     if (!entries.isEmpty()) {
       result.put("outputs", Tree.of(entries).write(store).toString());
+    }
+    if (stop.isForced()) {
+      return WorkResult.json(result.put("timedOut", stop.isTimedOut()))
+          .asFailure("The command was stopped.");
     }
     String end = isOutOfMemory ? "ran out of memory" : "ended with exit code " + status;
     WorkResult json = WorkResult.json(result);

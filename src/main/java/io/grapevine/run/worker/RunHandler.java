@@ -194,6 +194,11 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   }
 
   @Override
+  public boolean handlesSignals() {
+    return true;
+  }
+
+  @Override
   public boolean isOncePerMachine() {
     return true;
   }
@@ -380,8 +385,12 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
               pin,
               tree,
               List.of(job.requester()),
-              (present, total) ->
-                  job.progress((int) (100 * present / Math.max(1, total)), "fetching files"));
+              (present, total) -> {
+                if (job.signal().isPresent() && !job.isResumed()) {
+                  throw new InterruptedIOException("the run was stopped");
+                }
+                job.progress((int) (100 * present / Math.max(1, total)), "fetching files");
+              });
     }
     if (bytes > 0) {
       job.progress(0, "running");
@@ -396,7 +405,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
    */
   private String shortageBehind(Exception failed, JobContext job)
       throws WorkException, InterruptedException {
-    if (job.isCancelled()) {
+    if (job.isCancelled() || job.signal().isPresent()) {
       throw new InterruptedException("the run was stopped");
     }
     String detail =

@@ -52,7 +52,7 @@ final class CrawlController {
   @PostMapping("/{id}/cancel")
   @ResponseStatus(HttpStatus.ACCEPTED)
   BatchView cancel(@PathVariable String id) {
-    return batches.cancel(id);
+    return batches.cancel(id, null);
   }
 
   @GetMapping(path = "/{id}/results", produces = ShareFormat.ITEMS_MEDIA_TYPE)

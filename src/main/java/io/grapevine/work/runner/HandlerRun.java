@@ -5,6 +5,7 @@ import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Progress;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.WorkType;
 import io.grapevine.worker.Assignment;
@@ -50,6 +51,7 @@ final class HandlerRun {
   private final List<Future<?>> scheduled = new ArrayList<>();
   private @Nullable Thread working;
   private @Nullable RunResult stopReason;
+  private @Nullable StopSignal signal;
   private boolean over;
   private @Nullable Progress withheld;
   private boolean releaseDue;
@@ -151,6 +153,15 @@ final class HandlerRun {
 
   synchronized boolean isCancelled() {
     return over || stopReason != null;
+  }
+
+  /** Notes a signal, unless the run has had a stronger one. */
+  synchronized void signal(StopSignal next) {
+    signal = signal == null || next.covers(signal) ? next : signal;
+  }
+
+  synchronized Optional<StopSignal> signal() {
+    return Optional.ofNullable(signal);
   }
 
   /** Marks this thread as the handler's; false if the run was stopped before. */

@@ -10,6 +10,7 @@ import io.grapevine.job.FailureCode;
 import io.grapevine.job.Readiness;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.ShareFormat;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.Usage;
 import io.grapevine.job.Variant;
 import io.grapevine.job.WorkType;
@@ -176,8 +177,17 @@ public final class HandlerRunner implements JobRunner, Consoles {
     if (runs.putIfAbsent(assignment, run) != null) {
       throw new IllegalStateException(assignment + " runs already");
     }
-    run.schedule(() -> stop(run, new RunResult.Failed(outOfTime(limit))), limit);
+    Duration lastCall = limit;
+    if (handlesSignals(run)) {
+      run.schedule(() -> run.signal(StopSignal.TERMINATE), limit);
+      lastCall = limit.plus(StopSignal.DELIVERY_MAX);
+    }
+    run.schedule(() -> stop(run, new RunResult.Failed(outOfTime(limit))), lastCall);
     threads.execute(() -> carryOut(run));
+  }
+
+  private boolean handlesSignals(HandlerRun run) {
+    return catalog.handler(run.type()).filter(WorkHandler::handlesSignals).isPresent();
   }
 
   private static Failure outOfTime(Duration limit) {
@@ -304,6 +314,16 @@ public final class HandlerRunner implements JobRunner, Consoles {
     HandlerRun run = runs.get(assignment);
     if (run != null) {
       stop(run, new RunResult.Failed(CANCELLED));
+    }
+  }
+
+  @Override
+  public void signal(Assignment assignment, StopSignal signal) {
+    HandlerRun run = runs.get(assignment);
+    if (run != null && handlesSignals(run)) {
+      run.signal(signal);
+    } else {
+      stop(assignment);
     }
   }
 

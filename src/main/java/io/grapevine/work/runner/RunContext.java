@@ -7,6 +7,7 @@ import io.grapevine.job.Bytes;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.JobId;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.TraceParent;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.limits.HeapBudget;
@@ -99,6 +100,11 @@ final class RunContext implements JobContext, AutoCloseable {
   @Override
   public boolean isCancelled() {
     return run.isCancelled();
+  }
+
+  @Override
+  public Optional<StopSignal> signal() {
+    return run.signal();
   }
 
   @Override

@@ -22,6 +22,7 @@ import io.grapevine.job.RefusalReason;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.ReservationId;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.TraceParent;
 import io.grapevine.job.Usage;
 import io.grapevine.job.WorkType;
@@ -185,7 +186,11 @@ public final class RandomValues {
       case 6 -> new WorkMessage.WorkFailure(failure(), random.nextBoolean(), zeroOr(duration()));
       case 7 -> new WorkMessage.Acknowledgement();
       case 8 -> new WorkMessage.Output("text/plain", Bytes.wrap(digest().toBytes()));
-      default -> new WorkMessage.Cancel(text(200));
+      default ->
+          random.nextBoolean()
+              ? new WorkMessage.Cancel(text(200))
+              : new WorkMessage.Signal(
+                  random.nextBoolean() ? StopSignal.INTERRUPT : StopSignal.KILL);
     };
   }
 

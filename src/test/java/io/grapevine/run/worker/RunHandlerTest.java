@@ -17,6 +17,7 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Failure;
 import io.grapevine.job.JobId;
 import io.grapevine.job.Requirements;
+import io.grapevine.job.StopSignal;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.NoFiles;
 import io.grapevine.work.Console;
@@ -247,6 +248,21 @@ class RunHandlerTest {
 
     await().until(() -> processes.stream().noneMatch(RunHandlerTest::isAlive));
     await().until(() -> WorkFolders.list(data.resolve("runs/attempts")).isEmpty());
+  }
+
+  @Test
+  void commandThatIgnoresSigtermIsKilledAndItsFilesComeBack() throws Exception {
+    handler = handler(new RunResources.Times(Duration.ofMillis(100), LONG, LONG, LONG));
+    Context job = new Context(sh("trap '' TERM; echo 1 >log; echo begun; sleep 999"));
+    Future<JsonNode> run = start(job);
+    lines(job, 1);
+
+    job.signal = StopSignal.TERMINATE;
+
+    assertThat(run.get().path("exitCode").asInt()).isEqualTo(137);
+    assertThat(outputs(run.get()))
+        .containsEntry("files/log", "1\n")
+        .containsEntry("stdout", "begun\n");
   }
 
   /** The grace is an hour, so only SIGTERM can have ended them. */
@@ -684,6 +700,7 @@ class RunHandlerTest {
     PeerId requester = LAPTOP;
     PeerId acceptedBy = LAPTOP;
     volatile @Nullable Console console;
+    volatile @Nullable StopSignal signal;
     volatile boolean isResumed;
     volatile boolean isSuspended;
     volatile boolean wasSuspended;
@@ -722,6 +739,11 @@ class RunHandlerTest {
     @Override
     public boolean isCancelled() {
       return Thread.currentThread().isInterrupted();
+    }
+
+    @Override
+    public Optional<StopSignal> signal() {
+      return Optional.ofNullable(signal);
     }
 
     @Override

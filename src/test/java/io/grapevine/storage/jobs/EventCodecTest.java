@@ -30,6 +30,7 @@ import io.grapevine.job.Requirements;
 import io.grapevine.job.ReservationId;
 import io.grapevine.job.ScoredBid;
 import io.grapevine.job.SelectionPolicy;
+import io.grapevine.job.StopSignal;
 import io.grapevine.job.WorkType;
 import io.grapevine.storage.sql.StoreException;
 import io.grapevine.testing.JobSamples;
@@ -119,6 +120,7 @@ class EventCodecTest {
             job(7), START, new Refusal(2, peer(4), RefusalReason.UNSUITABLE, "too \"small\"")));
     all.add(
         new JobEvent.ProgressReported(job(7), START, ATTEMPT, new Progress(40, "half – almost")));
+    all.add(new JobEvent.StopRequested(job(7), START, StopSignal.INTERRUPT, false, "enough"));
     all.add(
         new JobEvent.AttemptEnded(job(7), START, ATTEMPT, AttemptEnd.TIMED_OUT, "after 2 s", null));
     all.add(

@@ -1,0 +1,105 @@
+package io.grapevine.run.command;
+
+import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.PeerException;
+import io.grapevine.cli.client.StatusLine;
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.launcher.Signals;
+import io.grapevine.job.StopSignal;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * What signals do to the command that has started a run.
+ *
+ * <p>Ctrl+C goes to the remote command as SIGINT, a second one as SIGTERM, and a third as SIGKILL.
+ * This process keeps showing the output and brings the files back. After the third, and after any
+ * other signal that ends this process, it waits a few seconds and leaves the rest to the {@link
+ * Collector}.
+ */
+final class Interrupts implements Closeable {
+  /** How long this process waits for the end of the run when it has to exit. */
+  private static final long EXIT_SECONDS = 5;
+
+  private final Terminal terminal;
+  private final PeerClient peer;
+  private final RunRecord run;
+  private final StatusLine status;
+  private final AtomicInteger count = new AtomicInteger();
+  private final CountDownLatch over = new CountDownLatch(1);
+  private final Thread atExit = new Thread(this::cancelAtExit, "cancel");
+  private final Closeable handler;
+
+  /** Handles signals until it is closed. */
+  Interrupts(Terminal terminal, PeerClient peer, RunRecord run, StatusLine status) {
+    this.terminal = terminal;
+    this.peer = peer;
+    this.run = run;
+    this.status = status;
+    Runtime.getRuntime().addShutdownHook(atExit);
+    handler = Signals.handle("INT", this::interrupt);
+  }
+
+  private void interrupt() {
+    StopSignal[] signals = StopSignal.values();
+    StopSignal signal = signals[Math.min(count.getAndIncrement(), signals.length - 1)];
+    if (signal == StopSignal.TERMINATE) {
+      status.say("sent SIGTERM; press Ctrl+C again for SIGKILL");
+    }
+    if (!forward(signal) || signal == StopSignal.KILL) {
+      System.exit(RunRecord.CANCELLED);
+    }
+  }
+
+  /** Returns whether the peer has the signal, so that waiting for the end makes sense. */
+  private boolean forward(StopSignal signal) {
+    boolean _ = run.requestCancel(signal);
+    try {
+      if (!run.id.isEmpty()) {
+        peer.call("POST", run.path() + "/cancel?signal=" + signal);
+      }
+      return !run.id.isEmpty();
+    } catch (IOException failed) {
+      // A run that is over already is bringing its files back.
+      return failed instanceof PeerException refused && refused.status() == 409;
+    }
+  }
+
+  private void cancelAtExit() {
+    try {
+      boolean isNoted;
+      synchronized (RunStarter.SUBMITTING) {
+        isNoted = run.requestCancel(StopSignal.TERMINATE);
+        if (!run.isSubmitted() && run.variables.isEmpty()) {
+          status.say("cancelled; nothing was started");
+          run.abandon("It was cancelled.");
+          return;
+        }
+      }
+      if (over.await(EXIT_SECONDS, TimeUnit.SECONDS)) {
+        return;
+      } else if (isNoted) {
+        new Collector(terminal, peer).ensure();
+        status.say(run + " is being cancelled in the background. See: grapevine jobs");
+        return;
+      }
+    } catch (IOException | InterruptedException failed) {
+      // The advice below is all that is left.
+    }
+    terminal.say(run + " may still be running. End it: grapevine cancel " + run.number);
+  }
+
+  @Override
+  public void close() throws IOException {
+    over.countDown();
+    handler.close();
+    try {
+      Runtime.getRuntime().removeShutdownHook(atExit);
+    } catch (IllegalStateException endsAlready) {
+      // The exit code is that of the signal.
+    }
+  }
+}
