@@ -17,7 +17,9 @@ from ._peer import GrapevineError, Peer
 #: The folder of a run that has this package, the calls and their results.
 OWN = ".grapevine"
 
-_BLOCK_SIZE = 4 << 20
+_CHUNK_SIZE = 1 << 20
+_PARTS_MAX = 1024
+_REFERENCE = struct.Struct(">32sqi")
 _FILES_MAX = 50_000
 _ALWAYS_LEFT_OUT = {".git", ".venv", ".env", "node_modules", "__pycache__"}
 _KEYS = {"peer.key", "access.key", "network.keys"}
@@ -110,22 +112,48 @@ def _imported_folders() -> set[Path]:
 
 def upload(peer: Peer, files: dict[str, Path | bytes]) -> str:
     """Gives the peer the blocks that it lacks, and returns the id of the tree."""
+    top: dict = {}
+    for path, source in files.items():
+        *parents, name = PurePosixPath(path).parts
+        folder = top
+        for parent in parents:
+            folder = folder.setdefault(parent, {})
+        folder[name] = source
     blocks = _Blocks(peer)
-    folders = {str(parent) for name in files for parent in PurePosixPath(name).parents} - {"."}
-    tree = [b"GVT\1", os.urandom(32)]
-    for name in sorted({*files, *folders}, key=lambda it: it.encode("utf-16-be", "surrogatepass")):
-        source = files.get(name)
-        kind = 2 if source is None else int(isinstance(source, Path) and bool(source.stat().st_mode & 0o100))
-        path = name.encode("utf-8", "surrogateescape")
-        tree.append(struct.pack(">BH", kind, len(path)) + path)
-        if source is not None:
-            with open(source, "rb") if isinstance(source, Path) else io.BytesIO(source) as stream:
-                digest, size = blocks.add_blob(stream)
-            modified = int(source.stat().st_mtime * 1000) if isinstance(source, Path) else 0
-            tree.append(struct.pack(">qq", modified, size) + digest)
-    digest, size = blocks.add_blob(io.BytesIO(b"".join(tree)))
+    root = b"GVT\2" + os.urandom(32) + _directory(blocks, top)[0]
+    digest = blocks.add(root)
     blocks.flush()
-    return f"{digest.hex()}-{size}"
+    return f"{digest.hex()}-{len(root)}"
+
+
+def _directory(blocks: _Blocks, folder: dict) -> tuple[bytes, int]:
+    """Adds all that is in a folder, and returns the folder's own block and the size of its files."""
+    entries = []
+    for name in sorted(folder, key=lambda it: it.encode("utf-16-be", "surrogatepass")):
+        source = folder[name]
+        if isinstance(source, dict):
+            block, size = _directory(blocks, source)
+            kind, mode, rest = 1, 0o755, _REFERENCE.pack(blocks.add(block), size, len(block))
+        else:
+            stat = source.stat() if isinstance(source, Path) else None
+            with open(source, "rb") if stat else io.BytesIO(source) as stream:
+                digest, size, index_size = blocks.add_blob(stream)
+            kind, mode = 0, stat.st_mode & 0o777 if stat else 0o644
+            rest = struct.pack(">q", stat.st_mtime_ns if stat else 0) + _REFERENCE.pack(digest, size, index_size)
+        text = name.encode("utf-8", "surrogateescape")
+        entries.append((struct.pack(">BHB", kind, mode, len(text)) + text + rest, size))
+    pages = [
+        (b"\0" + b"".join(entry for entry, _ in page), sum(size for _, size in page))
+        for page in _slices(entries) or [[]]
+    ]
+    if len(pages) == 1:
+        return pages[0]
+    references = (_REFERENCE.pack(blocks.add(page), size, len(page)) for page, size in pages)
+    return b"\1" + b"".join(references), sum(size for _, size in pages)
+
+
+def _slices(items: list) -> list[list]:
+    return [items[at : at + _PARTS_MAX] for at in range(0, len(items), _PARTS_MAX)]
 
 
 class _Blocks:
@@ -136,18 +164,24 @@ class _Blocks:
         self._unsent: dict[bytes, bytes] = {}
         self._size = 0
 
-    def add_blob(self, stream) -> tuple[bytes, int]:
-        digests, size = [], 0
-        while block := stream.read(_BLOCK_SIZE):
-            digests.append(self._add(block))
-            size += len(block)
-        return digests[0] if len(digests) == 1 else self._add(b"".join(digests)), size
+    def add_blob(self, stream) -> tuple[bytes, int, int]:
+        """Returns the digest, the size and the index's size. It cuts at fixed offsets, which is fast in Python."""
+        parts = []
+        while chunk := stream.read(_CHUNK_SIZE):
+            parts.append((self.add(chunk), len(chunk), 0))
+        while len(parts) > 1:
+            parts = [self._add_index(some) for some in _slices(parts)]
+        return parts[0] if parts else (self.add(b""), 0, 0)
 
-    def _add(self, block: bytes) -> bytes:
+    def _add_index(self, parts: list) -> tuple[bytes, int, int]:
+        index = b"".join(_REFERENCE.pack(*part) for part in parts)
+        return self.add(index), sum(size for _, size, _ in parts), len(index)
+
+    def add(self, block: bytes) -> bytes:
         digest = hashlib.sha256(block).digest()
         self._unsent[f"{digest.hex()}-{len(block)}".encode()] = block
         self._size += len(block)
-        if self._size > 2 * _BLOCK_SIZE or len(self._unsent) >= 5000:
+        if self._size > 8 * _CHUNK_SIZE or len(self._unsent) >= 5000:
             self.flush()
         return digest
 

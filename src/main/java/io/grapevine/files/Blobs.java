@@ -1,21 +1,52 @@
 package io.grapevine.files;
 
-import static io.grapevine.job.BlobId.BLOCK_SIZE;
-
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Digest;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
-/** Writes and reads blobs. Each stream has one block on the heap, and is for one thread. */
+/**
+ * Writes and reads blobs, with a few megabytes on the heap whatever their size.
+ *
+ * <p>A blob of up to 1 MiB is one block. A larger one is cut by the {@link Chunker}, and its index
+ * lists the parts: chunks, holes, or further indexes if there are more than 1 024 of them. A hole
+ * has a size and no block.
+ */
 public final class Blobs {
+  /** Largest blob that is not cut, in bytes. */
+  public static final int UNCUT_MAX = 1 << 20;
+
+  /** An encoded id: the digest, the size and the size of the index. */
+  static final int ID_SIZE = Digest.SIZE_BYTES + Long.BYTES + Integer.BYTES;
+
+  private static final int PARTS_MAX = 1024;
+  private static final int LEVELS_MAX = 4;
+
+  /** Stands in an index in the place of a digest. No bytes are known to have it. */
+  private static final Digest HOLE = Digest.ofDigest(new byte[Digest.SIZE_BYTES]);
+
+  /**
+   * A range of a blob that is one block or one hole.
+   *
+   * @param block null for a hole, which reads as zeros
+   */
+  public record Extent(long offset, long size, @Nullable BlobId block) {
+    /** The offset of the next extent. */
+    public long end() {
+      return offset + size;
+    }
+  }
+
   private Blobs() {}
 
   /** Stores all that a stream gives. It does not close the stream. */
@@ -25,50 +56,40 @@ public final class Blobs {
     return output.finish();
   }
 
-  /** Reads a blob. A read throws if its block is missing, or has another size than the id says. */
-  public static InputStream read(Blocks blocks, BlobId id) throws IOException {
-    List<BlobId> all = blocks(blocks, id);
+  /**
+   * Reads a blob, for one thread. A read throws if its block is missing, or has another size than
+   * the index says.
+   */
+  public static InputStream read(Blocks blocks, BlobId id) {
+    Extents extents = new Extents(blocks, id);
     Bytes.Source source =
         new Bytes.Source() {
-          private int loaded = -1;
-          private Bytes block = Bytes.wrap(new byte[0]);
+          private @Nullable BlobId loaded;
+          private byte[] bytes = new byte[0];
 
           @Override
           public byte[] read(long at) throws IOException {
-            int number = (int) (at / BLOCK_SIZE);
-            if (number != loaded) {
-              block = Bytes.wrap(readBlock(blocks, all.get(number)));
-              loaded = number;
+            Extent extent = extents.at(at);
+            int count = (int) Math.min(extent.end() - at, Bytes.PIECE_MAX);
+            if (extent.block() == null) {
+              return new byte[count];
             }
-            return block.slice(at % BLOCK_SIZE, at % BLOCK_SIZE + Bytes.PIECE_MAX).array();
+            if (!extent.block().equals(loaded)) {
+              bytes = readBlock(blocks, extent.block());
+              loaded = extent.block();
+            }
+            int from = (int) (at - extent.offset());
+            return Arrays.copyOfRange(bytes, from, from + count);
           }
         };
     return Bytes.of(source, id.size()).stream();
   }
 
   /**
-   * The blocks with the content, in order; at least one. It reads only the index.
+   * Reads one block.
    *
-   * @throws IOException if the index is missing, or does not fit the size
+   * @throws IOException if it is missing, or has another size than its id says
    */
-  public static List<BlobId> blocks(Blocks blocks, BlobId id) throws IOException {
-    if (!id.hasIndex()) {
-      return List.of(id);
-    }
-    byte[] index = readBlock(blocks, index(id));
-    List<BlobId> all = new ArrayList<>();
-    for (int at = 0; at < index.length; at += Digest.SIZE_BYTES) {
-      Digest digest = Digest.ofDigest(Arrays.copyOfRange(index, at, at + Digest.SIZE_BYTES));
-      all.add(new BlobId(digest, Math.min(BLOCK_SIZE, id.size() - (long) all.size() * BLOCK_SIZE)));
-    }
-    return all;
-  }
-
-  /** The block with the index of a blob that has one. */
-  public static BlobId index(BlobId id) {
-    return new BlobId(id.digest(), Math.ceilDiv(id.size(), BLOCK_SIZE) * Digest.SIZE_BYTES);
-  }
-
   public static byte[] readBlock(Blocks blocks, BlobId id) throws IOException {
     byte[] block = blocks.read(id.digest());
     if (block.length != id.size()) {
@@ -77,13 +98,127 @@ public final class Blobs {
     return block;
   }
 
-  /** Cuts what is written into blocks. It needs no closing. */
+  /** The place of the first byte in this range that is not zero; {@code to} if there is none. */
+  public static int zerosEnd(byte[] bytes, int from, int to) {
+    return Chunker.zerosEnd(bytes, from, to);
+  }
+
+  static void putId(ByteBuffer out, BlobId id) {
+    out.put(id.digest().toBytes()).putLong(id.size()).putInt(id.indexSize());
+  }
+
+  static BlobId getId(ByteBuffer in) {
+    return new BlobId(getDigest(in), in.getLong(), in.getInt());
+  }
+
+  static Digest getDigest(ByteBuffer in) {
+    byte[] digest = new byte[Digest.SIZE_BYTES];
+    in.get(digest);
+    return Digest.ofDigest(digest);
+  }
+
+  /** The extents of an index whose blob begins at an offset. A block may be a further index. */
+  static List<Extent> parts(byte[] index, long offset, long size) throws IOException {
+    if (index.length % ID_SIZE != 0 || index.length > PARTS_MAX * ID_SIZE) {
+      throw malformed();
+    }
+    List<Extent> parts = new ArrayList<>();
+    long at = offset;
+    for (ByteBuffer in = ByteBuffer.wrap(index); in.hasRemaining(); at = parts.getLast().end()) {
+      Digest digest = getDigest(in);
+      long length = in.getLong();
+      int indexSize = in.getInt();
+      if (length <= 0 || length > size) {
+        throw malformed();
+      }
+      try {
+        BlobId part = digest.equals(HOLE) ? null : new BlobId(digest, length, indexSize);
+        parts.add(new Extent(at, length, part));
+      } catch (IllegalArgumentException outOfRange) {
+        throw malformed();
+      }
+    }
+    if (at != offset + size) {
+      throw malformed();
+    }
+    return parts;
+  }
+
+  private static IOException malformed() {
+    return new IOException("The index of a file is malformed.");
+  }
+
+  /**
+   * Finds the extents of a blob. It keeps the indexes that lead to the last one, so a pass from the
+   * beginning to the end reads each index once. For one thread.
+   */
+  public static final class Extents {
+    private final Blocks blocks;
+    private final BlobId id;
+    private final Deque<List<Extent>> levels = new ArrayDeque<>();
+
+    public Extents(Blocks blocks, BlobId id) {
+      this.blocks = blocks;
+      this.id = id;
+      levels.push(List.of(new Extent(0, id.size(), id)));
+    }
+
+    /**
+     * The extent with the byte at this offset.
+     *
+     * @throws IOException if an index is missing or malformed
+     */
+    public Extent at(long offset) throws IOException {
+      Objects.checkIndex(offset, id.size());
+      while (offset < levels.getFirst().getFirst().offset()
+          || offset >= levels.getFirst().getLast().end()) {
+        levels.pop();
+      }
+      while (true) {
+        Extent found = find(levels.getFirst(), offset);
+        BlobId part = found.block();
+        if (part == null || !part.hasIndex()) {
+          return found;
+        }
+        if (levels.size() > LEVELS_MAX) {
+          throw malformed();
+        }
+        levels.push(parts(readBlock(blocks, part.block()), found.offset(), found.size()));
+      }
+    }
+
+    private static Extent find(List<Extent> parts, long offset) {
+      int low = 0;
+      for (int high = parts.size() - 1; low < high; ) {
+        int middle = (low + high) >>> 1;
+        if (parts.get(middle).end() <= offset) {
+          low = middle + 1;
+        } else {
+          high = middle;
+        }
+      }
+      return parts.get(low);
+    }
+  }
+
+  /** Cuts what is written into blocks. It is for one thread, and needs no closing. */
   public static final class Output extends OutputStream {
+    private static final int BUFFER_MAX = 2 * Chunker.LOOKAHEAD;
+
+    /** The parts that are in no index yet. */
+    private static final class Level {
+      final ByteBuffer index = ByteBuffer.allocate(PARTS_MAX * ID_SIZE);
+      long size;
+    }
+
     private final Blocks.Sink sink;
-    private final ByteArrayOutputStream index = new ByteArrayOutputStream();
-    private byte[] block = new byte[0];
+    private final List<Level> levels = new ArrayList<>();
+    private byte[] buffer = new byte[0];
     private int filled;
     private long size;
+
+    /** The zeros just before the buffer, while a hole has not ended. */
+    private long hole;
 
     public Output(Blocks.Sink sink) {
       this.sink = sink;
@@ -100,30 +235,88 @@ public final class Blobs {
       if (size + length > BlobId.SIZE_MAX) {
         throw new IOException("a file has at most 512 GiB");
       }
-      for (int done = 0; done < length; ) {
-        if (filled == BLOCK_SIZE) {
-          index.writeBytes(sink.write(block).toBytes());
-          filled = 0;
-        }
-        int count = Math.min(length - done, BLOCK_SIZE - filled);
-        if (filled + count > block.length) {
-          block = Arrays.copyOf(block, Math.clamp(2L * block.length, filled + count, BLOCK_SIZE));
-        }
-        System.arraycopy(bytes, offset + done, block, filled, count);
-        filled += count;
-        done += count;
-      }
       size += length;
+      for (int at = offset, end = offset + length; at < end; ) {
+        if (hole > 0 && filled == 0) {
+          int zeros = Chunker.zerosEnd(bytes, at, end) - at;
+          hole += zeros;
+          at += zeros;
+        }
+        int count = Math.min(end - at, BUFFER_MAX - filled);
+        if (filled + count > buffer.length) {
+          buffer =
+              Arrays.copyOf(buffer, Math.clamp(4L * buffer.length, filled + count, BUFFER_MAX));
+        }
+        System.arraycopy(bytes, at, buffer, filled, count);
+        filled += count;
+        at += count;
+        if (filled == BUFFER_MAX) {
+          cut(Chunker.LOOKAHEAD);
+        }
+      }
     }
 
-    /** Writes the last block and the index. Call it once, at the end. */
-    public BlobId finish() throws IOException {
-      Digest last = sink.write(filled == block.length ? block : Arrays.copyOf(block, filled));
-      if (index.size() == 0) {
-        return new BlobId(last, size);
+    /** Writes chunks and holes while the buffer has at least so many bytes. */
+    private void cut(int least) throws IOException {
+      int start = 0;
+      while (filled - start >= least) {
+        endHole();
+        int end = Chunker.chunkEnd(buffer, start, filled);
+        if (end > start) {
+          add(0, sink.write(Arrays.copyOfRange(buffer, start, end)), end - start, 0);
+        } else {
+          end = Chunker.zerosEnd(buffer, start, filled);
+          hole = (long) end - start;
+        }
+        start = end;
       }
-      index.writeBytes(last.toBytes());
-      return new BlobId(sink.write(index.toByteArray()), size);
+      filled -= start;
+      System.arraycopy(buffer, start, buffer, 0, filled);
+    }
+
+    private void endHole() throws IOException {
+      if (hole > 0) {
+        add(0, HOLE, hole, 0);
+        hole = 0;
+      }
+    }
+
+    private void add(int height, Digest digest, long length, int indexSize) throws IOException {
+      if (height == levels.size()) {
+        levels.add(new Level());
+      }
+      Level level = levels.get(height);
+      if (!level.index.hasRemaining()) {
+        passUp(height);
+      }
+      level.index.put(digest.toBytes()).putLong(length).putInt(indexSize);
+      level.size += length;
+    }
+
+    private void passUp(int height) throws IOException {
+      BlobId index = writeIndex(levels.get(height));
+      add(height + 1, index.digest(), index.size(), index.indexSize());
+    }
+
+    private BlobId writeIndex(Level level) throws IOException {
+      byte[] index = Arrays.copyOf(level.index.array(), level.index.position());
+      BlobId id = new BlobId(sink.write(index), level.size, index.length);
+      level.index.clear();
+      level.size = 0;
+      return id;
+    }
+
+    /** Writes the last chunks and the index. Call it once, at the end. */
+    public BlobId finish() throws IOException {
+      if (size <= UNCUT_MAX) {
+        return new BlobId(sink.write(Arrays.copyOf(buffer, filled)), size);
+      }
+      cut(1);
+      endHole();
+      for (int height = 0; height < levels.size() - 1; height++) {
+        passUp(height);
+      }
+      return writeIndex(levels.getLast());
     }
   }
 }

@@ -137,6 +137,16 @@ public final class BlockStore implements Blocks, Blocks.Sink {
     return manifest.isWhole() && manifest.blocks().allMatch(this::has);
   }
 
+  /** Whether the block of a node and all blocks below it are here. Asking counts as a use. */
+  public boolean isWhole(Node node) {
+    try {
+      Manifest manifest = Manifest.of(this, node);
+      return manifest.isWhole() && manifest.blocks().allMatch(this::has);
+    } catch (IOException malformed) {
+      return false;
+    }
+  }
+
   /** Whether a block is here with this size, in general without reading it. It counts as a use. */
   public boolean has(BlobId block) {
     return files.has(block);
@@ -209,6 +219,28 @@ public final class BlockStore implements Blocks, Blocks.Sink {
           }
         },
         blocks.stream().mapToLong(BlobId::size).sum());
+  }
+
+  /** Does {@link #bytes(List, Runnable)} for a blob that was cut by its content. */
+  public Bytes bytes(BlobId blob, Runnable repair) {
+    Blobs.Extents extents = new Blobs.Extents(repairedBy(repair::run), blob);
+    return Bytes.of(
+        new Bytes.Source() {
+          private Blobs.Extent extent = new Blobs.Extent(0, 0, null);
+          private Bytes block = Bytes.wrap(new byte[0]);
+
+          @Override
+          public synchronized byte[] read(long at) throws IOException {
+            if (at < extent.offset() || at >= extent.end()) {
+              extent = extents.at(at);
+              block = extent.block() == null ? block : bytes(List.of(extent.block()), repair);
+            }
+            return extent.block() == null
+                ? new byte[(int) Math.min(extent.end() - at, Bytes.PIECE_MAX)]
+                : Objects.requireNonNull(block.source()).read(at - extent.offset());
+          }
+        },
+        blob.size());
   }
 
   /**

@@ -33,7 +33,8 @@ public interface Blocks {
   interface Sink {
 
     /**
-     * Accepts a block and returns its digest. The caller may use the array again afterwards.
+     * Accepts a block and returns its digest. The sink may keep the array, so neither side may
+     * change it.
      *
      * @throws DiskFullException if there is no room for it
      */

@@ -46,6 +46,16 @@ public final class FileNames {
     return bytes.toByteArray();
   }
 
+  /** The number of bytes that {@link #toBytes} gives. */
+  static int length(String path) {
+    return isAscii(path) ? path.length() : toBytes(path).length;
+  }
+
+  /** Whether a path has no NUL, and is the text that {@link #fromBytes} gives for its bytes. */
+  static boolean isCanonical(String path) {
+    return path.indexOf(0) < 0 && (isAscii(path) || fromBytes(toBytes(path)).equals(path));
+  }
+
   public static String fromBytes(byte[] bytes) {
     String plain = new String(bytes, UTF_8);
     if (plain.indexOf(0xfffd) < 0) {

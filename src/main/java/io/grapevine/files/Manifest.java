@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -13,9 +14,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The different blocks of a tree, each with its size, in an order on which all peers agree: the
- * tree's index, its content, the indexes of its files, and their content. Each of these levels
- * names the next one. So a peer that lacks blocks knows a beginning of the list.
+ * The different blocks of a tree, each with its size, in an order on which all peers agree: its
+ * {@link Node}s, breadth first. So a peer that lacks blocks knows a beginning of the list.
  */
 public final class Manifest {
   /** Most blocks of a tree. */
@@ -44,10 +44,27 @@ public final class Manifest {
    * @throws IOException if the tree is malformed or has too many blocks
    */
   public static Manifest of(Blocks blocks, BlobId tree) throws IOException {
-    Set<BlobId> found = new LinkedHashSet<>();
+    return of(blocks, Node.tree(tree));
+  }
+
+  static Manifest of(Blocks blocks, Node root) throws IOException {
+    List<Node> nodes = new ArrayList<>(List.of(root));
+    Set<Node> seen = new HashSet<>(nodes);
+    Set<BlobId> found = new LinkedHashSet<>(List.of(root.block()));
     try {
-      add(blocks, List.of(tree), found);
-      add(blocks, Tree.read(blocks, tree).blobs(), found);
+      for (int i = 0; i < nodes.size(); i++) {
+        for (Node child : nodes.get(i).children(blocks)) {
+          if (seen.add(child)) {
+            nodes.add(child);
+            found.add(child.block());
+          }
+        }
+        if (nodes.size() > BLOCKS_MAX) {
+          throw new IOException(
+              "The files have more than %d blocks. Pack small files into an archive."
+                  .formatted(BLOCKS_MAX));
+        }
+      }
       return new Manifest(found, true);
     } catch (NoSuchFileException missing) {
       return new Manifest(found, false);
@@ -60,25 +77,6 @@ public final class Manifest {
       return of(blocks, tree);
     } catch (IOException malformed) {
       return EMPTY;
-    }
-  }
-
-  private static void add(Blocks blocks, List<BlobId> blobs, Set<BlobId> found) throws IOException {
-    List<BlobId> different = new ArrayList<>(new LinkedHashSet<>(blobs));
-    long count = found.size();
-    for (BlobId blob : different) {
-      count += blob.hasIndex() ? 1 + Math.ceilDiv(blob.size(), BlobId.BLOCK_SIZE) : 1;
-      if (count > BLOCKS_MAX) {
-        throw new IOException(
-            "The files have more than %d blocks. Pack small files into an archive."
-                .formatted(BLOCKS_MAX));
-      }
-      if (blob.hasIndex()) {
-        found.add(Blobs.index(blob));
-      }
-    }
-    for (BlobId blob : different) {
-      found.addAll(Blobs.blocks(blocks, blob));
     }
   }
 

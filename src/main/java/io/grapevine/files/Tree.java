@@ -1,19 +1,23 @@
 package io.grapevine.files;
 
+import io.grapevine.files.Directory.Block;
+import io.grapevine.files.Directory.Child;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -22,28 +26,40 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of a folder, stored as a blob. A salt makes its id impossible to guess, so the id is
- * the permission to read the files.
+ * The content of a folder, as an immutable Merkle tree: each directory is a block that names its
+ * files and subdirectories by their digests, as in git. After an edit of {@code src/a.py} only the
+ * blocks of {@code src} and of the top are new. All others have the digests that they had, so they
+ * are not sent, parsed or compared again.
+ *
+ * <p>The root block has a salt, which makes the id of a tree impossible to guess, so the id is the
+ * permission to read the files. The directories below have none. To guess the digest of one takes
+ * the digests and times of all that is in it, and so reveals nothing new. A tree that is made from
+ * others gets its salt from theirs, so the same steps give the same id.
  *
  * <p>Nothing in a tree leads out of it. The parent of each entry is a folder of the tree, and a
  * link climbs only at its beginning and no higher than the top. So no chain of links can leave it.
- *
- * <p>A tree that is made from others has a salt that is made from theirs. The same steps give the
- * same id.
  */
 public final class Tree {
-  /** Most entries of a tree. */
+  /** Most entries of a tree, at all depths together. */
   public static final int ENTRIES_MAX = 250_000;
 
-  /** Largest encoded tree, in bytes. */
-  public static final int ENCODED_SIZE_MAX = 32 << 20;
+  /** Most bytes of all paths and targets of a tree. */
+  public static final int TEXT_SIZE_MAX = 32 << 20;
 
+  /** Longest path or target, in bytes. */
   public static final int PATH_LENGTH_MAX = 2048;
-  private static final int DEPTH_MAX = 128;
-  private static final int MAGIC = 0x47565401;
-  private static final int SALT_SIZE = Digest.SIZE_BYTES;
 
-  /** What an entry is. The order is part of the encoding. */
+  static final int DEPTH_MAX = 128;
+
+  private static final int NAME_LENGTH_MAX = 255;
+  private static final int MAGIC = 0x47565402;
+  private static final int SALT_SIZE = Digest.SIZE_BYTES;
+  private static final int HEADER_SIZE = Integer.BYTES + SALT_SIZE;
+
+  /** The tree without entries. */
+  public static final Tree EMPTY = new Tree(Directory.EMPTY, new byte[SALT_SIZE]);
+
+  /** What an entry is. */
   public enum Type {
     FILE,
     FOLDER,
@@ -73,21 +89,14 @@ public final class Tree {
      * @throws IllegalArgumentException if the path or the target is malformed or leads outside
      */
     public Entry {
-      String[] names = path.split("/", -1);
-      require(names.length <= DEPTH_MAX && areNames(path, names, 0), "is not relative", path);
+      int depth = depth(path);
+      require(depth <= DEPTH_MAX, "is not relative", path);
       boolean isFile = type == Type.FILE;
       mode = type == Type.LINK ? 0777 : mode & 0777;
       modifiedNanos = isFile ? modifiedNanos : 0;
       require(isFile == (content != null), "has the wrong content", path);
       require((type == Type.LINK) == (target != null), "has the wrong target", path);
-      if (target != null && !target.equals(".")) {
-        String[] steps = target.split("/", -1);
-        int climbs = 0;
-        while (climbs < steps.length && steps[climbs].equals("..")) {
-          climbs++;
-        }
-        require(climbs < names.length && areNames(target, steps, climbs), "leads outside", path);
-      }
+      require(target == null || climbs(target) < depth, "leads outside", path);
     }
 
     /** A file with mode 0644. */
@@ -138,21 +147,46 @@ public final class Tree {
       return new Entry(newPath, type, mode, modifiedNanos, content, target);
     }
 
-    private static boolean areNames(String text, String[] names, int first) {
-      for (int i = first; i < names.length; i++) {
-        String name = names[i];
-        if (name.isEmpty() || name.equals(".") || name.equals("..")) {
-          return false;
-        }
-        if (FileNames.toBytes(name).length > 255) {
-          return false;
+    /** The number of names in a path; the largest int if the path is malformed. */
+    static int depth(String path) {
+      // Two texts must not stand for the same bytes.
+      if (FileNames.length(path) > PATH_LENGTH_MAX || !FileNames.isCanonical(path)) {
+        return Integer.MAX_VALUE;
+      }
+      int depth = 0;
+      for (int from = 0, to; from <= path.length(); from = to + 1, depth++) {
+        to = path.indexOf('/', from);
+        to = to < 0 ? path.length() : to;
+        int length = to - from;
+        // The empty name, "." and ".." are the beginnings of "..".
+        if (path.regionMatches(from, "..", 0, length)
+            || (length > NAME_LENGTH_MAX / 4
+                && FileNames.length(path.substring(from, to)) > NAME_LENGTH_MAX)) {
+          return Integer.MAX_VALUE;
         }
       }
-      // Two texts must not stand for the same bytes.
-      byte[] bytes = FileNames.toBytes(text);
-      return bytes.length <= PATH_LENGTH_MAX
-          && text.indexOf(0) < 0
-          && FileNames.fromBytes(bytes).equals(text);
+      return depth;
+    }
+
+    /** The number of ".." with which a target begins; the largest int if it is malformed. */
+    static int climbs(String target) {
+      int climbs = 0;
+      while (target.startsWith("../", 3 * climbs)) {
+        climbs++;
+      }
+      String rest = target.substring(3 * climbs);
+      if (FileNames.length(target) > PATH_LENGTH_MAX) {
+        return Integer.MAX_VALUE;
+      } else if (rest.equals("..")) {
+        return climbs + 1;
+      }
+      return target.equals(".") || depth(rest) < Integer.MAX_VALUE ? climbs : Integer.MAX_VALUE;
+    }
+
+    static void require(boolean holds, String fault, String path) {
+      if (!holds) {
+        throw new IllegalArgumentException(FileNames.printable(path) + " " + fault);
+      }
     }
   }
 
@@ -164,15 +198,21 @@ public final class Tree {
    */
   public record Change(String path, @Nullable Entry before, @Nullable Entry after) {}
 
-  /** The tree without entries. */
-  public static final Tree EMPTY = of(List.of(), new byte[SALT_SIZE]);
+  private final Directory top;
+  private final byte[] salt;
+  private volatile @Nullable List<Entry> entries;
 
-  private final List<Entry> entries;
-  private final byte[] encoded;
+  private Tree(Directory top, byte[] salt) {
+    Entry.require(top.climbs == 0, "leads outside", "a link");
+    this.top = top;
+    this.salt = salt;
+  }
 
-  private Tree(List<Entry> sorted, byte[] encoded) {
-    this.entries = Collections.unmodifiableList(sorted);
-    this.encoded = encoded;
+  /** The salt is the digest of the secret and the entries, so it tells nothing of other trees. */
+  private static Tree salted(Directory top, byte[] secret) {
+    ByteBuffer both = ByteBuffer.allocate(secret.length + Digest.SIZE_BYTES);
+    both.put(secret).put(top.id().digest().toBytes());
+    return new Tree(top, Digest.of(both.array()).toBytes());
   }
 
   /**
@@ -185,159 +225,203 @@ public final class Tree {
     return of(entries, newSecret());
   }
 
+  /** A random secret for {@link #of(Collection, byte[])}. */
   public static byte[] newSecret() {
     byte[] secret = new byte[SALT_SIZE];
     new SecureRandom().nextBytes(secret);
     return secret;
   }
 
-  /** The salt is the digest of the secret and the entries, so it tells nothing of other trees. */
+  /** Like {@link #of(Collection)}, but the same entries and secret give the same id. */
   public static Tree of(Collection<Entry> entries, byte[] secret) {
-    TreeMap<String, Entry> byPath = new TreeMap<>();
+    Map<String, Map<String, Entry>> folders = new HashMap<>();
     for (Entry entry : entries) {
-      byPath.put(entry.path(), entry);
+      content(folders, FileNames.parent(entry.path())).put(entry.path(), entry);
     }
-    for (Entry entry : entries) {
-      String parent = FileNames.parent(entry.path());
-      while (!parent.isEmpty() && !byPath.containsKey(parent) && byPath.size() <= ENTRIES_MAX) {
-        byPath.put(parent, Entry.folder(parent));
-        parent = FileNames.parent(parent);
-      }
-    }
-    List<Entry> sorted = new ArrayList<>(byPath.values());
-    byte[] encoded = encode(sorted, secret);
-    System.arraycopy(Digest.of(encoded).toBytes(), 0, encoded, Integer.BYTES, SALT_SIZE);
-    return new Tree(sorted, encoded).checked();
+    return salted(build(folders, ""), secret);
   }
 
-  private static byte[] encode(List<Entry> sorted, byte[] salt) {
-    long size = Integer.BYTES + SALT_SIZE;
-    for (Entry entry : sorted) {
-      size += 1 + 2 * Short.BYTES + FileNames.toBytes(entry.path()).length;
-      size += entry.content == null ? 0 : 2 * Long.BYTES + Digest.SIZE_BYTES;
-      size += entry.target == null ? 0 : Short.BYTES + FileNames.toBytes(entry.target).length;
-    }
-    requireSmall(sorted.size(), size);
-    ByteBuffer out = ByteBuffer.allocate((int) size).putInt(MAGIC).put(salt);
-    for (Entry entry : sorted) {
-      put(out.put((byte) Arrays.binarySearch(Type.values(), entry.type())), entry.path());
-      out.putShort((short) entry.mode());
-      if (entry.content != null) {
-        out.putLong(entry.modifiedNanos()).putLong(entry.size());
-        out.put(entry.content.digest().toBytes());
-      } else if (entry.target != null) {
-        put(out, entry.target);
+  /** The entries of a folder by their paths. A folder that is new is added to its parent. */
+  private static Map<String, Entry> content(Map<String, Map<String, Entry>> folders, String path) {
+    Map<String, Entry> content = folders.get(path);
+    if (content == null) {
+      content = new HashMap<>();
+      folders.put(path, content);
+      if (!path.isEmpty()) {
+        content(folders, FileNames.parent(path)).putIfAbsent(path, Entry.folder(path));
       }
+    }
+    return content;
+  }
+
+  private static Directory build(Map<String, Map<String, Entry>> folders, String path) {
+    Map<String, Entry> content = folders.get(path);
+    if (content == null) {
+      return Directory.EMPTY;
+    }
+    String[] paths = content.keySet().toArray(new String[0]);
+    Arrays.sort(paths);
+    List<Child> children = new ArrayList<>(paths.length);
+    for (String inner : paths) {
+      Entry entry = Objects.requireNonNull(content.get(inner));
+      boolean isFolder = entry.type() == Type.FOLDER;
+      Entry.require(isFolder || !folders.containsKey(inner), "is no folder", inner);
+      children.add(Child.of(entry, isFolder ? build(folders, inner) : null));
+    }
+    return Directory.of(children);
+  }
+
+  /**
+   * Reads a tree, but not its files. Directories that this process has read before are not read
+   * again.
+   *
+   * @throws NoSuchFileException if a block is missing
+   * @throws IOException if the blocks are no valid tree
+   */
+  public static Tree read(Blocks blocks, BlobId id) throws IOException {
+    if (id.hasIndex()) {
+      throw malformed("it has another format");
+    }
+    byte[] root = Blobs.readBlock(blocks, id);
+    Directory top = new Directory.Reader(blocks).read(withoutHeader(root));
+    if (top.climbs > 0) {
+      throw malformed("a link leads outside");
+    }
+    return new Tree(top, Arrays.copyOfRange(root, Integer.BYTES, HEADER_SIZE));
+  }
+
+  /** The block of the top directory within a root block. */
+  static byte[] withoutHeader(byte[] root) throws IOException {
+    if (root.length <= HEADER_SIZE || ByteBuffer.wrap(root).getInt() != MAGIC) {
+      throw malformed("it has another format");
+    }
+    return Arrays.copyOfRange(root, HEADER_SIZE, root.length);
+  }
+
+  static IOException malformed(String fault) {
+    return new IOException("The tree is malformed: " + fault + ".");
+  }
+
+  /** The name of the tree, which is that of its root block. */
+  public BlobId id() {
+    return root().id();
+  }
+
+  private Block root() {
+    byte[] bytes = top.blocks.getLast().bytes();
+    ByteBuffer root = ByteBuffer.allocate(HEADER_SIZE + bytes.length);
+    return Block.of(root.putInt(MAGIC).put(salt).put(bytes).array());
+  }
+
+  /** Writes the blocks of the directories, but not those of the files, and returns the id. */
+  public BlobId write(Blocks.Sink sink) throws IOException {
+    for (Block block : ownBlocks().values()) {
+      sink.write(block.bytes());
+    }
+    return id();
+  }
+
+  /** The blocks that {@link #write} would write. */
+  public Blocks blocks() {
+    return from(ownBlocks());
+  }
+
+  private static Blocks from(Map<Digest, Block> blocks) {
+    return digest -> {
+      Block block = blocks.get(digest);
+      if (block == null) {
+        throw new NoSuchFileException(digest.hex());
+      }
+      return block.bytes();
+    };
+  }
+
+  /** Each block comes after those that it names, and the root is the last. */
+  private Map<Digest, Block> ownBlocks() {
+    Map<Digest, Block> blocks = new LinkedHashMap<>();
+    addBlocksBelow(top, blocks);
+    Block root = root();
+    blocks.put(root.id().digest(), root);
+    return blocks;
+  }
+
+  private static void addBlocksBelow(Directory directory, Map<Digest, Block> blocks) {
+    for (Child child : directory.children) {
+      Directory inner = child.inner();
+      if (inner != null && !blocks.containsKey(inner.id().digest())) {
+        addBlocksBelow(inner, blocks);
+        blocks.put(inner.id().digest(), inner.blocks.getLast());
+      }
+    }
+    for (Block page : directory.blocks.subList(0, directory.blocks.size() - 1)) {
+      blocks.put(page.id().digest(), page);
+    }
+  }
+
+  /** The blocks of the directories in one array, for a file on this machine. */
+  public byte[] toBytes() {
+    Collection<Block> blocks = ownBlocks().values();
+    int size = 0;
+    for (Block block : blocks) {
+      size += Integer.BYTES + block.bytes().length;
+    }
+    ByteBuffer out = ByteBuffer.allocate(size);
+    for (Block block : blocks) {
+      out.putInt(block.bytes().length).put(block.bytes());
     }
     return out.array();
   }
 
-  private static void put(ByteBuffer out, String text) {
-    byte[] bytes = FileNames.toBytes(text);
-    out.putShort((short) bytes.length).put(bytes);
-  }
-
   /**
-   * Reads what {@link #toBytes} gave. The tree keeps the array.
+   * Reads what {@link #toBytes} gave.
    *
    * @throws IOException if the bytes are no valid tree
    */
   public static Tree parse(byte[] encoded) throws IOException {
+    Map<Digest, Block> blocks = new HashMap<>();
     try {
-      ByteBuffer in = ByteBuffer.wrap(encoded);
-      require(in.getInt() == MAGIC, "has another format", "the list");
-      take(in, SALT_SIZE);
-      List<Entry> entries = new ArrayList<>();
-      while (in.hasRemaining()) {
-        Entry entry = decode(in);
-        require(
-            entries.isEmpty() || entries.getLast().path().compareTo(entry.path()) < 0,
-            "is out of order",
-            entry.path());
-        entries.add(entry);
-        requireSmall(entries.size(), encoded.length);
+      for (ByteBuffer in = ByteBuffer.wrap(encoded); ; ) {
+        byte[] bytes = new byte[Math.clamp(in.getInt(), 0, BlobId.BLOCK_SIZE)];
+        in.get(bytes);
+        Block block = Block.of(bytes);
+        blocks.put(block.id().digest(), block);
+        if (!in.hasRemaining()) {
+          return read(from(blocks), block.id());
+        }
       }
-      return new Tree(entries, encoded).checked();
-    } catch (BufferUnderflowException | IndexOutOfBoundsException malformed) {
-      throw new IOException("The tree is malformed.", malformed);
-    } catch (IllegalArgumentException invalid) {
-      throw new IOException("The tree is malformed: " + invalid.getMessage() + ".", invalid);
+    } catch (BufferUnderflowException | NoSuchFileException damaged) {
+      throw malformed("a block is missing");
     }
   }
 
-  private static Entry decode(ByteBuffer in) {
-    Type type = Type.values()[in.get()];
-    String path = FileNames.fromBytes(take(in, in.getChar()));
-    int mode = in.getChar();
-    return switch (type) {
-      case FOLDER -> Entry.folder(path, mode);
-      case LINK -> Entry.link(path, FileNames.fromBytes(take(in, in.getChar())));
-      case FILE -> {
-        long modified = in.getLong();
-        long size = in.getLong();
-        BlobId content = new BlobId(Digest.ofDigest(take(in, Digest.SIZE_BYTES)), size);
-        yield new Entry(path, type, mode, modified, content, null);
-      }
-    };
-  }
-
-  private static byte[] take(ByteBuffer in, int count) {
-    byte[] bytes = new byte[count];
-    in.get(bytes);
-    return bytes;
-  }
-
-  private Tree checked() {
-    for (Entry entry : entries) {
-      String parent = FileNames.parent(entry.path());
-      Entry found = parent.isEmpty() ? null : entry(parent);
-      require(
-          parent.isEmpty() || (found != null && found.type() == Type.FOLDER),
-          "is in no folder",
-          entry.path());
-    }
-    return this;
-  }
-
-  private static void requireSmall(int count, long size) {
-    if (count > ENTRIES_MAX || size > ENCODED_SIZE_MAX) {
-      throw new IllegalArgumentException("a tree has at most 250000 entries in 32 MiB");
-    }
-  }
-
-  private static void require(boolean holds, String fault, String path) {
-    if (!holds) {
-      throw new IllegalArgumentException(FileNames.printable(path) + " " + fault);
-    }
-  }
-
-  /**
-   * Reads a tree, but not its files.
-   *
-   * @throws IOException if a block is missing, or the blob is no valid tree
-   */
-  public static Tree read(Blocks blocks, BlobId id) throws IOException {
-    if (id.size() > ENCODED_SIZE_MAX) {
-      throw new IOException("The tree is malformed: it has more than 32 MiB.");
-    }
-    try (InputStream in = Blobs.read(blocks, id)) {
-      return parse(in.readAllBytes());
-    }
-  }
-
-  /** Writes the tree, but not its files. */
-  public BlobId write(Blocks.Sink sink) throws IOException {
-    return Blobs.write(sink, new ByteArrayInputStream(encoded));
-  }
-
-  /** The content of its blob. */
-  public byte[] toBytes() {
-    return encoded.clone();
-  }
-
-  /** All entries. A folder comes before its content. */
+  /** All entries, depth first and by name. So a folder comes just before its content. */
   public List<Entry> entries() {
-    return entries;
+    List<Entry> known = entries;
+    if (known == null) {
+      List<Entry> all = new ArrayList<>(top.count);
+      addEntries(top, "", all);
+      known = Collections.unmodifiableList(all);
+      entries = known;
+    }
+    return known;
+  }
+
+  private static void addEntries(Directory directory, String path, List<Entry> all) {
+    for (Child child : directory.children) {
+      all.add(child.in(path));
+      if (child.inner() != null) {
+        addEntries(child.inner(), all.getLast().path(), all);
+      }
+    }
+  }
+
+  /** The entries directly in a folder, by name; none if there is no such folder. "" is the top. */
+  public List<Entry> children(String folder) {
+    List<Entry> found = new ArrayList<>();
+    for (Child child : directory(folder).children) {
+      found.add(child.in(folder));
+    }
+    return found;
   }
 
   /** The entry with this path. Links are not followed. */
@@ -345,27 +429,32 @@ public final class Tree {
     return Optional.ofNullable(entry(path));
   }
 
+  /** Like {@link #find}; null if there is none. */
   public @Nullable Entry entry(String path) {
-    int low = 0;
-    int high = entries.size() - 1;
-    while (low <= high) {
-      int middle = (low + high) >>> 1;
-      int order = entries.get(middle).path().compareTo(path);
-      if (order == 0) {
-        return entries.get(middle);
-      } else if (order < 0) {
-        low = middle + 1;
-      } else {
-        high = middle - 1;
-      }
+    String folder = FileNames.parent(path);
+    Child child = path.startsWith("/") ? null : directory(folder).child(FileNames.name(path));
+    return child == null ? null : child.in(folder);
+  }
+
+  /** Empty if there is no such folder. */
+  private Directory directory(String path) {
+    Directory directory = top;
+    for (int from = 0, to; !path.isEmpty() && from <= path.length(); from = to + 1) {
+      to = path.indexOf('/', from);
+      to = to < 0 ? path.length() : to;
+      directory = inner(directory.child(path.substring(from, to)));
     }
-    return null;
+    return directory;
+  }
+
+  private static Directory inner(@Nullable Child child) {
+    return child == null || child.inner() == null ? Directory.EMPTY : child.inner();
   }
 
   /** The contents of its files, each once. */
   public List<BlobId> blobs() {
     Set<BlobId> blobs = new LinkedHashSet<>();
-    for (Entry entry : entries) {
+    for (Entry entry : entries()) {
       if (entry.content != null) {
         blobs.add(entry.content);
       }
@@ -373,14 +462,19 @@ public final class Tree {
     return List.copyOf(blobs);
   }
 
-  /** Bytes of all its files. */
+  /** Bytes of all its files, holes included. */
   public long size() {
-    return entries.stream().mapToLong(Entry::size).sum();
+    return top.size;
+  }
+
+  /** The number of its entries, at all depths. */
+  public int count() {
+    return top.count;
   }
 
   /** Whether it has no entry. */
   public boolean isEmpty() {
-    return entries.isEmpty();
+    return top.count == 0;
   }
 
   /**
@@ -389,10 +483,26 @@ public final class Tree {
    * @throws IllegalArgumentException as {@link #of}
    */
   public Tree plus(Tree later) {
-    List<Entry> both = new ArrayList<>(entries);
-    both.addAll(later.entries);
-    byte[] salts = ByteBuffer.allocate(2 * SALT_SIZE).put(salt()).put(later.salt()).array();
-    return of(both, Digest.of(salts).toBytes());
+    byte[] salts = ByteBuffer.allocate(2 * SALT_SIZE).put(salt).put(later.salt).array();
+    return salted(merge(top, later.top), salts);
+  }
+
+  private static Directory merge(Directory earlier, Directory later) {
+    if (earlier.count == 0 || later.count == 0) {
+      return earlier.count == 0 ? later : earlier;
+    }
+    Map<String, Child> children = new TreeMap<>();
+    earlier.children.forEach(child -> children.put(child.name(), child));
+    for (Child child : later.children) {
+      Directory below = inner(earlier.child(child.name()));
+      Entry.require(child.inner() != null || below.count == 0, "is no folder", child.name());
+      children.put(
+          child.name(),
+          child.inner() == null
+              ? child
+              : Child.folder(child.name(), child.mode(), merge(below, child.inner())));
+    }
+    return Directory.of(List.copyOf(children.values()));
   }
 
   /**
@@ -401,53 +511,98 @@ public final class Tree {
    * @throws IllegalArgumentException if a path gets too long
    */
   public Tree under(String folder) {
-    return of(entries.stream().map(it -> it.at(folder + "/" + it.path())).toList(), salt());
+    Directory directory = top;
+    for (String path = folder; !path.isEmpty() && !isEmpty(); path = FileNames.parent(path)) {
+      directory = Directory.of(List.of(Child.of(Entry.folder(path), directory)));
+    }
+    return salted(directory, salt);
   }
 
   /** The content of a folder, without the links that lead out of it. */
   public Tree subtree(String folder) {
-    String prefix = folder + "/";
-    List<Entry> inside = new ArrayList<>();
-    for (Entry entry : entries) {
-      if (entry.path().startsWith(prefix)) {
-        String path = entry.path().substring(prefix.length());
-        String out = "../".repeat(path.split("/", -1).length);
-        if (entry.target == null || !(entry.target + "/").startsWith(out)) {
-          inside.add(entry.at(path));
-        }
+    return salted(confine(directory(folder), 0), salt);
+  }
+
+  private static Directory confine(Directory directory, int depth) {
+    if (directory.climbs <= depth) {
+      return directory;
+    }
+    List<Child> kept = new ArrayList<>();
+    for (Child child : directory.children) {
+      if (child.inner() != null) {
+        kept.add(Child.folder(child.name(), child.mode(), confine(child.inner(), depth + 1)));
+      } else if (child.target() == null || Entry.climbs(child.target()) <= depth) {
+        kept.add(child);
       }
     }
-    return of(inside, salt());
+    return Directory.of(kept);
   }
 
   /** The entries with such a path, and their parents. */
   public Tree filter(Predicate<String> path) {
-    return of(entries.stream().filter(it -> path.test(it.path())).toList(), salt());
+    return salted(filter(top, "", path), salt);
+  }
+
+  private static Directory filter(Directory directory, String folder, Predicate<String> isKept) {
+    List<Child> kept = new ArrayList<>();
+    boolean isSame = true;
+    for (Child child : directory.children) {
+      String path = FileNames.join(folder, child.name());
+      boolean isWanted = isKept.test(path);
+      Directory inner = child.inner() == null ? null : filter(child.inner(), path, isKept);
+      if (inner == null && isWanted) {
+        kept.add(child);
+      } else if (inner != null && (isWanted || inner.count > 0)) {
+        kept.add(Child.folder(child.name(), child.mode(), inner));
+        isSame &= inner.count == child.inner().count;
+      }
+    }
+    return isSame && kept.size() == directory.children.size() ? directory : Directory.of(kept);
   }
 
   /**
-   * The paths whose entries are not equal, be it only in mode or time. A folder comes before its
-   * content. Each entry below a folder that is new or gone has a change of its own.
+   * The paths whose entries are not equal, be it only in mode or time, in the order of {@link
+   * #entries}. Each entry below a folder that is new or gone has a change of its own. A directory
+   * that is the same in both trees costs nothing.
    */
   public static List<Change> diff(Tree before, Tree after) {
-    TreeMap<String, Change> changes = new TreeMap<>();
-    for (Tree tree : List.of(before, after)) {
-      for (Entry entry : tree.entries) {
-        String path = entry.path();
-        if (!Objects.equals(before.entry(path), after.entry(path))) {
-          changes.put(path, new Change(path, before.entry(path), after.entry(path)));
-        }
-      }
+    List<Change> changes = new ArrayList<>();
+    diff(before.top, after.top, "", changes);
+    return changes;
+  }
+
+  private static void diff(Directory before, Directory after, String folder, List<Change> changes) {
+    if (before.id().equals(after.id())) {
+      return;
     }
-    return List.copyOf(changes.values());
+    for (int i = 0, j = 0; i < before.children.size() || j < after.children.size(); ) {
+      int order =
+          i == before.children.size()
+              ? 1
+              : j == after.children.size()
+                  ? -1
+                  : before.children.get(i).name().compareTo(after.children.get(j).name());
+      String name = (order <= 0 ? before.children.get(i) : after.children.get(j)).name();
+      Child old = order <= 0 ? before.children.get(i++) : null;
+      Child now = order >= 0 ? after.children.get(j++) : null;
+      String path = FileNames.join(folder, name);
+      if (old == null || now == null || !old.hasEntryOf(now)) {
+        changes.add(
+            new Change(
+                path, old == null ? null : old.in(folder), now == null ? null : now.in(folder)));
+      }
+      diff(inner(old), inner(now), path, changes);
+    }
   }
 
   /** The entries that are new or differ in more than their time, and their parents. */
   public Tree changedSince(Tree base) {
-    return of(entries.stream().filter(it -> !it.isLike(base.entry(it.path()))).toList(), salt());
-  }
-
-  private byte[] salt() {
-    return Arrays.copyOfRange(encoded, Integer.BYTES, Integer.BYTES + SALT_SIZE);
+    List<Entry> changed = new ArrayList<>();
+    for (Change change : diff(base, this)) {
+      if (change.after() != null && !change.after().isLike(change.before())) {
+        changed.add(change.after());
+      }
+    }
+    return of(changed, salt);
   }
 }

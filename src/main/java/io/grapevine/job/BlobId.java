@@ -5,30 +5,46 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The name of a blob: bytes of any size, stored in blocks that are named by their content. Its text
- * is the digest in hexadecimal, a dash, and the size.
+ * The name of a blob: bytes of any size, stored in blocks that are named by their content. A small
+ * blob is one block. A larger one has an index, a block that lists its parts.
  *
- * @param digest of the bytes if they fit one block; else of the index, a block that has the digests
- *     of all the others in their order
- * @param size in bytes, 0 to {@link #SIZE_MAX}
+ * <p>Its text is the digest in hexadecimal, a dash and the size. If there is an index, another dash
+ * and the size of the index follow.
+ *
+ * @param digest of the bytes, or of the index if there is one
+ * @param size in bytes, 0 to {@link #SIZE_MAX}; without an index at most {@link #BLOCK_SIZE}
+ * @param indexSize in bytes; 0 if there is no index
  */
-public record BlobId(Digest digest, long size) {
+public record BlobId(Digest digest, long size, int indexSize) {
 
-  /** Size of each block of a blob but the last, in bytes. */
+  /** Largest block, in bytes. */
   public static final int BLOCK_SIZE = 4 << 20;
 
-  /** Largest blob, 512 GiB: its index fills a block. */
-  public static final long SIZE_MAX = (long) BLOCK_SIZE * (BLOCK_SIZE / Digest.SIZE_BYTES);
+  /** Largest blob, 512 GiB. */
+  public static final long SIZE_MAX = 512L << 30;
 
-  private static final Pattern TEXT = Pattern.compile("([0-9a-f]{64})-(0|[1-9][0-9]{0,11})");
+  private static final Pattern TEXT =
+      Pattern.compile("([0-9a-f]{64})-(0|[1-9][0-9]{0,11})(?:-([1-9][0-9]{0,6}))?");
 
   /**
-   * @throws IllegalArgumentException if the size is out of range
+   * @throws IllegalArgumentException if a size is out of range
    */
   public BlobId {
-    if (size < 0 || size > SIZE_MAX) {
-      throw new IllegalArgumentException("a file has at most 512 GiB");
+    if (!isInRange(size, indexSize)) {
+      throw new IllegalArgumentException("a file has at most 512 GiB, and a block 4 MiB");
     }
+  }
+
+  /** The name of one block. */
+  public BlobId(Digest digest, long size) {
+    this(digest, size, 0);
+  }
+
+  private static boolean isInRange(long size, int indexSize) {
+    return size >= 0
+        && size <= (indexSize == 0 ? BLOCK_SIZE : SIZE_MAX)
+        && indexSize >= 0
+        && indexSize <= BLOCK_SIZE;
   }
 
   /**
@@ -43,19 +59,42 @@ public record BlobId(Digest digest, long size) {
   /** The id with this text; empty if it is malformed. */
   public static Optional<BlobId> ofText(String text) {
     Matcher parts = TEXT.matcher(text);
-    long size = parts.matches() ? Long.parseLong(parts.group(2)) : Long.MAX_VALUE;
-    return size > SIZE_MAX
-        ? Optional.empty()
-        : Optional.of(new BlobId(new Digest(parts.group(1)), size));
+    if (!parts.matches()) {
+      return Optional.empty();
+    }
+    long size = Long.parseLong(parts.group(2));
+    int indexSize = parts.group(3) == null ? 0 : Integer.parseInt(parts.group(3));
+    return isInRange(size, indexSize)
+        ? Optional.of(new BlobId(new Digest(parts.group(1)), size, indexSize))
+        : Optional.empty();
   }
 
   /** Whether the digest names an index. */
   public boolean hasIndex() {
-    return size > BLOCK_SIZE;
+    return indexSize > 0;
+  }
+
+  /** The block that the digest names: the index if there is one, else the blob itself. */
+  public BlobId block() {
+    return hasIndex() ? new BlobId(digest, indexSize) : this;
+  }
+
+  // The generated equals and hashCode are slow in a JVM that has just started.
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof BlobId id
+        && size == id.size
+        && indexSize == id.indexSize
+        && digest.hex().equals(id.digest.hex());
+  }
+
+  @Override
+  public int hashCode() {
+    return digest.hex().hashCode();
   }
 
   @Override
   public String toString() {
-    return digest + "-" + size;
+    return digest + "-" + size + (hasIndex() ? "-" + indexSize : "");
   }
 }

@@ -37,7 +37,7 @@ class BlockStoreTest {
   private long free = Long.MAX_VALUE / 4;
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 1, BLOCK_SIZE, BLOCK_SIZE + 1})
+  @ValueSource(ints = {0, 1, Blobs.UNCUT_MAX, BLOCK_SIZE + 1})
   void blobIsReadAsItWasWritten(int size) throws IOException {
     BlockStore store = store(Long.MAX_VALUE / 2);
     byte[] content = bytes(size, 1);
@@ -45,7 +45,7 @@ class BlockStoreTest {
     BlobId id = Blobs.write(store, new ByteArrayInputStream(content));
 
     assertThat(id.size()).isEqualTo(size);
-    assertThat(id.digest().equals(Digest.of(content))).isEqualTo(size <= BLOCK_SIZE);
+    assertThat(id.digest().equals(Digest.of(content))).isEqualTo(size <= Blobs.UNCUT_MAX);
     assertThat(Blobs.read(store, id).readAllBytes()).isEqualTo(content);
     InputStream half = Blobs.read(store, id);
     half.skipNBytes(size / 2);

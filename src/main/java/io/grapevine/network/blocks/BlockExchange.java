@@ -1,7 +1,6 @@
 package io.grapevine.network.blocks;
 
 import io.grapevine.coordination.Spool;
-import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.BlobId;
@@ -15,6 +14,8 @@ import io.grapevine.network.NetworkObserver;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -143,10 +144,21 @@ public final class BlockExchange implements FileExchange {
       index.writeBytes(Content.of(content.mediaType(), block, () -> {}).digest().toBytes());
     }
     byte[] digests = index.toByteArray();
-    BlobId id = new BlobId(Digest.of(digests), content.size());
-    List<BlobId> blocks = Blobs.blocks(_ -> digests, id);
+    BlobId id = new BlobId(Digest.of(digests), content.size(), digests.length);
+    List<BlobId> blocks = blocks(digests, id.size());
     contents.put(owner, new ServedTree.OfContent(store, id, blocks, content.bytes(), reader));
     return Bytes.wrap(digests);
+  }
+
+  /** The blocks of a payload or result, from their digests. */
+  private static List<BlobId> blocks(byte[] digests, long size) {
+    List<BlobId> blocks = new ArrayList<>();
+    for (int at = 0; at < digests.length; at += Digest.SIZE_BYTES) {
+      long rest = size - (long) blocks.size() * BlobId.BLOCK_SIZE;
+      Digest digest = Digest.ofDigest(Arrays.copyOfRange(digests, at, at + Digest.SIZE_BYTES));
+      blocks.add(new BlobId(digest, Math.min(BlobId.BLOCK_SIZE, rest)));
+    }
+    return blocks;
   }
 
   @Override
@@ -156,8 +168,8 @@ public final class BlockExchange implements FileExchange {
     BlockStore cache = isPayload ? payloads : results;
     // A size that no disk takes is refused before its digests are on the heap.
     cache.makeRoom(index.isLarge() ? size : 0);
-    BlobId id = new BlobId(Digest.of(index.array()), size);
-    List<BlobId> blocks = Blobs.blocks(_ -> index.array(), id);
+    BlobId id = new BlobId(Digest.of(index.array()), size, (int) index.size());
+    List<BlobId> blocks = blocks(index.array(), size);
     Bytes stored = cache.bytes(blocks, () -> {});
     ServedTree wanted = new ServedTree.OfContent(cache, id, blocks, stored, source);
     Runnable pin = () -> blocks.forEach(block -> cache.has(block, source));

@@ -7,6 +7,7 @@ import static org.springframework.http.MediaType.TEXT_PLAIN_VALUE;
 
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
+import io.grapevine.files.Node;
 import io.grapevine.job.BlobId;
 import io.grapevine.rest.jobs.ResponseHeaders;
 import io.grapevine.rest.problem.ProblemException;
@@ -41,7 +42,10 @@ final class BlockController {
 
   @PostMapping(path = "/missing", consumes = TEXT_PLAIN_VALUE, produces = TEXT_PLAIN_VALUE)
   String missing(@RequestBody byte[] body) {
-    return ids(body).stream().filter(id -> !store.has(id)).map(id -> id + "\n").collect(joining());
+    return lines(body).stream()
+        .filter(line -> !store.isWhole(Node.ofText(line).orElseThrow(BlockController::noBlock)))
+        .map(line -> line + "\n")
+        .collect(joining());
   }
 
   @PostMapping(consumes = APPLICATION_OCTET_STREAM_VALUE)
@@ -62,7 +66,7 @@ final class BlockController {
 
   @PostMapping(path = "/read", consumes = TEXT_PLAIN_VALUE)
   void read(@RequestBody byte[] body, HttpServletResponse response) throws IOException {
-    List<BlobId> ids = ids(body);
+    List<BlobId> ids = lines(body).stream().map(BlockController::id).toList();
     if (ids.stream().filter(store::isIntact).count() < ids.size()) {
       throw Trees.notFound();
     }
@@ -89,23 +93,25 @@ final class BlockController {
     return line.toString();
   }
 
-  private static List<BlobId> ids(byte[] body) {
-    List<BlobId> ids =
-        new String(body, US_ASCII).lines().limit(IDS_MAX + 1).map(BlockController::id).toList();
-    if (ids.size() > IDS_MAX) {
+  private static List<String> lines(byte[] body) {
+    List<String> lines =
+        new String(body, US_ASCII).lines().limit(IDS_MAX + 1).map(String::strip).toList();
+    if (lines.size() > IDS_MAX) {
       throw invalid("The body names more than %d blocks. Make several calls.".formatted(IDS_MAX));
     }
-    return ids;
+    return lines;
   }
 
   private static BlobId id(String line) {
     return BlobId.ofText(line.strip())
         .filter(id -> !id.hasIndex())
-        .orElseThrow(
-            () ->
-                invalid(
-                    "A line names no block. Write its SHA-256 in hexadecimal, a dash, and its size"
-                        + " of at most 4194304 bytes."));
+        .orElseThrow(BlockController::noBlock);
+  }
+
+  private static ProblemException noBlock() {
+    return invalid(
+        "A line names no block. Write its SHA-256 in hexadecimal, a dash, and its size of at most"
+            + " 4194304 bytes.");
   }
 
   private static ProblemException invalid(String detail) {

@@ -27,7 +27,6 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.Resource;
 import org.springframework.http.ContentDisposition;
@@ -83,7 +82,7 @@ final class TreeController {
       @RequestParam(defaultValue = "false") boolean executable,
       HttpServletRequest request)
       throws IOException {
-    try (var _ = reserve(base)) {
+    try (var _ = reserve()) {
       Tree before = base == null ? Tree.of(List.of()) : tree(base);
       String name = Tree.Entry.folder(Objects.requireNonNullElse(path, "")).path();
       BlobId content = Blobs.write(store, request.getInputStream());
@@ -158,7 +157,7 @@ final class TreeController {
       HttpServletRequest request,
       HttpServletResponse response)
       throws IOException {
-    try (var _ = reserve(id)) {
+    try (var _ = reserve()) {
       Tree tree = tree(id);
       if (path != null) {
         if (tree.find(path).filter(entry -> entry.type() == Tree.Type.FOLDER).isEmpty()) {
@@ -192,10 +191,9 @@ final class TreeController {
     return BlobId.ofText(id).flatMap(trees::find).orElseThrow(Trees::notFound);
   }
 
-  /** For the calls that keep a block and a tree on the heap while their client is slow. */
-  private static HeapBudget.Reserved reserve(@Nullable String tree) {
-    long size = Optional.ofNullable(tree).flatMap(BlobId::ofText).map(BlobId::size).orElse(0L);
-    return HeapBudget.CLIENTS.reserveForClient(2L * BlobId.BLOCK_SIZE + 4 * size);
+  /** For the calls that keep a few chunks on the heap while their client is slow. */
+  private static HeapBudget.Reserved reserve() {
+    return HeapBudget.CLIENTS.reserveForClient(2L * BlobId.BLOCK_SIZE);
   }
 
   private static ProblemException noEntry(String what) {

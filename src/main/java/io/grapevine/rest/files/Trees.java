@@ -5,6 +5,7 @@ import io.grapevine.files.BlockStore;
 import io.grapevine.files.DiskException;
 import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileExchange;
+import io.grapevine.files.Node;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Bytes;
@@ -98,8 +99,8 @@ public final class Trees {
 
   private boolean has(BlobId file) {
     try {
-      List<BlobId> blocks = Blobs.blocks(store, file);
-      return blocks.stream().allMatch(store::has) && store.isIntact(blocks.getFirst());
+      BlobId first = file.size() == 0 ? null : new Blobs.Extents(store, file).at(0).block();
+      return store.isWhole(Node.blob(file)) && (first == null || store.isIntact(first));
     } catch (IOException absent) {
       return false;
     }
@@ -107,7 +108,7 @@ public final class Trees {
 
   /** The bytes of a file, which are checked and read with no block on the heap. */
   public Bytes bytes(BlobId tree, BlobId file) throws IOException {
-    return store.bytes(Blobs.blocks(store, file), () -> repair(tree));
+    return store.bytes(file, () -> repair(tree));
   }
 
   /**

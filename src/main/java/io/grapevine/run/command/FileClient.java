@@ -5,35 +5,36 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.grapevine.cli.client.CommandException;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
-import io.grapevine.files.Blobs;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.IoAction;
-import io.grapevine.files.Manifest;
+import io.grapevine.files.Node;
+import io.grapevine.files.Progress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
-import io.grapevine.run.folder.Parallel;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongConsumer;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** Moves trees to and from the peer. Each call can be repeated, and continues where it broke. */
+/**
+ * Reads trees from the peer. Each call can be repeated, and continues where it broke. {@link
+ * Upload} is the other direction.
+ */
 final class FileClient {
-  private static final String BLOCKS = "/api/v1/blocks";
+  static final String BLOCKS = "/api/v1/blocks";
   private static final Map<String, String> TEXT = Map.of("Content-Type", "text/plain");
-  private static final Map<String, String> BYTES =
-      Map.of("Content-Type", "application/octet-stream");
 
   /** Blocks in one call. Together they have the size of one block at most. */
   private static final int GROUP_MAX = 1000;
@@ -48,199 +49,187 @@ final class FileClient {
   }
 
   /**
-   * Sends the blocks that the peer lacks. It keeps them for an hour, and then while a job names
-   * their tree.
-   *
-   * @param files gives the blocks of the trees' files
-   * @param progress gets the bytes that were sent so far, on any thread
-   * @return the ids of the trees, in their order
-   */
-  List<BlobId> upload(List<Tree> trees, Blocks files, LongConsumer progress) throws IOException {
-    Map<Digest, byte[]> lists = new HashMap<>();
-    Blocks source = digest -> lists.containsKey(digest) ? lists.get(digest) : files.read(digest);
-    List<BlobId> ids = new ArrayList<>();
-    Set<BlobId> blocks = new LinkedHashSet<>();
-    for (Tree tree : trees) {
-      ids.add(tree.write(block -> keep(block, lists)));
-      blocks.addAll(Manifest.of(source, ids.getLast()).blocks().toList());
-    }
-    List<BlobId> missing = new ArrayList<>();
-    for (List<BlobId> asked : groups(blocks, Long.MAX_VALUE)) {
-      try (InputStream answer = post("/missing", asked)) {
-        new String(answer.readAllBytes(), US_ASCII)
-            .lines()
-            .map(BlobId::parse)
-            .forEach(missing::add);
-      }
-    }
-    AtomicLong sent = new AtomicLong();
-    Parallel.forEach(
-        groups(missing, BlobId.BLOCK_SIZE),
-        group -> progress.accept(sent.addAndGet(send(group, source))));
-    return ids;
-  }
-
-  private static Digest keep(byte[] block, Map<Digest, byte[]> blocks) {
-    Digest digest = Digest.of(block);
-    blocks.put(digest, block.clone());
-    return digest;
-  }
-
-  private long send(List<BlobId> group, Blocks source) throws IOException {
-    // Read first: a failure while the body is written would look like one of the peer.
-    List<byte[]> contents = new ArrayList<>();
-    long size = 0;
-    for (BlobId block : group) {
-      contents.add(source.read(block.digest()));
-      size += block.size();
-    }
-    PeerClient.Body body =
-        out -> {
-          for (int i = 0; i < group.size(); i++) {
-            out.write((group.get(i) + "\n").getBytes(US_ASCII));
-            out.write(contents.get(i));
-          }
-        };
-    peer.open("POST", BLOCKS, BYTES, body).close();
-    return size;
-  }
-
-  /**
    * Waits until the peer has a tree with all its files. If a later read finds that the peer has
    * dropped a damaged block, the tree is fetched again.
    *
    * @param from ids or names of the peers that may have it
-   * @param progress gets the size of the files every few seconds
+   * @param progress is told every few seconds what has reached the peer
    */
-  void fetch(BlobId tree, List<String> from, LongConsumer progress) throws IOException {
-    fetchAgain = () -> fetch(tree, from, progress);
+  void fetch(BlobId tree, List<String> from, Progress progress) throws IOException {
+    fetchAgain = () -> fetch(tree, from, Progress.NONE);
     String query = String.join("&from=", from.stream().map(PeerClient::encode).toList());
-    while (true) {
+    for (long total = 0, present = 0; ; ) {
       JsonNode state =
           peer.call("POST", "/api/v1/trees/" + tree + "/fetch?from=" + query, Map.of());
       if (state.path("complete").asBoolean(false)) {
         return;
       }
-      progress.accept(state.path("totalBytes").asLong(0));
+      progress.expect(state.path("totalBytes").asLong(0) - total);
+      progress.advance(state.path("presentBytes").asLong(0) - present);
+      total = state.path("totalBytes").asLong(0);
+      present = state.path("presentBytes").asLong(0);
     }
   }
 
   /** Reads a tree that the peer has. */
   Tree tree(BlobId id) throws IOException {
-    return Tree.read(new Download(List.of(id)), id);
+    return Tree.read(new Download(List.of(Node.tree(id)), false, Progress.NONE), id);
   }
 
   /** The blocks of a tree's files, which the peer has. They come fastest in the tree's order. */
   Blocks blocks(Tree tree) {
-    return new Download(tree.blobs());
+    return blocks(tree, Progress.NONE);
   }
 
-  private InputStream post(String path, List<BlobId> blocks) throws IOException {
+  /** Like {@link #blocks(Tree)}, and tells the bytes that are read. */
+  Blocks blocks(Tree tree, Progress progress) {
+    progress.expect(tree.size());
+    return new Download(tree.blobs().stream().map(Node::blob).toList(), true, progress);
+  }
+
+  /** Posts the texts of ids or nodes, one on each line. */
+  static InputStream post(PeerClient peer, String path, Collection<?> names) throws IOException {
     StringBuilder lines = new StringBuilder();
-    blocks.forEach(block -> lines.append(block).append('\n'));
+    for (Object name : names) {
+      lines.append(name).append('\n');
+    }
     return peer.open(
         "POST", BLOCKS + path, TEXT, out -> out.write(lines.toString().getBytes(US_ASCII)));
   }
 
-  private static List<List<BlobId>> groups(Collection<BlobId> blocks, long bytesMax) {
-    List<List<BlobId>> groups = new ArrayList<>();
-    long bytes = 0;
-    for (BlobId block : blocks) {
-      bytes += block.size();
-      if (groups.isEmpty() || groups.getLast().size() == GROUP_MAX || bytes > bytesMax) {
-        groups.add(new ArrayList<>());
-        bytes = block.size();
-      }
-      groups.getLast().add(block);
-    }
-    return groups;
+  /** Neighbouring blocks that come in one call. */
+  private static final class Group {
+    final List<BlobId> blocks = new ArrayList<>();
+    long bytes;
+    @Nullable Group next;
+
+    /** Null unless the blocks are on the heap or on their way. */
+    @Nullable FutureTask<Map<Digest, byte[]>> loading;
   }
 
-  /** Reads a small file together with its neighbours, and checks each block. */
+  private record Planned(Node node, Group group) {}
+
+  /**
+   * Reads a block together with its neighbours, and the next group ahead of time, so that the peer
+   * reads while the caller writes. It checks each block, and learns from it the blocks below. It
+   * has a few groups on the heap, and is safe for use by many threads.
+   */
   private final class Download implements Blocks {
-    private static final int KEPT_GROUPS = 4;
+    private static final int LOADED_MAX = 6;
 
-    private final Map<Digest, List<BlobId>> groups = new ConcurrentHashMap<>();
-    private final Map<Digest, BlobId> indexed = new HashMap<>();
-    private final List<Map<Digest, byte[]>> kept = new ArrayList<>();
+    private final boolean wantsFiles;
+    private final Progress progress;
 
-    Download(List<BlobId> blobs) {
-      List<BlobId> small = new ArrayList<>();
-      for (BlobId blob : blobs) {
-        if (blob.hasIndex()) {
-          indexed.put(blob.digest(), blob);
-        } else {
-          small.add(blob);
+    // Both guarded by this.
+    private final Map<Digest, Planned> planned = new HashMap<>();
+    private final Deque<Group> loaded = new ArrayDeque<>();
+
+    Download(List<Node> roots, boolean wantsFiles, Progress progress) {
+      this.wantsFiles = wantsFiles;
+      this.progress = progress;
+      plan(roots);
+    }
+
+    private synchronized void plan(List<Node> nodes) {
+      Group group = new Group();
+      for (Node node : nodes) {
+        Digest digest = node.block().digest();
+        Planned known = planned.get(digest);
+        if (known != null && known.node.isLeaf() && !node.isLeaf()) {
+          // A file has the same bytes as an index.
+          planned.put(digest, new Planned(node, known.group));
+        } else if (known == null && (wantsFiles || !node.isBlob())) {
+          long size = node.block().size();
+          if (group.blocks.size() == GROUP_MAX || group.bytes + size > BlobId.BLOCK_SIZE) {
+            group.next = new Group();
+            group = group.next;
+          }
+          group.blocks.add(node.block());
+          group.bytes += size;
+          planned.put(digest, new Planned(node, group));
         }
-      }
-      for (List<BlobId> group : groups(small, BlobId.BLOCK_SIZE)) {
-        group.forEach(block -> groups.put(block.digest(), group));
       }
     }
 
     @Override
     public byte[] read(Digest digest) throws IOException {
-      BlobId large = indexed.get(digest);
-      if (large != null) {
-        byte[] index = readAlone(Blobs.index(large));
-        for (BlobId block : Blobs.blocks(_ -> index, large)) {
-          groups.putIfAbsent(block.digest(), List.of(block));
+      Planned place;
+      FutureTask<Map<Digest, byte[]>> loading;
+      synchronized (this) {
+        place = planned.get(digest);
+        if (place == null) {
+          throw new NoSuchFileException(digest.hex());
         }
-        return index;
-      }
-      List<BlobId> group = groups.get(digest);
-      if (group == null) {
-        throw new NoSuchFileException(digest.hex());
-      }
-      return group.size() == 1 ? readAlone(group.getFirst()) : readAmong(group, digest);
-    }
-
-    private byte[] readAlone(BlobId block) throws IOException {
-      try (InputStream in = open(List.of(block))) {
-        return next(in, block);
-      }
-    }
-
-    private synchronized byte[] readAmong(List<BlobId> group, Digest digest) throws IOException {
-      for (Map<Digest, byte[]> blocks : kept) {
-        if (blocks.containsKey(digest)) {
-          return blocks.get(digest);
+        loading = load(place.group);
+        if (place.group.next != null && place.group.next.loading == null) {
+          Thread.ofPlatform().daemon().name("grapevine-download").start(load(place.group.next));
         }
       }
-      Map<Digest, byte[]> blocks = new HashMap<>();
-      try (InputStream in = open(group)) {
-        for (BlobId block : group) {
-          blocks.put(block.digest(), next(in, block));
-        }
-      }
-      kept.addFirst(blocks);
-      if (kept.size() > KEPT_GROUPS) {
-        kept.removeLast();
-      }
-      return readAmong(group, digest);
-    }
-
-    private InputStream open(List<BlobId> blocks) throws IOException {
-      try {
-        return post("/read", blocks);
-      } catch (PeerException refused) {
-        if (refused.status() != 404) {
-          throw refused;
-        }
-        fetchAgain.run();
-        return post("/read", blocks);
-      }
-    }
-
-    private static byte[] next(InputStream in, BlobId id) throws IOException {
-      byte[] block = new byte[(int) id.size()];
-      if (in.readNBytes(block, 0, block.length) < block.length) {
-        throw new PeerException(PeerException.NO_ANSWER, "The transfer broke. Look at its log.");
-      }
-      if (!Digest.of(block).equals(id.digest())) {
-        throw new CommandException("A file is damaged on the disk of the peer. Check that disk.");
+      byte[] block = await(loading, place.group).getOrDefault(digest, new byte[0]);
+      if (place.node.isLeaf()) {
+        progress.advance(block.length);
+      } else {
+        plan(place.node.children(block));
       }
       return block;
+    }
+
+    /** Makes a group the one that was used last. The task still has to be run. */
+    private FutureTask<Map<Digest, byte[]>> load(Group group) {
+      loaded.remove(group);
+      loaded.addLast(group);
+      if (loaded.size() > LOADED_MAX) {
+        loaded.removeFirst().loading = null;
+      }
+      if (group.loading == null) {
+        group.loading = new FutureTask<>(() -> receive(group.blocks));
+      }
+      return group.loading;
+    }
+
+    private Map<Digest, byte[]> await(FutureTask<Map<Digest, byte[]>> loading, Group group)
+        throws IOException {
+      try {
+        loading.run();
+        return loading.get();
+      } catch (InterruptedException interrupted) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("The download was interrupted.");
+      } catch (ExecutionException failed) {
+        synchronized (this) {
+          group.loading = null;
+        }
+        throw failed.getCause() instanceof IOException cause ? cause : new IOException(failed);
+      }
+    }
+  }
+
+  private Map<Digest, byte[]> receive(List<BlobId> ids) throws IOException {
+    Map<Digest, byte[]> blocks = new HashMap<>();
+    try (InputStream in = open(ids)) {
+      for (BlobId id : ids) {
+        byte[] block = new byte[(int) id.size()];
+        if (in.readNBytes(block, 0, block.length) < block.length) {
+          throw new PeerException(PeerException.NO_ANSWER, "The transfer broke. Look at its log.");
+        }
+        if (!Digest.of(block).equals(id.digest())) {
+          throw new CommandException("A file is damaged on the disk of the peer. Check that disk.");
+        }
+        blocks.put(id.digest(), block);
+      }
+    }
+    return blocks;
+  }
+
+  private InputStream open(List<BlobId> blocks) throws IOException {
+    try {
+      return post(peer, "/read", blocks);
+    } catch (PeerException refused) {
+      if (refused.status() != 404) {
+        throw refused;
+      }
+      fetchAgain.run();
+      return post(peer, "/read", blocks);
     }
   }
 }

@@ -90,9 +90,7 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
       throws IOException {
     FileClient client = new FileClient(peer);
     client.fetch(
-        outputs,
-        sources(run, job, result),
-        bytes -> status.show(run + " brings back " + Words.size(bytes)));
+        outputs, sources(run, job, result), new ProgressBar(run + " fetches", status::show));
     Tree all = client.tree(outputs);
     Tree results = all.subtree("files");
     if (results.isEmpty()) {
@@ -104,7 +102,14 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     Map<String, Long> changed = new TreeMap<>();
     List<String> moved = new ArrayList<>();
     for (Folder.Placed placed :
-        files.folder().apply(results, sent, leftOut, "." + run.name(), client.blocks(all))) {
+        files
+            .folder()
+            .apply(
+                results,
+                sent,
+                leftOut,
+                "." + run.name(),
+                client.blocks(all, new ProgressBar(run + " brings back", status::show)))) {
       String path = placed.entry().path();
       if (!placed.path().equals(path)) {
         moved.add(FileNames.printable(path));

@@ -9,9 +9,9 @@ import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.Words;
 import io.grapevine.coordination.PrivateFiles;
-import io.grapevine.files.Blocks;
 import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
+import io.grapevine.files.Progress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
@@ -22,6 +22,7 @@ import io.grapevine.run.folder.Ignore;
 import io.grapevine.run.folder.Listing;
 import io.grapevine.run.folder.Project;
 import io.grapevine.run.folder.SendMemory;
+import io.grapevine.run.folder.Snapshot;
 import io.grapevine.run.git.TrackedFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -169,8 +170,9 @@ final class RunFiles {
 
   private void uploadOnce(RunSources sources, StatusLine status) throws IOException {
     Listing listing = sources.project().listing();
-    status.show(run + " reads " + Words.size(listing.size()));
-    Folder.Snapshot snapshot = folder().snapshot(listing);
+    Upload upload = new Upload(peer);
+    Progress bar = new ProgressBar(run + " sends", status::show);
+    Snapshot snapshot = snapshot(folder(), listing, upload, bar, status);
     Tree all = withStartDirectory(snapshot.tree());
     ItemFiles items = new ItemFiles(project, run.items, run.arguments().operands(), all, listing);
     List<Tree> trees = new ArrayList<>(List.of(items.shared()));
@@ -181,7 +183,7 @@ final class RunFiles {
         trees.add(Tree.of(items.of(item)));
       }
     }
-    List<BlobId> ids = upload(trees, snapshot.blocks(), all.size(), status);
+    List<BlobId> ids = upload.finish(trees, (lost, sink) -> snapshot.readAgain(lost, sink, bar));
     shared.put("files", ids.getFirst());
     for (int i = 0; i < owners.size(); i++) {
       own.put(owners.get(i), ids.get(i + 1));
@@ -209,14 +211,15 @@ final class RunFiles {
     List<BlobId> ids = new ArrayList<>();
     run.withSize = 0;
     for (RunSources.Source source : sources.with()) {
-      status.show(run + " reads " + source.real());
-      Folder.Snapshot snapshot =
-          new Folder(source.real(), cached("with", source.real())).snapshot(source.listing());
+      Upload upload = new Upload(peer);
+      Progress bar = new ProgressBar(run + " sends", status::show);
+      Folder folder = new Folder(source.real(), cached("with", source.real()));
+      Snapshot snapshot = snapshot(folder, source.listing(), upload, bar, status);
       Tree tree = source.base().isEmpty() ? snapshot.tree() : snapshot.tree().under(source.base());
       if (tree.isEmpty() && Files.isDirectory(source.real())) {
         tree = onlyFolder(source.place());
       }
-      ids.addAll(upload(List.of(tree), snapshot.blocks(), tree.size(), status));
+      ids.addAll(upload.finish(List.of(tree), (lost, sink) -> snapshot.readAgain(lost, sink, bar)));
       run.withSize += tree.size();
     }
     if (!ids.isEmpty()) {
@@ -238,19 +241,15 @@ final class RunFiles {
     sources.memory().save(cached("memory", project.root()));
   }
 
-  private List<BlobId> upload(List<Tree> trees, Blocks blocks, long size, StatusLine status)
+  private static Snapshot snapshot(
+      Folder folder, Listing listing, Upload upload, Progress bar, StatusLine status)
       throws IOException {
-    return new FileClient(peer)
-        .upload(
-            trees,
-            blocks,
-            bytes ->
-                status.show(
-                    run
-                        + " has read "
-                        + Words.size(Math.min(bytes, size))
-                        + " of "
-                        + Words.size(size)));
+    Snapshot snapshot = folder.snapshot(listing, upload, bar);
+    if (!snapshot.unsteady().isEmpty()) {
+      List<String> names = snapshot.unsteady().stream().map(FileNames::printable).toList();
+      status.say("left out, since a program here keeps rewriting it: " + Words.some(names));
+    }
+    return snapshot;
   }
 
   /** The members of an item's payload that name its files, after the upload. */

@@ -1,152 +1,159 @@
 package io.grapevine.run.folder;
 
-import static io.grapevine.job.BlobId.BLOCK_SIZE;
-
 import io.grapevine.files.Blobs;
+import io.grapevine.files.Blobs.Extent;
 import io.grapevine.files.Blocks;
-import io.grapevine.files.FileNames;
+import io.grapevine.files.Progress;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
 import io.grapevine.run.folder.FolderIndex.Hashed;
-import io.grapevine.run.folder.Listing.Found;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileSystemException;
-import java.nio.file.NoSuchFileException;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToLongFunction;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** The blocks of files, read where the files are. Safe for use by many threads. */
-final class FileBlocks implements Blocks {
-  /** All threads share a file above this size. Below, each has a file of its own. */
-  private static final long LARGE = 8L * BLOCK_SIZE;
+/** Turns a file into a blob, and a blob into a file. Neither takes more memory for a large one. */
+final class FileBlocks {
+  private static final int READ_SIZE = 256 << 10;
 
-  private static final int INDEX = -1;
+  /** The unit in which file systems have holes. */
+  private static final int PAGE = 4096;
 
-  private record Place(Found file, Hashed hashed, int number) {}
+  /** A file that keeps changing is read so often, or half as often if it is cut into chunks. */
+  private static final int READS_MAX = 8;
 
-  private final Map<Digest, Place> places = new ConcurrentHashMap<>();
+  private FileBlocks() {}
 
-  void add(Found file, Hashed hashed) {
-    for (int number = 0; number < hashed.blocks().size(); number++) {
-      places.put(hashed.blocks().get(number), new Place(file, hashed, number));
-    }
-    places.putIfAbsent(hashed.content().digest(), new Place(file, hashed, INDEX));
-  }
-
-  @Override
-  public byte[] read(Digest digest) throws IOException {
-    Place place = places.get(digest);
-    if (place == null) {
-      throw new NoSuchFileException(digest.hex());
-    }
-    if (place.number() == INDEX) {
-      return place.hashed().index();
-    }
-    Found file = place.file();
-    FileStamp stamp = place.hashed().stamp();
-    String name = FileNames.name(file.place());
-    try (OpenFolder folder = OpenFolder.of(file.root(), FileNames.parent(file.place()))) {
-      FileStamp now = folder.stamp(name);
-      if (now != null && now.isFile()) {
-        try (FileChannel channel = folder.read(name)) {
-          byte[] block = read(channel, stamp.size(), place.number());
-          if (stamp.equals(folder.stamp(name)) || Digest.of(block).equals(digest)) {
-            return block;
-          }
-        }
-      }
-    } catch (FileSystemException gone) {
-      throw new FileChangedException(file.path());
-    }
-    throw new FileChangedException(file.path());
-  }
-
-  /** Gives the blocks of a file to a sink. Null if it is no file, or changed in two tries. */
-  static @Nullable Hashed hash(OpenFolder folder, String name, long sizeMax, Sink sink)
+  /** Does {@link #hash(OpenFolder, String, long, Blocks.Sink, Progress)} without progress. */
+  static @Nullable Hashed hash(OpenFolder folder, String name, long sizeMax, Blocks.Sink sink)
       throws IOException {
-    for (int tries = 0; tries < 2; tries++) {
+    return hash(folder, name, sizeMax, sink, Progress.NONE);
+  }
+
+  /**
+   * Gives the blocks of a file to a sink, with the content that the file had at some moment.
+   *
+   * <p>A file that keeps its stamp is read once. Otherwise the same range is read again, and counts
+   * if it has not changed: so a log that grows goes with the length that it had when it was opened.
+   * The stamp of the result is then an old one, which no index will match again.
+   *
+   * @return null if it is absent, no file or larger than {@code sizeMax}, or was being rewritten
+   *     during each of several reads
+   */
+  static @Nullable Hashed hash(
+      OpenFolder folder, String name, long sizeMax, Blocks.Sink sink, Progress progress)
+      throws IOException {
+    for (int reads = 0; reads < READS_MAX; ) {
       FileStamp stamp = folder.stamp(name);
-      if (stamp == null || !stamp.isFile() || stamp.size() > sizeMax) {
+      if (stamp == null || !stamp.isFile()) {
         return null;
       }
-      Digest[] digests = new Digest[FolderIndex.blockCount(stamp.size())];
       try (FileChannel channel = folder.read(name)) {
-        // The stamp was taken by path, so it may be of another file.
-        if (channel.size() != stamp.size()) {
-          continue;
+        // The stamp was taken by path, so it may be that of another file.
+        long size = channel.size();
+        if (size > sizeMax) {
+          return null;
         }
-        forEachBlock(stamp.size(), i -> digests[i] = sink.write(read(channel, stamp.size(), i)));
-      }
-      if (stamp.equals(folder.stamp(name))) {
-        Hashed hashed = new Hashed(stamp, List.of(digests));
-        if (digests.length > 1) {
-          sink.write(hashed.index());
+        BlobId content = read(channel, size, sink, reads == 0 ? progress : Progress.NONE);
+        if (content.size() == size
+            && (stamp.equals(folder.stamp(name))
+                || content.equals(read(channel, size, Digest::of, Progress.NONE)))) {
+          return new Hashed(stamp, content);
         }
-        return hashed;
+        reads += size > Blobs.UNCUT_MAX ? 2 : 1;
       }
     }
     return null;
   }
 
-  /** The block is shorter if the file has shrunk. */
-  private static byte[] read(FileChannel channel, long size, int number) throws IOException {
-    long start = (long) number * BLOCK_SIZE;
-    ByteBuffer block = ByteBuffer.allocate((int) Math.min(BLOCK_SIZE, size - start));
-    while (block.hasRemaining()) {
-      if (channel.read(block, start + block.position()) < 0) {
-        return Arrays.copyOf(block.array(), block.position());
+  /** The blob is shorter if the file has shrunk. */
+  private static BlobId read(FileChannel channel, long size, Blocks.Sink sink, Progress progress)
+      throws IOException {
+    Blobs.Output blob = new Blobs.Output(sink);
+    ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(size, READ_SIZE));
+    for (long at = 0; at < size; at += buffer.position()) {
+      buffer.clear().limit((int) Math.min(size - at, READ_SIZE));
+      if (channel.read(buffer, at) < 0) {
+        break;
+      }
+      blob.write(buffer.array(), 0, buffer.position());
+      progress.advance(buffer.position());
+    }
+    return blob.finish();
+  }
+
+  /**
+   * Makes a file equal to a blob. Zeros are not written, so they become holes where the file system
+   * has them.
+   *
+   * @param present what the file has now; null if it is empty or unknown. The chunks that are in
+   *     their place already are not written again
+   */
+  static void write(FileChannel channel, @Nullable BlobId present, BlobId id, Blocks blocks)
+      throws IOException {
+    Blobs.Extents wanted = new Blobs.Extents(blocks, id);
+    Blobs.Extents old = present == null ? null : new Blobs.Extents(blocks, present);
+    long oldSize = present == null ? 0 : present.size();
+    long length = channel.size();
+    for (long at = 0; at < id.size(); ) {
+      Extent extent = wanted.at(at);
+      at = extent.end();
+      if (old != null && extent.offset() < Math.min(oldSize, length) && has(old, extent)) {
+        continue;
+      }
+      // Java cannot punch a hole. The file is cut off there, and the rest is written anew.
+      if (extent.offset() < length && (extent.block() == null || old == null)) {
+        length = extent.offset();
+        channel.truncate(length);
+      }
+      if (extent.block() != null) {
+        byte[] block = Blobs.readBlock(blocks, extent.block());
+        write(channel, block, extent.offset(), extent.offset() >= length);
       }
     }
-    return block.array();
-  }
-
-  /** Writes the blocks that differ from the present ones, and cuts off the rest. */
-  static List<Digest> write(FileChannel channel, List<Digest> present, BlobId id, Blocks blocks)
-      throws IOException {
-    List<BlobId> all = Blobs.blocks(blocks, id);
-    List<Digest> digests = all.stream().map(BlobId::digest).toList();
-    forEachBlock(
-        id.size(),
-        number -> {
-          if (number >= present.size() || !present.get(number).equals(digests.get(number))) {
-            ByteBuffer block = ByteBuffer.wrap(Blobs.readBlock(blocks, all.get(number)));
-            while (block.hasRemaining()) {
-              channel.write(block, (long) number * BLOCK_SIZE + block.position());
-            }
-          }
-        });
-    if (!present.isEmpty()) {
+    length = channel.size();
+    if (length > id.size()) {
       channel.truncate(id.size());
+    } else if (length < id.size()) {
+      write(channel, new byte[1], id.size() - 1, false);
     }
-    return digests;
   }
 
-  /** Small files side by side, then large ones in turn, with their blocks side by side. */
+  private static boolean has(Blobs.Extents old, Extent extent) {
+    try {
+      return old.at(extent.offset()).equals(extent);
+    } catch (IOException evicted) {
+      return false;
+    }
+  }
+
+  private static void write(FileChannel channel, byte[] block, long offset, boolean skipsZeros)
+      throws IOException {
+    int start = 0;
+    int page = Math.floorMod(-offset, PAGE);
+    for (; skipsZeros && page + PAGE <= block.length; page += PAGE) {
+      if (block[page] == 0 && Blobs.zerosEnd(block, page, page + PAGE) == page + PAGE) {
+        writeFully(channel, ByteBuffer.wrap(block, start, page - start), offset);
+        start = page + PAGE;
+      }
+    }
+    writeFully(channel, ByteBuffer.wrap(block, start, block.length - start), offset);
+  }
+
+  private static void writeFully(FileChannel channel, ByteBuffer bytes, long offset)
+      throws IOException {
+    while (bytes.hasRemaining()) {
+      channel.write(bytes, offset + bytes.position());
+    }
+  }
+
+  /** Works on small files side by side in their order, and then likewise on the large ones. */
   static <T> void forEachFile(List<T> files, ToLongFunction<T> size, Parallel.Task<T> task)
       throws IOException {
-    Parallel.forEach(files.stream().filter(it -> size.applyAsLong(it) <= LARGE).toList(), task);
-    for (T file : files) {
-      if (size.applyAsLong(file) > LARGE) {
-        Parallel.forEach(List.of(file), task);
-      }
-    }
-  }
-
-  private static void forEachBlock(long size, Parallel.Task<Integer> task) throws IOException {
-    int count = FolderIndex.blockCount(size);
-    if (size > LARGE) {
-      Parallel.forEach(IntStream.range(0, count).boxed().toList(), task);
-    } else {
-      for (int number = 0; number < count; number++) {
-        task.run(number);
-      }
-    }
+    long large = Blobs.UNCUT_MAX;
+    Parallel.forEach(files.stream().filter(it -> size.applyAsLong(it) <= large).toList(), task);
+    Parallel.forEach(files.stream().filter(it -> size.applyAsLong(it) > large).toList(), task);
   }
 }

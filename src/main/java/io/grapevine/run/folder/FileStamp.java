@@ -61,6 +61,23 @@ record FileStamp(int mode, long size, long modified, long changed, long inode, i
     return value instanceof FileTime time ? time.to(NANOSECONDS) : ((Number) value).longValue();
   }
 
+  // The generated equals is slow in a JVM that has just started, and runs once for each file.
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof FileStamp it
+        && changed == it.changed
+        && modified == it.modified
+        && size == it.size
+        && inode == it.inode
+        && mode == it.mode
+        && links == it.links;
+  }
+
+  @Override
+  public int hashCode() {
+    return Long.hashCode(changed ^ inode);
+  }
+
   /** Null for a FIFO, a socket or a device. */
   Tree.@Nullable Type type() {
     return switch (mode & TYPE) {

@@ -5,15 +5,13 @@ import io.grapevine.files.Blocks;
 import io.grapevine.files.Disk;
 import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileNames;
+import io.grapevine.files.Progress;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Entry;
-import io.grapevine.job.BlobId;
-import io.grapevine.job.Digest;
 import io.grapevine.run.folder.FolderIndex.Hashed;
 import io.grapevine.run.folder.Listing.Found;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,14 +35,6 @@ import org.jspecify.annotations.Nullable;
  * {@link java.io.InterruptedIOException}.
  */
 public final class Folder {
-  /**
-   * The files as they are now.
-   *
-   * @param blocks of the files, read where they are; a read throws a {@link FileChangedException}
-   *     if the block is there no more
-   */
-  public record Snapshot(Tree tree, Blocks blocks) {}
-
   /**
    * The created and changed files.
    *
@@ -90,39 +80,14 @@ public final class Folder {
   }
 
   /**
-   * Hashes the files that have changed. The same files give the same tree, with the same id.
+   * Makes a tree of the listed files.
    *
-   * @throws FileChangedException if a file changed while it was read, twice
+   * @param sink gets the blocks of the files that have changed since the last snapshot, from
+   *     several threads
    */
-  public Snapshot snapshot(Listing listing) throws IOException {
-    FolderIndex known = index();
-    FileBlocks blocks = new FileBlocks();
-    Map<String, Entry> entries = new ConcurrentHashMap<>();
-    Map<String, Hashed> settled = new ConcurrentHashMap<>();
-    FileBlocks.forEachFile(
-        listing.files(),
-        file -> file.stamp().size(),
-        file -> {
-          Hashed hashed = known.find(file.path(), file.stamp());
-          try {
-            if (hashed == null) {
-              hashed = hash(file, BlobId.SIZE_MAX, Digest::of, settled);
-            } else {
-              settled.put(file.path(), hashed);
-            }
-          } catch (AccessDeniedException denied) {
-            throw new IOException(
-                "You may not read %s. Name it in %s."
-                    .formatted(FileNames.printable(file.path()), Ignore.FILE),
-                denied);
-          }
-          blocks.add(file, hashed);
-          entries.put(file.path(), hashed.entry(file.path()));
-        });
-    listing.others().forEach(entry -> entries.put(entry.path(), entry));
-    Tree tree = Tree.of(entries.values(), known.secret());
-    known.replace(settled);
-    return new Snapshot(tree, blocks);
+  public Snapshot snapshot(Listing listing, Blocks.Sink sink, Progress progress)
+      throws IOException {
+    return new Snapshot(listing, index(), sink, progress);
   }
 
   private static Hashed hash(

@@ -1,68 +1,66 @@
 package io.grapevine.run.folder;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+
+import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.zip.CRC32;
-import java.util.zip.CheckedInputStream;
-import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers the digests of a folder's files, and the secret from which its trees get a salt. */
+/**
+ * Remembers the contents of a folder's files by their stamps, as git's index does, and the secret
+ * from which the folder's trees get their salt.
+ *
+ * <p>Its file is a log of segments, each with its length and a CRC-32. The first has the secret. A
+ * change appends a segment with the files that are new, so one edit writes about 150 bytes. An
+ * outdated record does no harm, since its stamp matches no file any more. The log is written anew
+ * when a fifth of it is outdated.
+ *
+ * <p>It is a cache: if its file is missing, damaged or cannot be written, files are hashed again.
+ */
 public final class FolderIndex {
-  private static final int MAGIC = 0x47564901;
+  private static final int MAGIC = 0x47564902;
+  private static final int RECORD_SIZE = 2 + 40 + Digest.SIZE_BYTES + 12;
+  private static final int OUTDATED_MIN = 100;
 
-  /** A file as it was when its blocks had these digests. An empty file has one block. */
-  public record Hashed(FileStamp stamp, List<Digest> blocks) {
-    BlobId content() {
-      return new BlobId(blocks.size() == 1 ? blocks.getFirst() : Digest.of(index()), stamp.size());
-    }
-
+  /** A file with this stamp has this content. */
+  public record Hashed(FileStamp stamp, BlobId content) {
     Tree.Entry entry(String path) {
-      return new Tree.Entry(path, Tree.Type.FILE, stamp.mode(), stamp.modified(), content(), null);
-    }
-
-    byte[] index() {
-      ByteBuffer index = ByteBuffer.allocate(blocks.size() * Digest.SIZE_BYTES);
-      blocks.forEach(block -> index.put(block.toBytes()));
-      return index.array();
+      return new Tree.Entry(path, Tree.Type.FILE, stamp.mode(), stamp.modified(), content, null);
     }
   }
 
   private final @Nullable Path file;
   private Map<String, Hashed> files = new HashMap<>();
   private byte[] secret = new byte[0];
-  private boolean isSaved;
 
-  /** A file that is missing or damaged only costs the time to hash again. */
+  /** The records in the log; negative if it must be written anew. */
+  private int logged = -1;
+
+  /**
+   * @param file null if only this object remembers
+   */
   public FolderIndex(@Nullable Path file) {
-    this.file = file;
+    this.file = file == null ? null : file.toAbsolutePath();
     try {
-      isSaved = file != null && load(file);
-    } catch (IOException unreadable) {
-      isSaved = false;
+      if (file != null) {
+        load(ByteBuffer.wrap(Files.readAllBytes(file)));
+      }
+    } catch (IOException | BufferUnderflowException | IllegalArgumentException damaged) {
+      // The segments before the damage still count.
+      logged = -1;
     }
-    if (!isSaved) {
-      files.clear();
-      secret = new byte[0];
-    }
-  }
-
-  public static int blockCount(long size) {
-    return (int) Math.max(1, Math.ceilDiv(size, BlobId.BLOCK_SIZE));
   }
 
   public byte[] secret() {
@@ -79,79 +77,113 @@ public final class FolderIndex {
   }
 
   /** Remembers these files beside the others. */
-  public void add(Map<String, Hashed> more) throws IOException {
+  public void add(Map<String, Hashed> more) {
     Map<String, Hashed> all = new HashMap<>(files.size() < Tree.ENTRIES_MAX ? files : Map.of());
     all.putAll(more);
     replace(all);
   }
 
-  /** Remembers these files alone. */
-  public void replace(Map<String, Hashed> current) throws IOException {
-    isSaved &= files.equals(current);
+  /** Remembers these files, and may forget all others. It keeps the map. */
+  public void replace(Map<String, Hashed> current) {
+    Map<String, Hashed> added = new HashMap<>();
+    for (Map.Entry<String, Hashed> entry : current.entrySet()) {
+      Hashed known = find(entry.getKey(), entry.getValue().stamp());
+      if (known == null || !known.content().equals(entry.getValue().content())) {
+        added.put(entry.getKey(), entry.getValue());
+      }
+    }
     files = current;
-    if (file != null && !isSaved) {
-      save(file.toAbsolutePath());
-      isSaved = true;
+    if (file == null) {
+      return;
+    }
+    try {
+      if (logged < 0 || logged + added.size() > current.size() * 5L / 4 + OUTDATED_MIN) {
+        rewrite(file);
+        logged = current.size();
+      } else if (!added.isEmpty()) {
+        Files.write(file, segment(encode(added)), APPEND);
+        logged += added.size();
+      }
+    } catch (IOException notWritten) {
+      logged = -1;
     }
   }
 
-  private boolean load(Path from) throws IOException {
+  private void load(ByteBuffer log) throws IOException {
+    ByteBuffer header = nextSegment(log);
+    if (header.getInt() != MAGIC) {
+      return;
+    }
+    secret = take(header, Digest.SIZE_BYTES);
+    files = HashMap.newHashMap(log.remaining() / RECORD_SIZE);
+    logged = 0;
+    while (log.hasRemaining()) {
+      for (ByteBuffer records = nextSegment(log); records.hasRemaining(); logged++) {
+        loadRecord(records);
+      }
+    }
+  }
+
+  private void loadRecord(ByteBuffer in) {
+    String path = FileNames.fromBytes(take(in, in.getChar()));
+    FileStamp stamp =
+        new FileStamp(
+            in.getInt(), in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getInt());
+    Digest digest = Digest.ofDigest(take(in, Digest.SIZE_BYTES));
+    files.put(path, new Hashed(stamp, new BlobId(digest, in.getLong(), in.getInt())));
+  }
+
+  private static byte[] encode(Map<String, Hashed> files) {
+    ByteArrayOutputStream records = new ByteArrayOutputStream();
+    for (Map.Entry<String, Hashed> entry : files.entrySet()) {
+      byte[] path = FileNames.toBytes(entry.getKey());
+      FileStamp stamp = entry.getValue().stamp();
+      BlobId content = entry.getValue().content();
+      ByteBuffer out = ByteBuffer.allocate(RECORD_SIZE + path.length);
+      out.putChar((char) path.length).put(path).putInt(stamp.mode()).putLong(stamp.size());
+      out.putLong(stamp.modified()).putLong(stamp.changed()).putLong(stamp.inode());
+      out.putInt(stamp.links()).put(content.digest().toBytes());
+      records.writeBytes(out.putLong(content.size()).putInt(content.indexSize()).array());
+    }
+    return records.toByteArray();
+  }
+
+  private static byte[] segment(byte[] content) {
+    ByteBuffer segment = ByteBuffer.allocate(2 * Integer.BYTES + content.length);
+    segment.putInt(content.length).putInt(checksum(ByteBuffer.wrap(content)));
+    return segment.put(content).array();
+  }
+
+  private static ByteBuffer nextSegment(ByteBuffer log) throws IOException {
+    int length = log.getInt();
+    int sum = log.getInt();
+    ByteBuffer content = log.slice().limit(length);
+    log.position(log.position() + length);
+    if (checksum(content.duplicate()) != sum) {
+      throw new IOException("a segment is damaged");
+    }
+    return content;
+  }
+
+  private static int checksum(ByteBuffer content) {
     CRC32 sum = new CRC32();
-    try (DataInputStream in =
-        new DataInputStream(
-            new CheckedInputStream(new BufferedInputStream(Files.newInputStream(from)), sum))) {
-      if (in.readInt() != MAGIC) {
-        return false;
-      }
-      secret = in.readNBytes(Digest.SIZE_BYTES);
-      byte[] digest = new byte[Digest.SIZE_BYTES];
-      while (in.readBoolean()) {
-        String path = in.readUTF();
-        FileStamp stamp =
-            new FileStamp(
-                in.readInt(),
-                in.readLong(),
-                in.readLong(),
-                in.readLong(),
-                in.readLong(),
-                in.readInt());
-        List<Digest> blocks = new ArrayList<>(1);
-        while (blocks.size() < blockCount(stamp.size())) {
-          in.readFully(digest);
-          blocks.add(Digest.ofDigest(digest));
-        }
-        files.put(path, new Hashed(stamp, blocks));
-      }
-      return sum.getValue() == in.readLong();
-    }
+    sum.update(content);
+    return (int) sum.getValue();
   }
 
-  private void save(Path to) throws IOException {
+  private static byte[] take(ByteBuffer in, int count) {
+    byte[] bytes = new byte[count];
+    in.get(bytes);
+    return bytes;
+  }
+
+  private void rewrite(Path to) throws IOException {
     // Only its owner can read a temporary file.
     Path draft = Files.createTempFile(Files.createDirectories(to.resolveSibling("")), "index", "");
     try {
-      CRC32 sum = new CRC32();
-      try (DataOutputStream out =
-          new DataOutputStream(
-              new CheckedOutputStream(
-                  new BufferedOutputStream(Files.newOutputStream(draft)), sum))) {
-        out.writeInt(MAGIC);
-        out.write(secret());
-        for (Map.Entry<String, Hashed> entry : files.entrySet()) {
-          FileStamp stamp = entry.getValue().stamp();
-          out.writeBoolean(true);
-          out.writeUTF(entry.getKey());
-          out.writeInt(stamp.mode());
-          out.writeLong(stamp.size());
-          out.writeLong(stamp.modified());
-          out.writeLong(stamp.changed());
-          out.writeLong(stamp.inode());
-          out.writeInt(stamp.links());
-          out.write(entry.getValue().index());
-        }
-        out.writeBoolean(false);
-        out.writeLong(sum.getValue());
-      }
+      ByteBuffer header = ByteBuffer.allocate(Integer.BYTES + Digest.SIZE_BYTES);
+      Files.write(draft, segment(header.putInt(MAGIC).put(secret()).array()));
+      Files.write(draft, segment(encode(files)), APPEND);
       Files.move(draft, to, StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(draft);

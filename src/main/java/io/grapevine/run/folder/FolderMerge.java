@@ -203,7 +203,7 @@ final class FolderMerge {
       if (before != null && before.isFile()) {
         folder.keepPrivate(draft.name(), before);
       }
-      FileBlocks.write(channel, List.of(), content, blocks);
+      FileBlocks.write(channel, null, content, blocks);
     }
     folder.setModified(draft.name(), entry.modifiedNanos());
   }

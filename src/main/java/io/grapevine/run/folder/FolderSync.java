@@ -5,7 +5,7 @@ import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Entry;
-import io.grapevine.job.Digest;
+import io.grapevine.job.BlobId;
 import io.grapevine.run.folder.FolderIndex.Hashed;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -121,12 +121,10 @@ final class FolderSync {
     String name = FileNames.name(entry.path());
     Hashed present = files.get(entry.path());
     try (OpenFolder folder = OpenFolder.of(root, FileNames.parent(entry.path()))) {
-      List<Digest> digests;
+      BlobId content = Objects.requireNonNull(entry.content());
       try (FileChannel channel =
           present == null ? folder.create(name, entry.isExecutable()) : folder.update(name)) {
-        List<Digest> before = present == null ? List.of() : present.blocks();
-        digests =
-            FileBlocks.write(channel, before, Objects.requireNonNull(entry.content()), blocks);
+        FileBlocks.write(channel, present == null ? null : present.content(), content, blocks);
       }
       folder.setMode(name, entry.mode());
       folder.setModified(name, entry.modifiedNanos());
@@ -134,7 +132,7 @@ final class FolderSync {
       if (stamp == null || stamp.size() != entry.size()) {
         throw new FileChangedException(entry.path());
       }
-      files.put(entry.path(), new Hashed(stamp, digests));
+      files.put(entry.path(), new Hashed(stamp, content));
     }
   }
 }

@@ -10,6 +10,7 @@ import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.Settings;
 import io.grapevine.files.Blobs;
+import io.grapevine.files.Progress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
@@ -17,6 +18,7 @@ import io.grapevine.job.Job;
 import io.grapevine.rest.RestTest;
 import io.grapevine.run.api.RunSlice;
 import io.grapevine.run.folder.Folder;
+import io.grapevine.run.folder.Snapshot;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.FakeFiles;
 import io.grapevine.testing.JobStories;
@@ -55,14 +57,14 @@ class FileClientTest extends RestTest {
     Files.writeString(here.resolve("a"), "first");
     Files.writeString(here.resolve("empty"), "");
     FileClient client = new FileClient(peer());
-    upload(client, here);
+    upload(here);
     assertThat(sent).hasValueGreaterThan(BLOCK_SIZE);
     large[BLOCK_SIZE]++;
     Files.write(here.resolve("large"), large);
 
-    BlobId second = upload(client, here);
+    BlobId second = upload(here);
 
-    assertThat(sent).hasValueBetween(100L, 1000L);
+    assertThat(sent).hasValueBetween(100L, 2L << 20);
     assertThat(files.store().hasTree(second)).isTrue();
     Tree tree = client.tree(second);
     new Folder(top.resolve("back"), null).sync(tree, client.blocks(tree));
@@ -76,7 +78,7 @@ class FileClientTest extends RestTest {
     FileClient client = new FileClient(peer());
     assertThatThrownBy(() -> client.tree(id)).hasMessageContaining("does not have these files");
 
-    client.fetch(id, List.of(Peers.numbered(1).toString()), _ -> {});
+    client.fetch(id, List.of(Peers.numbered(1).toString()), Progress.NONE);
 
     assertThat(client.tree(id).find("stdout")).isPresent();
   }
@@ -158,16 +160,16 @@ class FileClientTest extends RestTest {
     return Tree.of(List.of(Tree.Entry.file("stdout", blob, 0))).write(files.remote);
   }
 
-  private BlobId upload(FileClient client, Path root) throws IOException {
+  private BlobId upload(Path root) throws IOException {
     Folder folder = new Folder(root, null);
-    Folder.Snapshot snapshot = folder.snapshot(folder.list(_ -> false));
-    sent.set(0);
-    return client
-        .upload(
+    Upload upload = new Upload(peer());
+    Snapshot snapshot = folder.snapshot(folder.list(_ -> false), upload, Progress.NONE);
+    List<BlobId> ids =
+        upload.finish(
             List.of(snapshot.tree()),
-            snapshot.blocks(),
-            bytes -> sent.accumulateAndGet(bytes, Math::max))
-        .getFirst();
+            (lost, sink) -> snapshot.readAgain(lost, sink, Progress.NONE));
+    sent.set(upload.sentBytes());
+    return ids.getFirst();
   }
 
   private PeerClient peer() {

@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.files.Blocks;
 import io.grapevine.files.DiskFullException;
+import io.grapevine.files.Progress;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Entry;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
 import io.grapevine.run.folder.Folder.Changes;
 import io.grapevine.run.folder.Folder.Placed;
-import io.grapevine.run.folder.Folder.Snapshot;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -80,7 +80,8 @@ class FolderTest {
     Snapshot snapshot = snapshot();
     sh("echo bb > here/f");
 
-    assertThatThrownBy(() -> snapshot.blocks().read(snapshot.tree().blobs().getFirst().digest()))
+    assertThatThrownBy(
+            () -> snapshot.readAgain(snapshot.tree().blobs(), this::store, Progress.NONE))
         .isInstanceOf(FileChangedException.class)
         .hasMessageStartingWith("f changed");
   }
@@ -99,7 +100,7 @@ class FolderTest {
 
     send();
 
-    assertThat(read).as("the index and one block").hasSize(2);
+    assertThat(read).as("both indexes and one block").hasSize(3);
     sh("diff -r here there");
   }
 
@@ -122,7 +123,7 @@ class FolderTest {
 
   @Test
   void syncOfFilesLargerThanTheDiskWritesNothing() {
-    BlobId huge = new BlobId(Digest.of(new byte[0]), BlobId.SIZE_MAX);
+    BlobId huge = new BlobId(Digest.of(new byte[0]), BlobId.SIZE_MAX, 44);
     Tree tree =
         Tree.of(IntStream.range(0, 4000).mapToObj(i -> Entry.file("f" + i, huge, 0)).toList());
 
@@ -265,18 +266,12 @@ class FolderTest {
   }
 
   private Snapshot snapshot() throws IOException {
-    return folder("here").snapshot(folder("here").list(IGNORED));
+    return folder("here").snapshot(folder("here").list(IGNORED), this::store, Progress.NONE);
   }
 
   private Tree send() throws IOException {
     Snapshot snapshot = snapshot();
-    folder("there")
-        .sync(
-            snapshot.tree(),
-            digest -> {
-              read.add(digest);
-              return snapshot.blocks().read(digest);
-            });
+    folder("there").sync(snapshot.tree(), this::read);
     return snapshot.tree();
   }
 

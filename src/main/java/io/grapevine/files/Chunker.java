@@ -1,0 +1,81 @@
+package io.grapevine.files;
+
+import java.util.Arrays;
+
+/**
+ * Finds the places at which a blob is cut. They depend on the bytes around them and not on their
+ * offset, so after an insertion the same chunks come out again, except the one that has changed.
+ *
+ * <p>A chunk ends where the gear hash of the last 64 bytes begins with 18 zero bits, as in FastCDC
+ * (Xia et al., USENIX ATC 2016). The first 512 KiB of a chunk are not searched, so chunks have
+ * about 768 KiB, and only a third of all bytes passes through the hash.
+ *
+ * <p>A run of at least 64 KiB of zeros is a hole, and ends the chunk before it. Holes are found by
+ * content, so a file has the same id on a file system that stores the zeros.
+ */
+final class Chunker {
+  static final int CHUNK_MIN = 512 << 10;
+  static final int CHUNK_MAX = 2 << 20;
+  static final int HOLE_MIN = 64 << 10;
+
+  /** The bytes that {@link #chunkEnd} needs to see, unless the blob ends earlier. */
+  static final int LOOKAHEAD = CHUNK_MAX + HOLE_MIN;
+
+  private static final long MASK = -1L << (Long.SIZE - 18);
+  private static final long[] GEAR = gear();
+  private static final byte[] ZEROS = new byte[HOLE_MIN];
+
+  private Chunker() {}
+
+  /** The first 256 outputs of SplitMix64 with the seed 0. */
+  private static long[] gear() {
+    long[] gear = new long[256];
+    for (int i = 0; i < gear.length; i++) {
+      long z = (i + 1) * 0x9e3779b97f4a7c15L;
+      z = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
+      z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;
+      gear[i] = z ^ (z >>> 31);
+    }
+    return gear;
+  }
+
+  /** The end of the chunk that begins at {@code from}; that place itself if a hole begins there. */
+  static int chunkEnd(byte[] bytes, int from, int to) {
+    int limit = Math.min(holeStart(bytes, from, to), from + CHUNK_MAX);
+    long hash = 0;
+    for (int at = from + CHUNK_MIN - Long.SIZE; at < limit; at++) {
+      hash = (hash << 1) + GEAR[bytes[at] & 0xff];
+      if ((hash & MASK) == 0 && at >= from + CHUNK_MIN) {
+        return at + 1;
+      }
+    }
+    return limit;
+  }
+
+  /** Each hole covers one of the probes, so most bytes are never looked at. */
+  private static int holeStart(byte[] bytes, int from, int to) {
+    int end = Math.min(to, from + LOOKAHEAD);
+    for (int probe = from + HOLE_MIN - 1; probe < end; probe += HOLE_MIN) {
+      int start = probe + 1;
+      while (start > from && bytes[start - 1] == 0) {
+        start--;
+      }
+      if (start + HOLE_MIN <= end && zerosEnd(bytes, start, start + HOLE_MIN) == start + HOLE_MIN) {
+        return start;
+      }
+    }
+    return to;
+  }
+
+  /** The place of the first byte that is not zero; {@code to} if there is none. */
+  static int zerosEnd(byte[] bytes, int from, int to) {
+    for (int at = from; at < to; at += ZEROS.length) {
+      int count = Math.min(ZEROS.length, to - at);
+      int found = Arrays.mismatch(bytes, at, at + count, ZEROS, 0, count);
+      if (found >= 0) {
+        return at + found;
+      }
+    }
+    return to;
+  }
+}

@@ -1,0 +1,20 @@
+package io.grapevine.files;
+
+/** Follows work on files, in bytes. It may be called from any thread. */
+public interface Progress {
+  /** Ignores all. */
+  Progress NONE =
+      new Progress() {
+        @Override
+        public void expect(long bytes) {}
+
+        @Override
+        public void advance(long bytes) {}
+      };
+
+  /** Adds to the work that is to be done. */
+  void expect(long bytes);
+
+  /** Adds to the work that is done. */
+  void advance(long bytes);
+}
