@@ -550,6 +550,7 @@ paths:
         - $ref: "#/components/parameters/BatchPriority"
         - $ref: "#/components/parameters/BatchRequirements"
         - $ref: "#/components/parameters/BatchWorker"
+        - $ref: "#/components/parameters/BatchHeadStarts"
         - $ref: "#/components/parameters/BatchReader"
         - $ref: "#/components/parameters/BatchCallback"
       requestBody:
@@ -720,6 +721,7 @@ paths:
         - $ref: "#/components/parameters/BatchPriority"
         - $ref: "#/components/parameters/BatchRequirements"
         - $ref: "#/components/parameters/BatchWorker"
+        - $ref: "#/components/parameters/BatchHeadStarts"
         - $ref: "#/components/parameters/BatchReader"
         - $ref: "#/components/parameters/BatchCallback"
       requestBody:
@@ -1835,6 +1837,17 @@ components:
       in: query
       description: "Time for all items, such as 10m. Default: 7 days, for runs a year, and at most the limit of the peer."
       schema: {$ref: "#/components/schemas/TimeLimit"}
+    BatchHeadStarts:
+      name: headStarts
+      in: query
+      description: >-
+        Head starts of workers, as JSON of the form that a job has. A worker that has finished an item is warm from
+        then on.
+      schema:
+        type: string
+        pattern: ^\s*\{[\s\S]*\}\s*$
+        contentMediaType: application/json
+        contentSchema: {$ref: "#/components/schemas/HeadStarts"}
     BatchWorker:
       name: worker
       in: query
@@ -2791,6 +2804,10 @@ components:
           type: array
           description: The only workers that may run it; empty for any.
           items: {type: string}
+        headStarts:
+          type: object
+          description: The time that warm workers save on it, by their peer ids.
+          additionalProperties: {type: string}
         readers:
           type: array
           description: Further clients that may read and cancel it. Those of other peers end in @ and a peer id.
@@ -2838,9 +2855,19 @@ components:
             the outcome told all peers; everything else is null or empty.
       required:
         [attemptTimeout, attempts, bids, callback, callbackStatus,
-        delivery, failure, finishedAt, id, labels, maxAttempts, outcomeOnly,
+        delivery, failure, finishedAt, headStarts, id, labels, maxAttempts, outcomeOnly,
         policy, priority, progress, queuedFor, readers, refusals, requester, requesterName, requirements, result,
         status, submittedAt, submitter, timeout, type, waitsFor, worker, workerName, workers]
+
+    HeadStarts:
+      type: object
+      description: >-
+        The time that workers save because of what they have from earlier jobs, by their peer ids. It stays at the
+        requester. More than a day counts as a day.
+      propertyNames: {$ref: "#/components/schemas/PeerId"}
+      additionalProperties: {$ref: "#/components/schemas/TimeLimit"}
+      maxProperties: 16
+      x-errorMessage: {type: must be an object with a time for each peer id, maxProperties: must have at most 16 members}
 
     JobEvent:
       type: object
@@ -3073,6 +3100,9 @@ components:
           items: {$ref: "#/components/schemas/PeerId"}
           maxItems: 64
           x-errorMessage: {type: must be a list of peer ids, maxItems: must have at most 64 peer ids}
+        headStarts:
+          anyOf: [{$ref: "#/components/schemas/HeadStarts"}, {type: "null"}]
+          description: "Makes the matching prefer workers that are warm. Default: none."
         readers:
           type: [array, "null"]
           description: >-

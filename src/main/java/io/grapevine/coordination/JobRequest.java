@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
+import io.grapevine.job.HeadStart;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.ShareFormat;
@@ -91,6 +92,9 @@ public record JobRequest(
       out.writeUTF(requireNonNullElse(options.callback(), ""));
       for (PeerId worker : options.workers()) {
         out.writeUTF(worker.toString());
+      }
+      for (HeadStart start : requireNonNullElse(options.headStarts(), List.<HeadStart>of())) {
+        out.writeUTF("head start " + start.worker() + " " + start.time());
       }
       for (Client reader : requireNonNullElse(options.readers(), List.<Client>of())) {
         out.writeUTF("reader " + reader);

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param priority among the jobs of its requester
  * @param attemptTimeout longest time for one attempt; absent for no limit but the job's own
  * @param workers the only ones that may have the job, in the order of their ids; empty for any
+ * @param headStarts of the workers that are warm for this job; absent for none
  * @param readers clients that may use the job besides its submitter; absent for none
  * @param callback the URL that is notified when the job has ended; absent for none
  */
@@ -38,6 +39,7 @@ public record JobOptions(
     Priority priority,
     @Nullable Duration attemptTimeout,
     Set<PeerId> workers,
+    @Nullable List<HeadStart> headStarts,
     @Nullable List<Client> readers,
     @Nullable String callback) {
   /** Most workers that can be named. */
@@ -63,12 +65,24 @@ public record JobOptions(
     }
     labels = labels.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(labels));
     workers = workers.isEmpty() ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(workers));
+    headStarts = headStarts == null || headStarts.isEmpty() ? null : List.copyOf(headStarts);
     readers = readers == null || readers.isEmpty() ? null : readers.stream().distinct().toList();
   }
 
   /** Whether this worker may have the job. */
   public boolean accepts(PeerId worker) {
     return workers.isEmpty() || workers.contains(worker);
+  }
+
+  /** How much longer the job takes at this worker than at the one with the greatest head start. */
+  public Duration coldStartAt(PeerId worker) {
+    Duration greatest = Duration.ZERO;
+    Duration own = Duration.ZERO;
+    for (HeadStart start : headStarts == null ? List.<HeadStart>of() : headStarts) {
+      greatest = start.time().compareTo(greatest) > 0 ? start.time() : greatest;
+      own = start.worker().equals(worker) ? start.time() : own;
+    }
+    return greatest.minus(own);
   }
 
   /** A builder that begins with the defaults. */
@@ -88,6 +102,7 @@ public record JobOptions(
         .priority(priority)
         .attemptTimeout(attemptTimeout)
         .workers(workers)
+        .headStarts(headStarts)
         .readers(readers)
         .callback(callback);
   }
@@ -103,6 +118,7 @@ public record JobOptions(
     private Priority priority = Priority.NORMAL;
     private @Nullable Duration attemptTimeout;
     private Set<PeerId> workers = Set.of();
+    private @Nullable List<HeadStart> headStarts;
     private @Nullable List<Client> readers;
     private @Nullable String callback;
 
@@ -153,6 +169,11 @@ public record JobOptions(
       return this;
     }
 
+    public Builder headStarts(@Nullable List<HeadStart> headStarts) {
+      this.headStarts = headStarts;
+      return this;
+    }
+
     public Builder readers(@Nullable List<Client> readers) {
       this.readers = readers;
       return this;
@@ -175,6 +196,7 @@ public record JobOptions(
           priority,
           attemptTimeout,
           workers,
+          headStarts,
           readers,
           callback);
     }

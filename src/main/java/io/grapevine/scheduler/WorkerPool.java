@@ -1,6 +1,7 @@
 package io.grapevine.scheduler;
 
 import io.grapevine.job.AttemptEnd;
+import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Requirement;
 import io.grapevine.job.RunTimes;
@@ -25,6 +26,11 @@ final class WorkerPool {
 
   /** The worker that had the latest job with these soft requirements, such as a conversation. */
   private final BoundedMap<List<Requirement>, PeerId> served = new BoundedMap<>(SERVED_MAX);
+
+  /** The workers that have finished an item of a batch, and so have paid for their cold start. */
+  private final BoundedMap<BatchAtWorker, Boolean> warmed = new BoundedMap<>(SERVED_MAX);
+
+  private record BatchAtWorker(JobId batch, PeerId worker) {}
 
   /** The run times as they would have been at a worker of usual speed. */
   private final RunTimes runTimes = new RunTimes();
@@ -113,6 +119,9 @@ final class WorkerPool {
       if (!soft.isEmpty()) {
         served.putLast(soft, worker.id());
       }
+      if (job.batch() != null && job.options().headStarts() != null) {
+        warmed.putLast(new BatchAtWorker(job.batch(), worker.id()), true);
+      }
     }
     if (stopwatch != null) {
       stopwatch.close();
@@ -133,6 +142,13 @@ final class WorkerPool {
         other.passedOver(stopwatch.seconds(now) / atOnce, worker, runTimes.expected());
       }
     }
+  }
+
+  /** The seconds that this worker needs to catch up with the one that is warmest for a job. */
+  double coldStartSeconds(JobSpec job, KnownWorker worker) {
+    boolean isWarmed =
+        job.batch() != null && warmed.containsKey(new BatchAtWorker(job.batch(), worker.id()));
+    return isWarmed ? 0 : job.options().coldStartAt(worker.id()).toMillis() / 1e3;
   }
 
   /** Whether this worker had the latest job with these soft requirements, and has them cached. */

@@ -50,7 +50,7 @@ public class ContractAgreementTest extends RestTest {
           "label",
           "submitBatch",
           "type delivery policy timeout label maxAttempts priority requirements worker reader"
-              + " attemptTimeout callback",
+              + " attemptTimeout headStarts callback",
           "submitCrawl",
           "depth maxPages scope sitemap timeout label maxAttempts priority requirements"
               + " attemptTimeout"

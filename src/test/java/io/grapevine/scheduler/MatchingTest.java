@@ -11,6 +11,7 @@ import io.grapevine.job.Attributes;
 import io.grapevine.job.Bid;
 import io.grapevine.job.Comparison;
 import io.grapevine.job.Delivery;
+import io.grapevine.job.HeadStart;
 import io.grapevine.job.JobSpec;
 import io.grapevine.job.Load;
 import io.grapevine.job.Requirement;
@@ -40,6 +41,8 @@ class MatchingTest {
           SelectionPolicy.SOONEST,
           worker -> workDone.getOrDefault(SchedulerFixture.number(worker), 0.0));
   private List<Requirement> soft = List.of();
+  private List<HeadStart> headStarts = List.of();
+  private boolean isBatch;
   private SelectionPolicy policy = SelectionPolicy.SOONEST;
   private Instant now = START;
   private int attempts;
@@ -111,6 +114,37 @@ class MatchingTest {
       run(worker);
       assertThat(choose(9)).contains(worker);
     }
+  }
+
+  @Test
+  void warmWorkerWinsUnlessItIsSlowerByMoreThanItsHeadStart() {
+    worker(1, 1, Duration.ofSeconds(1));
+    worker(2, 1, Duration.ofSeconds(20));
+    headStarts = List.of(new HeadStart(peer(2), Duration.ofSeconds(30)));
+    assertThat(choose(1)).contains(2);
+    headStarts = List.of(new HeadStart(peer(2), Duration.ofSeconds(5)));
+    assertThat(choose(1)).contains(1);
+  }
+
+  @Test
+  void smallHeadStartDecidesAmongEquallySoonWorkers() {
+    worker(1, 1, Duration.ofSeconds(60));
+    worker(2, 1, Duration.ofSeconds(60));
+    for (int warm : List.of(1, 2)) {
+      headStarts = List.of(new HeadStart(peer(warm), Duration.ofSeconds(1)));
+      assertThat(choose(1)).contains(warm);
+    }
+  }
+
+  @Test
+  void coldStartIsPaidOnceInABatch() {
+    isBatch = true;
+    headStarts = List.of(new HeadStart(peer(2), Duration.ofSeconds(30)));
+    worker(1, 1, Duration.ofSeconds(1));
+    worker(2, 1, Duration.ofSeconds(5));
+    assertThat(choose(99)).contains(2);
+    run(1);
+    assertThat(choose(99)).contains(1);
   }
 
   // Workers that failed
@@ -321,9 +355,10 @@ class MatchingTest {
           plain.options().toBuilder()
               .maxAttempts(3)
               .requirements(new Requirements(List.of(), soft))
+              .headStarts(headStarts)
               .policy(policy)
               .build(),
-          null,
+          isBatch ? plain.id() : null,
           "ada");
     }
 

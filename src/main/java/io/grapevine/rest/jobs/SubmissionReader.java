@@ -236,13 +236,14 @@ final class SubmissionReader {
     } else if (attempts != null) {
       options.put("maxAttempts", attempts);
     }
-    String requirements = query.getParameter("requirements");
-    if (requirements != null) {
-      try {
-        JsonNode value = JsonBody.VALUES.readValue(requirements, JsonNode.class);
-        setOption(options, "requirements", value);
-      } catch (JacksonException notJson) {
-        options.put("requirements", requirements);
+    for (String name : List.of("requirements", "headStarts")) {
+      String json = query.getParameter(name);
+      if (json != null) {
+        try {
+          setOption(options, name, JsonBody.VALUES.readValue(json, JsonNode.class));
+        } catch (JacksonException notJson) {
+          options.put(name, json);
+        }
       }
     }
     Map<String, String> labels = Parameters.labels(query);

@@ -1,10 +1,13 @@
 package io.grapevine.rest.model;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.job.Client;
 import io.grapevine.job.Delivery;
 import io.grapevine.job.DurationText;
+import io.grapevine.job.HeadStart;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.Labels;
 import io.grapevine.job.Priority;
@@ -18,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -38,6 +42,7 @@ public record OptionsView(
     @Nullable Priority priority,
     @Nullable String attemptTimeout,
     @Nullable List<String> workers,
+    @Nullable Map<String, String> headStarts,
     @Nullable List<String> readers,
     @Nullable String callback) {
   /** The options that a batch has in its query as plain text. */
@@ -47,9 +52,13 @@ public record OptionsView(
   /** For a job of which only the outcome is known. */
   static final OptionsView UNKNOWN =
       new OptionsView(
-          Map.of(), null, null, null, null, null, null, null, List.of(), List.of(), null);
+          Map.of(), null, null, null, null, null, null, null, List.of(), Map.of(), List.of(), null);
 
   static OptionsView of(JobOptions options) {
+    Map<String, String> headStarts = new TreeMap<>();
+    for (HeadStart start : requireNonNullElse(options.headStarts(), List.<HeadStart>of())) {
+      headStarts.put(start.worker().toString(), Views.text(start.time()));
+    }
     return new OptionsView(
         options.labels(),
         Views.text(options.timeout()),
@@ -60,6 +69,7 @@ public record OptionsView(
         options.priority(),
         Views.text(options.attemptTimeout()),
         options.workers().stream().map(PeerId::toString).toList(),
+        headStarts,
         options.readers() == null
             ? List.of()
             : options.readers().stream().map(Client::toString).toList(),
@@ -77,6 +87,7 @@ public record OptionsView(
         .timeout(duration("/timeout", timeout, errors))
         .attemptTimeout(duration("/attemptTimeout", attemptTimeout, errors))
         .workers(peers(errors))
+        .headStarts(headStarts(errors))
         .readers(readers(names, errors))
         .callback(callback)
         .requirements(requirements(errors))
@@ -128,6 +139,24 @@ public record OptionsView(
       }
     }
     return peers;
+  }
+
+  private List<HeadStart> headStarts(List<PayloadError> errors) {
+    List<HeadStart> starts = new ArrayList<>();
+    Map<String, String> texts = headStarts == null ? Map.of() : new TreeMap<>(headStarts);
+    texts.forEach(
+        (id, text) -> {
+          String place = JsonPointer.compile("/headStarts").appendProperty(id).toString();
+          Optional<PeerId> worker = PeerId.ofText(id);
+          Duration time = duration(place, text, errors);
+          if (worker.isEmpty()) {
+            errors.add(
+                new PayloadError(place, "must be named by a peer id, as in /api/v1/workers"));
+          } else if (time != null) {
+            starts.add(new HeadStart(worker.get(), time));
+          }
+        });
+    return starts;
   }
 
   private List<Client> readers(PeerNames names, List<PayloadError> errors) {

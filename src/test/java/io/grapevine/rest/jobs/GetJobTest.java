@@ -53,6 +53,7 @@ class GetJobTest extends RestTest {
             "priority",
             "attemptTimeout",
             "workers",
+            "headStarts",
             "readers",
             "callback",
             "queuedFor",
