@@ -62,11 +62,12 @@ final class CopyWriter {
     Git git = new Git(repository.root(), environment, Files.createDirectories(scratch));
     try {
       String format = git.query("rev-parse", "--show-object-format");
-      Settings settings = new Settings(repository, git, environment);
+      GitSettings settings = new GitSettings(repository, git, environment);
       Refs refs = new Refs(repository, git, withHistory);
       String config = formatSettings(format) + settings.allowed();
       Git isolated = isolate(git, config, refs);
-      Selection objects = new Selection(repository.root(), isolated, refs, leftOut, withHistory);
+      ObjectSelection objects =
+          new ObjectSelection(repository.root(), isolated, refs, leftOut, withHistory);
       writeObjects(isolated, objects);
       writeIndex(isolated, objects.hiddenPaths);
       for (Map.Entry<String, String> file : refs.files.entrySet()) {
@@ -77,6 +78,7 @@ final class CopyWriter {
       put("info/attributes", settings.attributes());
       put("info/global-attributes", settings.globalAttributes());
       put("info/sparse-checkout", settings.sparseCheckout());
+      put(SentRefs.SUBMODULES, String.join("\0", objects.submodules));
       for (String directory : List.of("objects/pack", "refs/heads", "refs/tags")) {
         Files.createDirectories(need(directory));
       }
@@ -93,23 +95,23 @@ final class CopyWriter {
 
   private static String formatSettings(String objectFormat) {
     return objectFormat.equals("sha256")
-        ? Settings.line("core.repositoryformatversion", "1")
-            + Settings.line("extensions.objectformat", objectFormat)
-        : Settings.line("core.repositoryformatversion", "0");
+        ? GitSettings.line("core.repositoryformatversion", "1")
+            + GitSettings.line("extensions.objectformat", objectFormat)
+        : GitSettings.line("core.repositoryformatversion", "0");
   }
 
   private static String copySettings(Git git, Refs refs) throws IOException {
     // The length of short ids depends on the number of objects, and the copy has fewer.
     String shortId = refs.head.isEmpty() ? "" : git.query("rev-parse", "--short", refs.head);
-    return (shortId.isEmpty() ? "" : Settings.line("core.abbrev", "" + shortId.length()))
+    return (shortId.isEmpty() ? "" : GitSettings.line("core.abbrev", "" + shortId.length()))
         // Files keep size and mtime on their way, so the index stays valid if nothing else counts.
-        + Settings.line("core.checkstat", "minimal")
-        + Settings.line("core.trustctime", "false")
-        + Settings.line("core.excludesfile", "/dev/null")
-        + Settings.line("core.attributesfile", ".git/info/global-attributes")
-        + Settings.line("extensions.partialclone", PROMISOR)
-        + Settings.line("gc.auto", "0")
-        + Settings.line("maintenance.auto", "false");
+        + GitSettings.line("core.checkstat", "minimal")
+        + GitSettings.line("core.trustctime", "false")
+        + GitSettings.line("core.excludesfile", "/dev/null")
+        + GitSettings.line("core.attributesfile", ".git/info/global-attributes")
+        + GitSettings.line("extensions.partialclone", PROMISOR)
+        + GitSettings.line("gc.auto", "0")
+        + GitSettings.line("maintenance.auto", "false");
   }
 
   /**
@@ -127,9 +129,9 @@ final class CopyWriter {
       Files.writeString(scratch.resolve("shallow"), refs.files.get("shallow"));
     }
     String overrides =
-        Settings.line("core.sparsecheckout", "false")
-            + Settings.line("index.sparse", "false")
-            + Settings.line("pack.compression", "1");
+        GitSettings.line("core.sparsecheckout", "false")
+            + GitSettings.line("index.sparse", "false")
+            + GitSettings.line("pack.compression", "1");
     Files.write(scratch.resolve("config"), FileNames.toBytes(config + overrides));
     try (DirectoryStream<Path> files =
         Files.newDirectoryStream(repository.own(), "{index,sharedindex.*}")) {
@@ -165,7 +167,7 @@ final class CopyWriter {
    * A placeholder is a loose object with the id of a withheld blob and a line of explanation as its
    * content. Without it, {@code git diff} would fail for all files. Only {@code git fsck} minds.
    */
-  private void writeObjects(Git isolated, Selection objects) throws IOException {
+  private void writeObjects(Git isolated, ObjectSelection objects) throws IOException {
     Packs packs = new Packs(isolated, scratch, copy.resolve("objects/pack"), packLists);
     for (String name : packs.update(objects)) {
       need("objects/pack/" + name);

@@ -26,7 +26,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * <p>A copy is a plain repository, whatever the original is: a linked worktree, a submodule, with a
  * split index or with reftables. It has HEAD, the index, the commits and tags that {@code git
  * describe} reads, and the trees and blobs of HEAD and of the index. Earlier trees and blobs go
- * only on request. Its configuration is generated ({@link Settings}), and it has no hooks.
+ * only on request. Its configuration is generated ({@link GitSettings}), and it has no hooks.
  *
  * <p>The blobs are a second, compressed copy of each tracked file. That is deliberate. Once the
  * command has edited a file, nothing else has the old content, and {@code git diff}, {@code git

@@ -71,7 +71,7 @@ final class Packs {
   }
 
   /** Writes the packs that are missing, and returns the names of all files that are needed. */
-  List<String> update(Selection objects) throws IOException {
+  List<String> update(ObjectSelection objects) throws IOException {
     List<Pack> known = read();
     List<Pack> kept = new ArrayList<>();
     for (Pack pack : known) {

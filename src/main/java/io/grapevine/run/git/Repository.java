@@ -20,7 +20,7 @@ import java.util.List;
  *     a linked worktree
  */
 record Repository(Path root, Path own, Path common) {
-  private static final int TEXT_BYTES_MAX = 1 << 20;
+  static final int TEXT_BYTES_MAX = 1 << 20;
 
   static boolean isAt(Path directory) {
     return Files.exists(directory.resolve(".git"), NOFOLLOW_LINKS);

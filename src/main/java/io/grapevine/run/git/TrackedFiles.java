@@ -30,7 +30,7 @@ public final class TrackedFiles {
   private final Map<String, String> environment;
 
   /** By the path of a directory: the listing of the repository that it belongs to. */
-  private final Map<String, Listing> listings = new HashMap<>();
+  private final Map<String, HeadListing> listings = new HashMap<>();
 
   /**
    * @param cache a directory outside the project, which all projects may share
@@ -44,7 +44,7 @@ public final class TrackedFiles {
 
   /** Whether HEAD has this file, or a file below this directory. */
   public boolean isTracked(String path) {
-    Listing listing = listing(FileNames.parent(path));
+    HeadListing listing = listing(FileNames.parent(path));
     return listing.idAtPrefix(path + "\0") != null || listing.idAtPrefix(path + "/") != null;
   }
 
@@ -61,18 +61,18 @@ public final class TrackedFiles {
     }
   }
 
-  private synchronized Listing listing(String directory) {
-    Listing listing = listings.get(directory);
+  private synchronized HeadListing listing(String directory) {
+    HeadListing listing = listings.get(directory);
     if (listing == null) {
       try {
         Path place = root.resolve(FileNames.toPath(directory));
         if (Repository.isAt(place)) {
-          listing = new Listing(directory, read(Repository.of(place)));
+          listing = new HeadListing(directory, read(Repository.of(place)));
         } else {
-          listing = directory.isEmpty() ? Listing.EMPTY : listing(FileNames.parent(directory));
+          listing = directory.isEmpty() ? HeadListing.EMPTY : listing(FileNames.parent(directory));
         }
       } catch (IOException withoutGit) {
-        listing = Listing.EMPTY;
+        listing = HeadListing.EMPTY;
       }
       listings.put(directory, listing);
     }
@@ -101,13 +101,13 @@ public final class TrackedFiles {
    * Records "mode type id TAB path NUL", sorted by the bytes of the path. They are searched by
    * bisection and never parsed, since a run asks for a few paths of many thousands.
    */
-  private static final class Listing {
-    static final Listing EMPTY = new Listing("", new byte[1]);
+  private static final class HeadListing {
+    static final HeadListing EMPTY = new HeadListing("", new byte[1]);
 
     private final int directoryLength;
     private final byte[] records;
 
-    Listing(String directory, byte[] records) {
+    HeadListing(String directory, byte[] records) {
       this.directoryLength = directory.isEmpty() ? 0 : directory.length() + 1;
       this.records = records;
     }

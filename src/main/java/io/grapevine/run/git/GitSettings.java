@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  * The part of the user's git configuration that changes git's answers, from all its scopes. It is
  * chosen by an allow-list, so that no credential and no name of a program gets into the copy.
  */
-final class Settings {
+final class GitSettings {
   private static final Pattern ALLOWED =
       Pattern.compile(
           """
@@ -47,7 +47,7 @@ final class Settings {
   private final List<Setting> settings = new ArrayList<>();
   private final Set<Path> sources = new LinkedHashSet<>();
 
-  Settings(Repository repository, Git git, Map<String, String> environment) throws IOException {
+  GitSettings(Repository repository, Git git, Map<String, String> environment) throws IOException {
     this.repository = repository;
     home = Path.of(environment.getOrDefault("HOME", System.getProperty("user.home")));
     String xdg = environment.getOrDefault("XDG_CONFIG_HOME", "");

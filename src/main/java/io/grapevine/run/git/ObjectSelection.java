@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /** Decides which objects go into a copy, and what becomes of tracked files that are left out. */
-final class Selection {
+final class ObjectSelection {
   private static final String SUBMODULE_MODE = "160000";
 
   /** A file of HEAD or of the index. */
@@ -48,7 +48,7 @@ final class Selection {
   /**
    * @param git has the index and the objects of the repository, and none of its configuration
    */
-  Selection(Path root, Git git, Refs refs, LeftOut leftOut, boolean withHistory)
+  ObjectSelection(Path root, Git git, Refs refs, LeftOut leftOut, boolean withHistory)
       throws IOException {
     this.root = root;
     this.git = git;
