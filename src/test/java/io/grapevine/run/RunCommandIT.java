@@ -23,6 +23,7 @@ import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
 import io.grapevine.run.consent.Consent;
 import io.grapevine.run.folder.Folder;
+import io.grapevine.run.git.Shell;
 import io.grapevine.run.worker.Lending;
 import io.grapevine.run.worker.Lendings;
 import io.grapevine.testing.Damage;
@@ -195,6 +196,27 @@ class RunCommandIT {
     assertThat(heard.failure()).as("strangers get no detail").isEqualTo(Failure.ofResult(""));
     assertThat(heard.hasResult()).isTrue();
     assertThat(heard.attempts()).isEqualTo(1);
+  }
+
+  @Test
+  void gitAnswersThereAsHereWithoutTheContentOfASecret() throws Exception {
+    Shell here = Shell.withGitConfig(home.resolve("git-user"));
+    here.run(
+        folder,
+        """
+        git init -q; echo first >a; git add a; git commit -qm one; git tag v1
+        echo second >a; git commit -qam two; echo third >a; echo hush >.env; git add .env
+        """);
+    String questions = "git describe --tags --dirty; git status --short; git diff";
+
+    Ended plain = run("run", "sh", "-c", questions + "; git show :.env");
+    Ended history = run("run", "--git-history", "git", "show", "v1:a");
+
+    assertThat(plain.out())
+        .as(plain.errors())
+        .startsWith(here.run(folder, questions))
+        .doesNotContain("hush");
+    assertThat(history.out()).as(history.errors()).isEqualTo("first\n");
   }
 
   @Test
@@ -509,6 +531,7 @@ class RunCommandIT {
     ProcessBuilder process = new ProcessBuilder(command).directory(folder.toFile());
     process.environment().clear();
     process.environment().put("HOME", home.toString());
+    process.environment().put("PATH", System.getenv("PATH"));
     process.environment().put("GRAPEVINE_ACCESS_KEYFILE", data(machine) + "/access.key");
     if (relay != null) {
       process.environment().put("GRAPEVINE_URL", relay.url());

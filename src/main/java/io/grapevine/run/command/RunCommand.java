@@ -25,6 +25,7 @@ enum RunCommand implements Command {
       RunOption.WITH,
       RunOption.OUT,
       RunOption.FRESH,
+      RunOption.GIT_HISTORY,
       RunOption.DRY_RUN,
       RunOption.KEEP,
       RunOption.ENV,

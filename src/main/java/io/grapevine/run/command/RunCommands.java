@@ -49,7 +49,7 @@ final class RunCommands {
       RunRecord unsaved = new RunRecord(0, Path.of(""));
       unsaved.words = arguments.words();
       unsaved.project = project;
-      new RunFiles(terminal, peer, unsaved).scan().print(terminal.out());
+      new RunFiles(terminal, peer, unsaved).print();
       return Command.DONE;
     }
     RunRequest request = new RunRequest(arguments, items, project);

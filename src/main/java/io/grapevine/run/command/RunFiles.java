@@ -115,7 +115,7 @@ final class RunFiles {
   /** Finds the files that would go. It sends nothing, and asks nothing. */
   RunSources scan() throws IOException {
     SendMemory memory = SendMemory.load(cached("memory", project.root()));
-    Path gitCache = terminal.cache().resolve("git");
+    Path gitCache = RunGit.cache(terminal);
     return new RunSources(
         project,
         with,
@@ -123,6 +123,20 @@ final class RunFiles {
         sweepFolder(),
         root -> new TrackedFiles(root, gitCache, terminal.environment()),
         memory);
+  }
+
+  /** Lists what would go, for {@code --dry-run}. */
+  void print() throws IOException {
+    RunSources sources = scan();
+    sources.print(terminal.out());
+    String git = git(sources).describe();
+    if (!git.isEmpty()) {
+      terminal.say(git);
+    }
+  }
+
+  private RunGit git(RunSources sources) throws IOException {
+    return new RunGit(terminal, sources, run.arguments().has(RunOption.GIT_HISTORY));
   }
 
   /** Scans the files. The first time that a project is large, or the home, the user must agree. */
@@ -169,11 +183,13 @@ final class RunFiles {
   }
 
   private void uploadOnce(RunSources sources, StatusLine status) throws IOException {
-    Listing listing = sources.project().listing();
+    RunGit git = git(sources);
+    Listing listing = git.listing();
     Upload upload = new Upload(peer);
     Progress bar = new ProgressBar(run + " sends", status::show);
     Snapshot snapshot = snapshot(folder(), listing, upload, bar, status);
     Tree all = withStartDirectory(snapshot.tree());
+    git.requireAllIn(all);
     ItemFiles items = new ItemFiles(project, run.items, run.arguments().operands(), all, listing);
     List<Tree> trees = new ArrayList<>(List.of(items.shared()));
     List<Integer> owners = new ArrayList<>();
@@ -190,7 +206,7 @@ final class RunFiles {
     }
     Files.write(run.file("sent"), trees.getFirst().toBytes());
     uploadWith(sources, status);
-    report(sources, status);
+    report(sources, git, status);
   }
 
   /** The command needs the directory in which it starts, even if the rules leave that out. */
@@ -228,9 +244,9 @@ final class RunFiles {
   }
 
   /** Notes the first line of the run, and remembers what the next run need not say again. */
-  private void report(RunSources sources, StatusLine status) throws IOException {
+  private void report(RunSources sources, RunGit git, StatusLine status) throws IOException {
     String leftOut = sources.describeLeftOut();
-    run.sent = sources.describeSent(run.arguments().has(RunOption.FRESH));
+    run.sent = sources.describeSent(run.arguments().has(RunOption.FRESH)) + git.describeNews();
     if (!leftOut.isEmpty()) {
       run.sent += "; " + leftOut;
       if (run.arguments().has(RunOption.DETACH)) {

@@ -16,6 +16,7 @@ enum RunOption implements Option {
   WITH("--with", "PATH", "Also sends a secret, a cache or a path from elsewhere, read-only"),
   OUT("--out", "PATTERN", "Brings back what matches even from a cache, such as target/*.jar"),
   FRESH("--fresh", "", "Starts in an empty workspace, without the caches of earlier runs"),
+  GIT_HISTORY("--git-history", "", "Also sends the branches and the files of earlier commits"),
   KEEP("--keep", "PATH", "Saves this folder every five minutes, for a new start elsewhere"),
   DRY_RUN("--dry-run", "", "Lists the files that would go, and why the others would not"),
   ENV("--env", "NAME[=VALUE]", "Passes a variable; without a value, the one that it has here"),

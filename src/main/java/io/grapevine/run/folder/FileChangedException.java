@@ -7,7 +7,7 @@ import java.io.IOException;
 public final class FileChangedException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  FileChangedException(String path) {
+  public FileChangedException(String path) {
     super(
         "%s changed while it was read. Wait until it is written, or name it in %s."
             .formatted(FileNames.printable(path), Ignore.FILE));

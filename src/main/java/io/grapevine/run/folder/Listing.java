@@ -37,7 +37,12 @@ public final class Listing {
   public static final String LEADS_OUTSIDE = "is a link that leads outside";
 
   /** A file that is at {@code place} below {@code root}, and at {@code path} in the tree. */
-  public record Found(String path, Path root, String place, FileStamp stamp) {}
+  public record Found(String path, Path root, String place, FileStamp stamp) {
+    /** Its bytes when it was listed. */
+    public long size() {
+      return stamp.size();
+    }
+  }
 
   /** Chooses among the entries of one folder, and reports by itself what it rejects. */
   interface Filter {
@@ -115,6 +120,28 @@ public final class Listing {
               .formatted(root, ENTRIES_MAX, FileRules.IGNORE_FILE));
     }
     return this;
+  }
+
+  /**
+   * Returns a listing in which the files of further folders follow these files.
+   *
+   * @param folders by the path that each gets; its parent is listed, and the path itself is not
+   */
+  public Listing plus(Map<String, Path> folders) throws IOException {
+    Listing all = new Listing(root);
+    all.files.addAll(files);
+    all.others.addAll(others);
+    all.leftOut.putAll(leftOut);
+    for (Map.Entry<String, Path> folder : folders.entrySet()) {
+      String top = folder.getKey();
+      Listing inner = of(folder.getValue(), (String _) -> false).requireComplete();
+      all.others.add(Tree.Entry.folder(top));
+      inner.others.forEach(entry -> all.others.add(entry.at(top + "/" + entry.path())));
+      for (Found file : inner.files) {
+        all.files.add(new Found(top + "/" + file.path(), file.root(), file.place(), file.stamp()));
+      }
+    }
+    return all;
   }
 
   /** The size of each file in bytes, by its path. */

@@ -115,17 +115,26 @@ public final class Selection {
   /** Whether a real path is a secret by its name, by a folder above it, or by its content. */
   public static boolean isSecret(Path path) throws IOException {
     FileStamp stamp = FileStamp.of(path);
+    return hasSecretName(FileNames.of(path), stamp != null && stamp.isFolder())
+        || (stamp != null && stamp.isFile() && Secrets.isKey(beginning(path)));
+  }
+
+  /** Whether a file, which need not exist, is a secret by its name or by a folder above it. */
+  public static boolean hasSecretName(String path) {
+    return hasSecretName(path, false);
+  }
+
+  private static boolean hasSecretName(String path, boolean isFolder) {
+    String[] names = path.split("/", -1);
     String folder = "";
-    int remaining = path.getNameCount();
-    for (Path part : path) {
-      String name = FileRules.fold(part.toString());
-      boolean isFolder = --remaining > 0 || (stamp != null && stamp.isFolder());
-      if (Secrets.isSecret(folder, name, isFolder)) {
+    for (int i = 0; i < names.length; i++) {
+      String name = FileRules.fold(names[i]);
+      if (Secrets.isSecret(folder, name, isFolder || i < names.length - 1)) {
         return true;
       }
       folder = name;
     }
-    return stamp != null && stamp.isFile() && Secrets.isKey(beginning(path));
+    return false;
   }
 
   private static byte[] beginning(Path file) throws IOException {
