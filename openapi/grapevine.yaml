@@ -1147,16 +1147,18 @@ paths:
       tags: [files]
       summary: Ask which blocks the peer lacks
       description: >-
-        The body has up to 10 000 ids, one per line.
+        The body has up to 10 000 lines. A line is the id of a block or of a blob with an index, or `tree:` or `folder:`
+        and the id of such a block. It counts as missing if any block below it is. So a client asks for its tree from the
+        top down, and skips each directory that the peer has whole.
       security: [{key: [run]}]
       requestBody:
         content:
           text/plain:
-            schema: {$ref: "#/components/schemas/BlockIds"}
+            schema: {type: string}
         required: true
       responses:
         "200":
-          description: The ids of the missing blocks, one per line.
+          description: The lines of which a block is missing.
           content:
             text/plain:
               schema: {type: string}

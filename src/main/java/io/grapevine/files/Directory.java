@@ -1,7 +1,6 @@
 package io.grapevine.files;
 
 import io.grapevine.files.Tree.Entry;
-import io.grapevine.files.Tree.Type;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
 import io.grapevine.limits.BoundedMap;
@@ -31,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 final class Directory {
   private static final byte ENTRIES = 0;
   private static final byte PAGES = 1;
-  private static final List<Type> TYPES = List.of(Type.FILE, Type.FOLDER, Type.LINK);
+  private static final List<Tree.Type> TYPES =
+      List.of(Tree.Type.FILE, Tree.Type.FOLDER, Tree.Type.LINK);
 
   /** Keeps a page of the longest names and targets within a block. */
   private static final int PAGE_MAX = 1024;
@@ -46,7 +46,7 @@ final class Directory {
   /** An entry, and the directory that it is if it is a folder. */
   record Child(
       String name,
-      Type type,
+      Tree.Type type,
       int mode,
       long modifiedNanos,
       @Nullable BlobId content,
@@ -65,7 +65,7 @@ final class Directory {
     }
 
     static Child folder(String name, int mode, Directory inner) {
-      return new Child(name, Type.FOLDER, mode, 0, null, null, inner);
+      return new Child(name, Tree.Type.FOLDER, mode, 0, null, null, inner);
     }
 
     Entry in(String folder) {
@@ -87,6 +87,7 @@ final class Directory {
   }
 
   /** A block of a directory. */
+  @SuppressWarnings("ArrayRecordComponent") // Blocks are neither changed nor compared.
   record Block(BlobId id, byte[] bytes) {
     static Block of(byte[] bytes) {
       return new Block(new BlobId(Digest.of(bytes), bytes.length), bytes);
@@ -175,7 +176,7 @@ final class Directory {
     for (int from = 0, to = 1; to <= sorted.size(); to++) {
       Child last = sorted.get(to - 1);
       size += last.size();
-      boolean isBoundary = to - from >= PAGE_MIN && last.name.hashCode() * 0x9e3779b9 >>> 24 == 0;
+      boolean isBoundary = to - from >= PAGE_MIN && endsPage(last.name);
       if (isBoundary || to - from == PAGE_MAX || to == sorted.size()) {
         blocks.add(encode(sorted.subList(from, to)));
         putReference(list, blocks.getLast().id(), size);
@@ -185,6 +186,11 @@ final class Directory {
     }
     blocks.add(Block.of(written(list)));
     return new Directory(sorted, blocks);
+  }
+
+  /** True for one name in 256. The multiplier spreads the hashes of names such as 1, 2, 3. */
+  private static boolean endsPage(String name) {
+    return (name.hashCode() * 0x9e3779b9) >>> 24 == 0;
   }
 
   private static Block encode(List<Child> children) {
@@ -277,7 +283,7 @@ final class Directory {
   }
 
   private static Decoded decodeEntry(ByteBuffer in) {
-    Type type = TYPES.get(in.get());
+    Tree.Type type = TYPES.get(in.get());
     int mode = in.getChar() & 0777;
     String name = FileNames.fromBytes(take(in, in.get() & 0xff));
     Entry.require(name.indexOf('/') < 0 && Entry.depth(name) == 1, "is no name", name);
@@ -385,7 +391,7 @@ final class Directory {
       if (!children.isEmpty() && children.getLast().name.compareTo(child.name) >= 0) {
         throw Tree.malformed(FileNames.printable(child.name) + " is out of order");
       }
-      if (child.type == Type.FOLDER) {
+      if (child.type == Tree.Type.FOLDER) {
         Node node = Objects.requireNonNull(item.below);
         child = Child.folder(child.name, child.mode, directory(node.block(), depth + 1));
         if (child.size() != node.size()) {

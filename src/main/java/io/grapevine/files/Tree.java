@@ -554,7 +554,7 @@ public final class Tree {
         kept.add(child);
       } else if (inner != null && (isWanted || inner.count > 0)) {
         kept.add(Child.folder(child.name(), child.mode(), inner));
-        isSame &= inner.count == child.inner().count;
+        isSame &= inner.count == inner(child).count;
       }
     }
     return isSame && kept.size() == directory.children.size() ? directory : Directory.of(kept);

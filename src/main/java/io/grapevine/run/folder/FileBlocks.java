@@ -100,8 +100,14 @@ final class FileBlocks {
     for (long at = 0; at < id.size(); ) {
       Extent extent = wanted.at(at);
       at = extent.end();
-      if (old != null && extent.offset() < Math.min(oldSize, length) && has(old, extent)) {
-        continue;
+      try {
+        if (old != null
+            && extent.offset() < Math.min(oldSize, length)
+            && old.at(extent.offset()).equals(extent)) {
+          continue;
+        }
+      } catch (IOException indexEvicted) {
+        old = null;
       }
       // Java cannot punch a hole. The file is cut off there, and the rest is written anew.
       if (extent.offset() < length && (extent.block() == null || old == null)) {
@@ -118,14 +124,6 @@ final class FileBlocks {
       channel.truncate(id.size());
     } else if (length < id.size()) {
       write(channel, new byte[1], id.size() - 1, false);
-    }
-  }
-
-  private static boolean has(Blobs.Extents old, Extent extent) {
-    try {
-      return old.at(extent.offset()).equals(extent);
-    } catch (IOException evicted) {
-      return false;
     }
   }
 

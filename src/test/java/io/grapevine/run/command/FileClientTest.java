@@ -4,6 +4,7 @@ import static io.grapevine.job.BlobId.BLOCK_SIZE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.cli.client.PeerClient;
@@ -14,6 +15,7 @@ import io.grapevine.files.Progress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
+import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.rest.RestTest;
 import io.grapevine.run.api.RunSlice;
@@ -31,6 +33,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -64,12 +67,28 @@ class FileClientTest extends RestTest {
 
     BlobId second = upload(here);
 
-    assertThat(sent).hasValueBetween(100L, 2L << 20);
+    assertThat(sent).hasValueBetween(100L, 1L << 20);
     assertThat(files.store().hasTree(second)).isTrue();
     Tree tree = client.tree(second);
     new Folder(top.resolve("back"), null).sync(tree, client.blocks(tree));
     assertThat(Files.mismatch(top.resolve("back/large"), here.resolve("large"))).isEqualTo(-1);
     assertThat(top.resolve("back/a")).hasContent("first");
+  }
+
+  @Test
+  void uploadReadsAnUnchangedFileOnlyIfThePeerLacksIt() throws IOException {
+    Path file = Files.createDirectories(top.resolve("a/b")).resolve("c");
+    Files.writeString(file, UUID.randomUUID().toString());
+    Folder folder = new Folder(top, null);
+    Snapshot snapshot = folder.snapshot(folder.list(_ -> false), Digest::of, Progress.NONE);
+    List<Tree> trees = List.of(snapshot.tree());
+    Upload again = new Upload(peer());
+
+    new Upload(peer()).finish(trees, (lost, sink) -> snapshot.readAgain(lost, sink, Progress.NONE));
+    again.finish(trees, (lost, _) -> fail("The peer has " + lost));
+
+    assertThat(files.store().hasTree(snapshot.tree().id())).isTrue();
+    assertThat(again.sentBytes()).isZero();
   }
 
   @Test
