@@ -8,15 +8,21 @@ import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.job.Digest;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -39,8 +45,11 @@ import java.util.concurrent.locks.ReentrantLock;
  * deleted instead of modified, and the work tree is dirty in both places.
  *
  * <p>Copies are cached. While nothing that they depend on has changed, no git process is started.
+ * Those that no run has used for two weeks are deleted when a new one is made.
  */
 public final class GitCopies {
+  private static final Duration UNUSED_MAX = Duration.ofDays(14);
+
   /** A file lock excludes other processes, and fails for a second thread of this one. */
   private static final ReentrantLock THREADS = new ReentrantLock();
 
@@ -77,7 +86,11 @@ public final class GitCopies {
   private void add(Repository repository, String path, LeftOut leftOut, Map<String, Path> copies)
       throws IOException {
     Path home = cache.resolve(repository.key() + (withHistory ? ".history" : ".head"));
-    PrivateFiles.createDirectories(home);
+    if (!Files.isDirectory(home)) {
+      PrivateFiles.createDirectories(home);
+      deleteUnused();
+    }
+    Files.setLastModifiedTime(home, FileTime.from(Instant.now()));
     Collection<String> submodules;
     THREADS.lock();
     try (FileChannel lock = FileChannel.open(home.resolve("lock"), CREATE, WRITE)) {
@@ -98,6 +111,20 @@ public final class GitCopies {
             leftOut.below(submodule),
             copies);
       }
+    }
+  }
+
+  /** Worktrees come and go, and each leaves a copy. */
+  private void deleteUnused() {
+    Instant limit = Instant.now().minus(UNUSED_MAX);
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(cache)) {
+      for (Path entry : entries) {
+        if (Files.getLastModifiedTime(entry).toInstant().isBefore(limit)) {
+          CopyWriter.deleteAllBut(Set.of(), entry);
+        }
+      }
+    } catch (IOException | UncheckedIOException _) {
+      // Another run is deleting the same files. What remains goes with the next new copy.
     }
   }
 

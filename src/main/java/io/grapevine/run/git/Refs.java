@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.grapevine.files.FileNames;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -36,6 +38,7 @@ final class Refs {
   final Map<String, String> files = new TreeMap<>();
 
   Refs(Repository repository, Git git, boolean withHistory) throws IOException {
+    requireNoSymlinks(repository.common().resolve("refs"));
     head = git.query("rev-parse", "--quiet", "--verify", "HEAD");
     String branch = git.query("symbolic-ref", "--quiet", "HEAD");
     files.put("HEAD", (branch.isEmpty() ? head : "ref: " + branch) + "\n");
@@ -67,6 +70,17 @@ final class Refs {
     }
     files.put("shallow", Repository.text(repository.common().resolve("shallow")));
     files.values().removeIf(String::isEmpty);
+  }
+
+  /** With alternates, a symlinked ref could make this a copy of another repository of the user. */
+  private static void requireNoSymlinks(Path refs) throws IOException {
+    try (Stream<Path> links = Files.find(refs, Integer.MAX_VALUE, (_, it) -> it.isSymbolicLink())) {
+      if (links.findAny().isPresent()) {
+        throw new GitException(Repository.FOREIGN);
+      }
+    } catch (NoSuchFileException | UncheckedIOException changing) {
+      throw new GitException("the refs cannot be read");
+    }
   }
 
   private String list(Git git, String branch, boolean withHistory) throws IOException {

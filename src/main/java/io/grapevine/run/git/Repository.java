@@ -20,6 +20,7 @@ import java.util.List;
  *     a linked worktree
  */
 record Repository(Path root, Path own, Path common) {
+  static final String FOREIGN = ".git leads to a repository that does not name this work tree";
   static final int TEXT_BYTES_MAX = 1 << 20;
 
   static boolean isAt(Path directory) {
@@ -48,7 +49,7 @@ record Repository(Path root, Path own, Path common) {
       isSound &= !Files.isSymbolicLink(own.resolve(name));
     }
     if (!isSound) {
-      throw new GitException(".git leads to a repository that does not name this work tree");
+      throw new GitException(FOREIGN);
     }
     return new Repository(root, own, common);
   }

@@ -255,6 +255,7 @@ class GitCopiesTest {
       strings = {
         "echo gitdir: ../origin/.git >.git",
         "ln -s ../origin/.git .git",
+        "git init -q; ln -s $PWD/../origin/.git/refs/heads/main .git/refs/heads/main",
         "git init -q; echo ../../origin/.git >.git/commondir",
         "git init -q; ln -s ../../origin/.git/index .git/index"
       })
@@ -295,6 +296,17 @@ class GitCopiesTest {
 
     assertThat(here.run(copy, largeFiles)).isEqualTo(before).contains(".pack");
     assertSameAnswers(QUESTIONS);
+  }
+
+  @Test
+  void unusedCopyIsDeletedWhenANewOneIsMade() throws Exception {
+    here.run(base, INIT);
+    Path old = update(here.environment(), false).values().iterator().next();
+    here.run(base, "touch -t 202001010000 cache/*");
+
+    update(here.environment(), true);
+
+    assertThat(old).doesNotExist();
   }
 
   @Test
