@@ -1,24 +1,29 @@
 package io.grapevine.run.command;
 
 import io.grapevine.cli.client.CommandException;
+import io.grapevine.cli.client.Json;
 import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.client.Words;
+import io.grapevine.files.Blocks;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.run.folder.Folder;
+import io.grapevine.run.folder.FolderMerge;
+import io.grapevine.run.folder.FolderMerge.Outcome;
+import io.grapevine.run.folder.RunChanges;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.function.Predicate;
+import java.util.concurrent.TimeUnit;
 import tools.jackson.databind.JsonNode;
 
 /** The result of a run without items: brings its files into the folder, and says what happened. */
@@ -52,12 +57,17 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
         : List.of(requester);
   }
 
-  /** Safe to repeat. Returns the lines for the user. */
+  /**
+   * Safe to repeat. Returns the lines for the user.
+   *
+   * @throws CommandException with those lines, if some files could not be written. All others are
+   *     here then
+   */
   String bringBack(StatusLine status) throws IOException {
     List<String> lines = new ArrayList<>();
     String machine = result.path("machine").asString("the other machine");
     long fetched = result.path("bytesFetched").asLong(Long.MAX_VALUE);
-    Tree sent = Tree.parse(Files.readAllBytes(run.file("sent")));
+    Tree sent = run.sentTree();
     if (run.withSize > sent.size() && fetched < run.withSize / 2) {
       List<String> names = new ArrayList<>();
       for (String path : run.arguments().all(RunOption.WITH)) {
@@ -75,71 +85,75 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     if (result.path("outOfMemory").asBoolean(false)) {
       lines.add("the command ran out of memory on " + machine + ". Ask for more with --memory");
     }
-    StringBuilder summary = new StringBuilder();
-    summary.append(exitCode(result) == 0 ? "" : "exit code " + exitCode(result) + " after ");
-    summary.append(Words.time(result.path("seconds").asDouble(0)));
     Optional<BlobId> outputs = outputs(result);
-    if (outputs.isPresent()) {
-      summary.append(apply(outputs.get(), sent, status, lines));
+    Outcome outcome = outputs.isEmpty() ? Outcome.NONE : merge(outputs.get(), sent, status, lines);
+    MergeReport report = new MergeReport(outcome, run.project);
+    lines.addAll(report.warnings());
+    lines.addAll(unmatched());
+    lines.add(
+        (exitCode(result) == 0 ? "" : "exit code " + exitCode(result) + " after ")
+            + Words.time(result.path("seconds").asDouble(0))
+            + report.summary());
+    if (!outcome.failures().isEmpty()) {
+      throw new CommandException(report.failures() + "\n" + String.join("\n", lines));
     }
-    lines.add(summary.toString());
     return String.join("\n", lines);
   }
 
-  private String apply(BlobId outputs, Tree sent, StatusLine status, List<String> warnings)
+  /** The changes in a result whose tree the peer has. */
+  static RunChanges changes(JsonNode result, Tree outputs, Blocks blocks) {
+    return new RunChanges(
+        result.path("outputs").asString(""),
+        outputs,
+        blocks,
+        nanos(result.path("startedAt")),
+        nanos(result.path("endedAt")));
+  }
+
+  private static long nanos(JsonNode time) {
+    try {
+      return Instant.EPOCH.until(Instant.parse(time.asString("")), ChronoUnit.NANOS);
+    } catch (DateTimeException | ArithmeticException malformed) {
+      return 0;
+    }
+  }
+
+  private Outcome merge(BlobId outputs, Tree sent, StatusLine status, List<String> lines)
       throws IOException {
     FileClient client = new FileClient(peer);
     client.fetch(
         outputs, sources(run, job, result), new ProgressBar(run + " fetches", status::show));
     Tree all = client.tree(outputs);
-    Tree results = all.subtree("files");
-    if (results.isEmpty()) {
-      return "";
+    boolean isGitChanged = result.path("gitChanged").asBoolean(false);
+    if (all.entry("files") == null && all.entry("deleted") == null && !isGitChanged) {
+      return Outcome.NONE;
     }
+    Blocks blocks = client.blocks(all, new ProgressBar(run + " brings back", status::show));
+    RunChanges changes = changes(result, all, blocks);
     RunFiles files = new RunFiles(terminal, peer, run);
-    Predicate<String> leftOut = files.leftOut();
-    Map<String, Long> created = new TreeMap<>();
-    Map<String, Long> changed = new TreeMap<>();
-    List<String> moved = new ArrayList<>();
-    for (Folder.Placed placed :
-        files
-            .folder()
-            .apply(
-                results,
-                sent,
-                leftOut,
-                "." + run.name(),
-                client.blocks(all, new ProgressBar(run + " brings back", status::show)))) {
-      String path = placed.entry().path();
-      if (!placed.path().equals(path)) {
-        moved.add(FileNames.printable(path));
-        created.put(placed.path(), placed.entry().size());
-      } else {
-        (sent.find(path).isPresent() ? changed : created)
-            .merge(newTop(placed.entry(), sent), placed.entry().size(), Long::sum);
-      }
+    FolderMerge merge = files.folder().merge(run.name(), run.undoLog());
+    if (!isGitChanged) {
+      long sentNanos = Files.getLastModifiedTime(run.file("sent")).to(TimeUnit.NANOSECONDS);
+      return merge.merge(sent, sentNanos, changes, files.rules(sent));
     }
-    if (!moved.isEmpty()) {
-      warnings.add("changed here meanwhile, and not overwritten: " + Words.some(moved));
-    }
-    return listed("; new here: ", created) + listed("; changed: ", changed);
+    String folder = FileNames.join(run.project.directory(), run.name());
+    Outcome outcome = merge.setAside(changes, files.rules(sent), path -> folder + "/" + path);
+    lines.add(
+        "the command changed HEAD or refs of git, which never come back; so your files are as they"
+            + " were"
+            + (outcome.changes().isEmpty() ? "" : ", and its files are in " + run.name() + "/"));
+    return outcome;
   }
 
-  /** A new folder is named once, for all that it has. */
-  private static String newTop(Tree.Entry entry, Tree sent) {
-    String path = entry.path();
-    for (int end = path.indexOf('/'); end > 0; end = path.indexOf('/', end + 1)) {
-      if (sent.find(path.substring(0, end)).isEmpty()) {
-        return path.substring(0, end + 1);
-      }
-    }
-    return entry.type() == Tree.Type.FOLDER ? path + "/" : path;
-  }
-
-  private static String listed(String heading, Map<String, Long> sizes) {
+  /** Names the patterns of {@code --out} that matched nothing, as the user wrote them. */
+  private List<String> unmatched() throws IOException {
+    List<String> reported = Json.strings(result.path("unmatched"));
     List<String> names = new ArrayList<>();
-    sizes.forEach(
-        (path, size) -> names.add(FileNames.printable(path) + " (" + Words.size(size) + ")"));
-    return names.isEmpty() ? "" : heading + Words.some(names);
+    for (String pattern : run.arguments().all(RunOption.OUT)) {
+      if (run.project.patternFromRoot(pattern).filter(reported::contains).isPresent()) {
+        names.add("--out " + pattern);
+      }
+    }
+    return names.isEmpty() ? List.of() : List.of(String.join(", ", names) + " matched nothing");
   }
 }

@@ -6,6 +6,7 @@ import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Command;
 import io.grapevine.cli.commands.Option;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 
@@ -40,6 +41,7 @@ enum RunCommand implements Command {
   FETCH("[RUN]", "Waits for the end of a run, and brings its files back"),
   CANCEL("RUN ...", "Ends runs"),
   RETRY("[RUN]", "Runs again what has failed, with the files as they are now", RunOption.DETACH),
+  UNDO("RUN", "Restores what a run has overwritten or deleted, and removes what it has added"),
   LEND(
       "",
       "Lets other machines run commands here, or shows which may",
@@ -93,10 +95,12 @@ enum RunCommand implements Command {
       case FETCH -> status = runs.fetch(arguments);
       case CANCEL -> status = runs.cancel(arguments);
       case RETRY -> status = runs.retry(arguments);
+      case UNDO -> status = new UndoCommand(terminal, peer).run(arguments);
       case LEND -> new LendCommand(terminal, peer).run(arguments);
       case TRUST -> new TrustCommand(terminal, peer).run(arguments);
       case COLLECT -> new Collector(terminal, peer).run();
     }
+    new Runs(terminal).expireUndoLogs(Instant.now());
     return status;
   }
 

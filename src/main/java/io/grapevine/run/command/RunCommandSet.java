@@ -9,6 +9,7 @@ import io.grapevine.cli.commands.CommandSet;
 import io.grapevine.run.consent.ConsentFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -69,6 +70,7 @@ public final class RunCommandSet implements CommandSet {
   /** After a restart of the machine, the files of open runs come back without a command. */
   @Override
   public void beforePeerStarts(List<String> settings, Terminal terminal) {
+    new Runs(terminal).expireUndoLogs(Instant.now());
     try {
       PeerClient peer = new PeerClient(new Settings(settings, terminal.environment()));
       new Collector(terminal, peer).ensure();

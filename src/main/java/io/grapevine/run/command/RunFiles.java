@@ -18,7 +18,6 @@ import io.grapevine.job.Digest;
 import io.grapevine.run.folder.FileChangedException;
 import io.grapevine.run.folder.FileRules;
 import io.grapevine.run.folder.Folder;
-import io.grapevine.run.folder.Ignore;
 import io.grapevine.run.folder.Listing;
 import io.grapevine.run.folder.Project;
 import io.grapevine.run.folder.SendMemory;
@@ -33,7 +32,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.Predicate;
 
 /** The files that go along with a run: its project, those of {@code --with}, those of its items. */
 final class RunFiles {
@@ -89,14 +87,6 @@ final class RunFiles {
       PrivateFiles.createDirectories(folders);
     }
     return folders.resolve(Digest.of(path.toString().getBytes(UTF_8)) + "." + kind);
-  }
-
-  /** The paths of the folder that do not come back. */
-  Predicate<String> leftOut() throws IOException {
-    Ignore ignore = Ignore.of(project.root());
-    List<String> paths = untouchable();
-    return path ->
-        ignore.test(path) || paths.stream().anyMatch(it -> (path + "/").startsWith(it + "/"));
   }
 
   /** The real paths of the folders that have the keys of a peer, or the records of runs. */

@@ -8,6 +8,7 @@ import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.files.Disk;
+import io.grapevine.files.Tree;
 import io.grapevine.job.StopSignal;
 import io.grapevine.run.folder.Folder;
 import io.grapevine.run.folder.Project;
@@ -132,6 +133,16 @@ final class RunRecord {
   /** A file that belongs to the record. */
   Path file(String name) {
     return directory.resolve(name);
+  }
+
+  /** The directory that keeps what the run has overwritten or deleted. */
+  Path undoLog() {
+    return file("undo");
+  }
+
+  /** The tree that was sent, which is the base of the merge. */
+  Tree sentTree() throws IOException {
+    return Tree.parse(Files.readAllBytes(file("sent")));
   }
 
   Arguments arguments() throws UsageException {

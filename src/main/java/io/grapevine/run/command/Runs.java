@@ -10,6 +10,8 @@ import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -21,6 +23,8 @@ import java.util.regex.Pattern;
 final class Runs {
   /** A run that is over is forgotten after this many later ones. */
   private static final int KEPT = 1000;
+
+  private static final Duration UNDO_TIME = Duration.ofDays(7);
 
   private final Path directory;
 
@@ -58,8 +62,30 @@ final class Runs {
   }
 
   private void forget(int number) throws IOException {
-    if (Files.exists(run(number).file("")) && Files.notExists(run(number).file("open"))) {
-      new Folder(run(number).file(""), null).delete();
+    RunRecord run = run(number);
+    if (Files.exists(run.file(""))
+        && Files.notExists(run.file("open"))
+        && Files.notExists(run.undoLog())) {
+      new Folder(run.file(""), null).delete();
+    }
+  }
+
+  /** Deletes what runs have kept for {@code undo}, a week after their last merge. */
+  void expireUndoLogs(Instant now) {
+    List<Integer> numbers = numbers();
+    for (int number : numbers) {
+      Path log = run(number).undoLog();
+      long modified = log.toFile().lastModified();
+      if (modified != 0 && Instant.ofEpochMilli(modified).plus(UNDO_TIME).isBefore(now)) {
+        try {
+          new Folder(log, null).delete();
+          if (number <= numbers.getLast() - KEPT) {
+            forget(number);
+          }
+        } catch (IOException busy) {
+          // The next command tries again.
+        }
+      }
     }
   }
 

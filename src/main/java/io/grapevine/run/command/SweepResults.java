@@ -13,8 +13,10 @@ import io.grapevine.files.Disk;
 import io.grapevine.files.Progress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
+import io.grapevine.run.folder.FileRules;
 import io.grapevine.run.folder.Folder;
-import io.grapevine.run.folder.Ignore;
+import io.grapevine.run.folder.FolderMerge.Outcome;
+import io.grapevine.run.folder.RunChanges;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,6 +35,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
@@ -44,6 +47,15 @@ import tools.jackson.databind.JsonNode;
  */
 final class SweepResults {
   static final String TABLE = "table.csv";
+
+  /** In an item's folder, has its files from outside the directory in which it started. */
+  private static final String REST_OF_PROJECT = "_project";
+
+  /** What a spreadsheet takes for the start of a formula. Many locales split cells at ";". */
+  private static final Pattern FORMULA = Pattern.compile("(^|;)(?=[\\s\\p{Z}\"]*[-=+@－＝＋＠])");
+
+  private static final Pattern NUMBER =
+      Pattern.compile("[-+](\\d+\\.?\\d*|\\.\\d+)([eE][-+]?\\d+)?");
 
   private static final long TABLE_PAUSE_NANOS = 5_000_000_000L;
   private static final long SYNC_PAUSE_NANOS = 2_000_000_000L;
@@ -294,9 +306,8 @@ final class SweepResults {
     Blocks blocks = client.blocks(outputs);
     String output = writeLog(outputs, blocks, folder, "stdout");
     String error = writeLog(outputs, blocks, folder, "stderr");
-    Tree files = outputs.subtree("files");
-    if (!files.isEmpty()) {
-      new Folder(folder, null).fill(files, Ignore.of(List.of()), "." + run.name(), blocks);
+    if (outputs.entry("files") != null) {
+      fill(folder, JobResult.changes(result, outputs, blocks));
     }
     int code = JobResult.exitCode(result);
     return List.of(
@@ -307,6 +318,29 @@ final class SweepResults {
         Double.toString(result.path("seconds").asDouble(0)),
         result.path("machine").asString(""),
         code == 0 || error.isEmpty() ? output : error);
+  }
+
+  private void fill(Path folder, RunChanges changes) throws IOException {
+    FileRules rules = FileRules.atRequester(folder, Tree.EMPTY, List.of(), List.of());
+    Outcome outcome =
+        new Folder(folder, null).fill(run.name()).setAside(changes, rules, this::placeOf);
+    if (!outcome.failures().isEmpty()) {
+      throw outcome.failures().values().iterator().next();
+    }
+    for (String path : ActiveFiles.among(outcome.changes())) {
+      String shown = run.name() + "/" + folder.getFileName() + "/" + path;
+      byte[] line = (new String(Json.write(shown), UTF_8) + "\n").getBytes(UTF_8);
+      Files.write(run.file("active"), line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    }
+  }
+
+  /** An item's folder stands for the directory in which the command started. */
+  private String placeOf(String path) {
+    String start = run.project.directory() + "/";
+    if (start.equals("/") || path.startsWith(start)) {
+      return start.equals("/") ? path : path.substring(start.length());
+    }
+    return start.startsWith(path + "/") ? "" : REST_OF_PROJECT + "/" + path;
   }
 
   /** Returns the last line. Standard output may be data, so it stays as it is. */
@@ -357,7 +391,7 @@ final class SweepResults {
   private void writeTable(String missing) throws IOException {
     StringBuilder table = new StringBuilder();
     List<String> heads = new ArrayList<>();
-    run.items.lists().keySet().forEach(name -> heads.add(name.isEmpty() ? "item" : name));
+    run.items.lists().keySet().forEach(name -> heads.add(name.isEmpty() ? "item" : cell(name)));
     heads.addAll(List.of("status", "exit_code", "seconds", "machine", "last_line", "folder"));
     table.append(String.join(",", heads)).append('\n');
     for (int item = 0; item < folders.size(); item++) {
@@ -366,9 +400,7 @@ final class SweepResults {
         table.append(cell(value)).append(',');
       }
       for (String value : row == null ? List.of(missing, "", "", "", "") : row.cells()) {
-        // A spreadsheet would run what another machine has written as a formula.
-        boolean isFormula = !value.isEmpty() && "=+@".indexOf(value.charAt(0)) >= 0;
-        table.append(cell(isFormula ? "'" + value : value)).append(',');
+        table.append(cell(value)).append(',');
       }
       table.append(cell(folders.get(item))).append('\n');
     }
@@ -376,9 +408,11 @@ final class SweepResults {
     tableAt = System.nanoTime();
   }
 
-  private static String cell(String value) {
+  /** A spreadsheet would run a formula, and values come from other machines and from file names. */
+  static String cell(String value) {
     // CSV has no escapes, and some readers end a row at Unicode's line separators.
     String text = Terminal.printable(value.replaceAll("[\\t\\x85\\p{Zl}\\p{Zp}]", " "));
+    text = NUMBER.matcher(text).matches() ? text : FORMULA.matcher(text).replaceAll("$1'");
     return text.contains(",") || text.contains("\"") || text.contains("\n")
         ? '"' + text.replace("\"", "\"\"") + '"'
         : text;
@@ -404,7 +438,7 @@ final class SweepResults {
   }
 
   /** Such as "1000 items on 4 machines; 996 done, 4 failed; see run-10/table.csv". */
-  String report() {
+  String report() throws IOException {
     List<Integer> left = unfinished();
     List<Integer> failed =
         left.stream()
@@ -428,6 +462,11 @@ final class SweepResults {
     if (!failed.isEmpty()) {
       String why = Objects.requireNonNull(rows.get(failed.getFirst())).cells().getLast();
       text += "\n" + folders.get(failed.getFirst()) + " failed" + (why.isEmpty() ? "" : ": " + why);
+    }
+    if (Files.exists(run.file("active"))) {
+      Stream<String> lines = Files.readAllLines(run.file("active")).stream().distinct();
+      List<String> active = lines.map(it -> Json.read(it.getBytes(UTF_8)).asString("")).toList();
+      text += "\n" + ActiveFiles.warning(active);
     }
     return left.isEmpty() ? text : text + "\nTo run the rest again: grapevine retry " + run.number;
   }

@@ -219,7 +219,7 @@ public final class FileRules {
    * Windows ignore case, HFS+ also ignores some invisible characters (CVE-2014-9390), and NTFS
    * ignores trailing dots and spaces and takes what follows a colon for the name of a stream.
    */
-  static String fold(String name) {
+  public static String fold(String name) {
     boolean isFolded = !name.endsWith(".") && !name.endsWith(" ");
     boolean isAscii = true;
     for (int i = 0; i < name.length(); i++) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A folder on this machine, to and from a {@link Tree}. The requester of a command calls {@link
- * #list}, {@link #snapshot} and {@link #apply}; the worker calls {@link #sync} and {@link
+ * #list}, {@link #snapshot} and {@link #merge}; the worker calls {@link #sync} and {@link
  * #collect}.
  *
  * <p>Only {@link #list} follows links. The other methods stay inside the folder, also while a
@@ -41,13 +41,6 @@ public final class Folder {
    * @param leftOut as {@link Listing#leftOut}
    */
   public record Changes(Tree tree, Map<String, String> leftOut) {}
-
-  /**
-   * An entry that was written.
-   *
-   * @param path where the entry is now; it differs from the entry's after a conflict
-   */
-  public record Placed(Entry entry, String path) {}
 
   private final Path root;
   private final @Nullable Path indexFile;
@@ -190,27 +183,18 @@ public final class Folder {
   }
 
   /**
-   * Adds results. Nothing is overwritten that has changed here since it was sent, and nothing is
-   * written through a link: the entry gets the suffix then. A second call writes nothing. The
-   * results are durable when it returns.
+   * Returns what brings the changes of a run into this folder.
    *
-   * @param sent the tree from which the results were made
-   * @param suffix such as ".run-7"
-   * @return the files and links that are here now, and the folders that were created
-   * @throws DiskFullException before it writes, if the files do not fit
+   * @param run its name, such as "run-7"
+   * @param undo a directory outside this folder, which keeps what the run replaces
    */
-  public List<Placed> apply(
-      Tree results, Tree sent, Predicate<String> isLeftOut, String suffix, Blocks blocks)
-      throws IOException {
-    Disk.createDirectories(root);
-    return new FolderMerge(root, index(), sent, suffix, blocks).add(results, isLeftOut, Disk::sync);
+  public FolderMerge merge(String run, Path undo) throws IOException {
+    return new FolderMerge(Disk.createDirectories(root), index(), run, undo, Disk::sync);
   }
 
-  /** Does {@link #apply} in a new folder, for a caller that syncs many such folders at once. */
-  public void fill(Tree results, Predicate<String> isLeftOut, String suffix, Blocks blocks)
-      throws IOException {
-    new FolderMerge(root, index(), Tree.of(List.of()), suffix, blocks)
-        .add(results, isLeftOut, _ -> {});
+  /** As {@link #merge} for a new folder, without undo, for a caller that syncs many at once. */
+  public FolderMerge fill(String run) {
+    return new FolderMerge(root, index(), run, null, _ -> {});
   }
 
   /** Deletes the folder and its index, whatever its depth and its permissions. */

@@ -1,235 +1,341 @@
 package io.grapevine.run.folder;
 
+import static io.grapevine.run.folder.MergePlan.isFolder;
+
+import io.grapevine.files.Blobs;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
+import io.grapevine.files.Tree.Change;
 import io.grapevine.files.Tree.Entry;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
-import io.grapevine.run.folder.Folder.Placed;
+import io.grapevine.run.folder.Conflict.Reason;
+import io.grapevine.run.folder.FileRules.Admission;
 import io.grapevine.run.folder.FolderIndex.Hashed;
+import io.grapevine.run.folder.LocalFiles.Traits;
+import io.grapevine.run.folder.MergeWriter.Durability;
+import io.grapevine.run.folder.MergeWriter.Source;
+import io.grapevine.run.folder.UndoLog.Pass;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.Predicate;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One {@link Folder#apply}. It writes all files as drafts, syncs them, gives them their names, and
- * syncs the folders. So a name has the old content or the new one, also after a loss of power.
+ * Brings the changes of one run into the user's directory, and takes them out again.
+ *
+ * <p>The worker is not trusted, so its changes first pass the {@link FileRules}. They get {@link
+ * ResultTimes times} of this machine's clock. A {@link MergePlan} compares them with what is here,
+ * and a {@link MergeWriter} carries it out after it has written the {@link UndoLog}.
+ *
+ * <p>Each method is safe to repeat, also after a crash, and its changes are durable when it
+ * returns. The caller must keep other processes from working on the same run.
  */
-final class FolderMerge {
-  private static final int NAMES_TRIED = 100;
+public final class FolderMerge {
+  /** A plan is made again if the user edits one of its files at the last moment. */
+  private static final int PASSES_MAX = 3;
+
+  /** A smaller file is simply tried, since it cannot fill the disk for long. */
+  private static final long UNCHECKED_SIZE_MAX = 1 << 20;
 
   /**
-   * New rules could make the next run send what was left out. With a key, commands would take the
-   * folder for that of the user's peer.
+   * What a merge has done. All paths are relative to the root.
+   *
+   * @param changes those that hold here now, sorted by path
+   * @param renames the old path of each renamed file, by its new path
+   * @param failures why each path could not be written. The merge should be repeated
+   * @param refused what the worker had no right to change; a directory stands for its content
    */
-  private static final Pattern RESERVED =
-      Pattern.compile("(?iu)(peer|access)\\.key|" + Pattern.quote(Ignore.FILE));
+  public record Outcome(
+      List<Change> changes,
+      Map<String, String> renames,
+      List<Conflict> conflicts,
+      Map<String, IOException> failures,
+      List<String> refused) {
+    /** Of a run that changed nothing. */
+    public static final Outcome NONE =
+        new Outcome(List.of(), Map.of(), List.of(), Map.of(), List.of());
+  }
+
+  /**
+   * The changes that the rules let in, those among them that go beside their path, and the rest.
+   */
+  private record Screened(List<Change> changes, Map<String, Reason> barred, List<String> refused) {
+    Screened() {
+      this(new ArrayList<>(), new HashMap<>(), new ArrayList<>());
+    }
+  }
 
   private final Path root;
   private final FolderIndex index;
-  private final Tree sent;
   private final String suffix;
-  private final Blocks blocks;
-
-  /** Where each folder of the results is here. */
-  private final Map<String, String> folders = new HashMap<>(Map.of("", ""));
-
-  private final Map<String, Placed> placed = new ConcurrentSkipListMap<>();
-
-  /** The files that wait for their names, by their paths in the results. */
-  private final Map<String, Draft> drafts = new ConcurrentSkipListMap<>();
+  private final String draftPrefix;
+  private final @Nullable Path undo;
+  private final Durability durability;
 
   /**
-   * A name for an entry.
-   *
-   * @param before what has this name now
-   * @param isThere whether that is the entry already
+   * @param run the name of the run, such as "run-7"
+   * @param undo a directory outside the root for what the run replaces; null to keep nothing
    */
-  private record Choice(String name, @Nullable FileStamp before, boolean isThere) {}
-
-  private record Draft(Entry entry, String parent, String name, Choice choice) {}
-
-  /** Syncs files and folders. */
-  interface Sync {
-    void run(Collection<Path> paths) throws IOException;
-  }
-
-  FolderMerge(Path root, FolderIndex index, Tree sent, String suffix, Blocks blocks) {
+  FolderMerge(
+      Path root, FolderIndex index, String run, @Nullable Path undo, Durability durability) {
     this.root = root;
     this.index = index;
-    this.sent = sent;
-    this.suffix = suffix;
-    this.blocks = blocks;
+    this.undo = undo;
+    this.durability = durability;
+    suffix = "." + run;
+    draftPrefix = OpenFolder.TEMPORARY + run + "-";
   }
 
-  List<Placed> add(Tree results, Predicate<String> isLeftOut, Sync sync) throws IOException {
-    List<Entry> wanted =
-        results.entries().stream().filter(it -> !isLeftOut.test(it.path())).toList();
-    Folder.requireRoom(root, wanted.stream().mapToLong(Entry::size).sum());
-    List<Entry> files = new ArrayList<>();
-    for (Entry entry : wanted) {
-      Parallel.checkInterrupt();
-      if (entry.content() == null) {
-        place(entry);
-      } else {
-        files.add(entry);
+  /**
+   * Merges the changes into the directory from which the run was sent.
+   *
+   * @param sentNanos when the tree was sent. A cache that {@code --out} fetches has no base, so it
+   *     counts as unchanged if it is older
+   * @throws IOException if blocks cannot be read or the disk fails as a whole
+   */
+  public Outcome merge(Tree sent, long sentNanos, RunChanges run, FileRules rules)
+      throws IOException {
+    List<Change> claimed = run.since(sent);
+    if (claimed.isEmpty()) {
+      return Outcome.NONE;
+    }
+    List<Pass> earlier = recover();
+    Traits traits = Traits.of(root, draftPrefix + "probe");
+    LocalFiles here = new LocalFiles(root, index, traits);
+    Screened screened = screen(claimed, rules, false);
+    List<Change> changes = new ArrayList<>();
+    for (Change change : screened.changes()) {
+      boolean isFetched =
+          change.before() == null
+              && !screened.barred().containsKey(change.path())
+              && rules.isCache(change.path(), isFolder(change.after()));
+      changes.add(isFetched ? basedOnHere(change, here, sentNanos) : change);
+    }
+    ResultTimes times = new ResultTimes(sent, run, changes, traits.nowNanos());
+    Pass first = earlier.stream().filter(it -> it.result().equals(run.id())).findAny().orElse(null);
+    long ceiling = first == null ? times.ceiling(root, rules, here) : first.ceiling();
+    Screened timed = new Screened(times.translate(ceiling), screened.barred(), screened.refused());
+    return apply(sent, timed, here, traits, run, ceiling);
+  }
+
+  /**
+   * Writes the new and changed entries to other paths, and deletes nothing.
+   *
+   * @param place gives the new path of each entry
+   */
+  public Outcome setAside(RunChanges run, FileRules rules, UnaryOperator<String> place)
+      throws IOException {
+    Screened screened = screen(run.since(Tree.EMPTY), rules, true);
+    Screened moved = new Screened();
+    moved.refused().addAll(screened.refused());
+    screened.barred().forEach((path, why) -> moved.barred().put(place.apply(path), why));
+    for (Change change : screened.changes()) {
+      String path = place.apply(change.path());
+      try {
+        if (!path.isEmpty()) {
+          moved.changes().add(new Change(path, null, requireAfter(change).at(path)));
+        }
+      } catch (IllegalArgumentException leadsOutside) {
+        moved.refused().add(change.path());
       }
     }
-    try {
-      FileBlocks.forEachFile(files, Entry::size, this::place);
-      sync.run(OpenFolder.resolve(root, contents()));
-      for (Draft draft : List.copyOf(drafts.values())) {
-        publish(draft);
-        drafts.remove(draft.entry().path());
-      }
-    } finally {
-      drafts.values().forEach(this::discard);
+    if (moved.changes().isEmpty()) {
+      return new Outcome(List.of(), Map.of(), List.of(), Map.of(), moved.refused());
     }
-    sync.run(OpenFolder.resolve(root, folders.values()));
-    return List.copyOf(placed.values());
+    recover();
+    Traits traits = Traits.of(root, draftPrefix + "probe");
+    return apply(Tree.EMPTY, moved, new LocalFiles(root, index, traits), traits, run, 0);
   }
 
-  /** A file that is there may be one that an earlier try has written and not synced. */
-  private List<String> contents() {
-    return Stream.concat(
-            drafts.values().stream().map(draft -> FileNames.join(draft.parent(), draft.name())),
-            placed.values().stream().filter(it -> it.entry().content() != null).map(Placed::path))
-        .toList();
+  /**
+   * Restores what the run has replaced, and removes what it has added. What has changed since is a
+   * conflict, and stays. The kept files are deleted when all is undone.
+   *
+   * @return the changes are those of the undo
+   */
+  public Outcome undo(Tree sent) throws IOException {
+    Path directory = Objects.requireNonNull(undo);
+    UndoLog log = new UndoLog(directory);
+    List<Change> back = UndoLog.inverse(recover());
+    Traits traits = Traits.of(root, draftPrefix + "probe");
+    Outcome outcome =
+        execute(
+            new LocalFiles(root, index, traits),
+            traits,
+            here -> new MergePlan(sent, back, Map.of(), here, null),
+            writer ->
+                writer.run((folder, name, it) -> restore(log, folder, name, it), null, List.of()),
+            List.of());
+    if (outcome.conflicts().isEmpty() && outcome.failures().isEmpty()) {
+      new Folder(directory, null).delete();
+    }
+    return outcome;
   }
 
-  /** Creates a folder or a link, or the draft of a file. */
-  private void place(Entry entry) throws IOException {
-    String parent = folders.get(FileNames.parent(entry.path()));
-    if (parent == null) {
+  /** Removes the drafts that a killed process has left, and returns the passes so far. */
+  private List<Pass> recover() throws IOException {
+    List<Pass> passes = undo == null ? List.of() : new UndoLog(undo).passes();
+    if (!passes.isEmpty()) {
+      MergeWriter.discard(root, passes.getLast().drafts());
+    }
+    return passes;
+  }
+
+  private static Screened screen(List<Change> claimed, FileRules rules, boolean admitsCaches)
+      throws IOException {
+    Screened screened = new Screened();
+    Set<String> dropped = new HashSet<>();
+    for (Change change : claimed.stream().sorted(Comparator.comparing(Change::path)).toList()) {
+      String path = change.path();
+      if (dropped.contains(FileNames.parent(path))) {
+        dropped.add(path);
+        continue;
+      }
+      Entry after = change.after();
+      Admission admission =
+          FileRules.fold(FileNames.name(path)).startsWith(OpenFolder.TEMPORARY)
+              ? Admission.FORBIDDEN
+              : rules.admission(path, isFolder(after == null ? change.before() : after));
+      if (admission == Admission.FORBIDDEN || (admission == Admission.CACHE && !admitsCaches)) {
+        dropped.add(path);
+        screened.refused().add(path);
+        continue;
+      }
+      boolean isPrivate = admission == Admission.SECRET && change.before() == null;
+      if (admission == Admission.BESIDE) {
+        screened.barred().put(path, Reason.RESERVED);
+      } else if (isPrivate && after != null) {
+        int mode = isFolder(after) ? 0700 : 0600;
+        after =
+            new Entry(
+                path, after.type(), mode, after.modifiedNanos(), after.content(), after.target());
+        screened.barred().put(path, Reason.SECRET);
+      }
+      screened.changes().add(new Change(path, change.before(), after));
+    }
+    return screened;
+  }
+
+  private static Change basedOnHere(Change change, LocalFiles here, long sentNanos) {
+    FileStamp stamp = here.stamp(change.path());
+    boolean isOld =
+        stamp != null
+            && !stamp.isFolder()
+            && !isFolder(change.after())
+            && stamp.changed() <= sentNanos;
+    return isOld
+        ? new Change(change.path(), here.at(change.path()).entry(), change.after())
+        : change;
+  }
+
+  private Outcome apply(
+      Tree sent, Screened screened, LocalFiles first, Traits traits, RunChanges run, long ceiling)
+      throws IOException {
+    UndoLog log = undo == null ? null : new UndoLog(undo);
+    Source source = (folder, name, entry) -> download(run.blocks(), folder, name, entry);
+    return execute(
+        first,
+        traits,
+        here -> new MergePlan(sent, screened.changes(), screened.barred(), here, suffix),
+        writer -> {
+          boolean isLogged = log != null && !writer.steps().isEmpty();
+          Pass pass = new Pass(run.id(), ceiling, writer.steps(), writer.drafts());
+          writer.run(source, log, log != null && isLogged ? log.append(pass) : List.of());
+        },
+        screened.refused());
+  }
+
+  private Outcome execute(
+      LocalFiles first,
+      Traits traits,
+      Function<LocalFiles, MergePlan> planner,
+      Parallel.Task<MergeWriter> write,
+      List<String> refused)
+      throws IOException {
+    LocalFiles here = first;
+    for (int pass = 1; ; pass++) {
+      MergePlan plan = planner.apply(here);
+      MergeWriter writer = new MergeWriter(root, plan, here, draftPrefix, durability);
+      write.run(writer);
+      if (!writer.published().isEmpty()) {
+        index.add(writer.published());
+      }
+      if (writer.outdated().isEmpty() || pass == PASSES_MAX) {
+        Map<String, IOException> failures = new TreeMap<>(writer.failures());
+        writer.outdated().forEach(path -> failures.put(path, new FileChangedException(path)));
+        Set<String> skipped = writer.skipped();
+        Map<String, String> renames = new TreeMap<>(plan.renames());
+        List<Change> made =
+            plan.accepted().stream().filter(it -> !skipped.contains(it.path())).toList();
+        renames.keySet().retainAll(new HashSet<>(made.stream().map(Change::path).toList()));
+        return new Outcome(made, renames, plan.conflicts(), failures, refused);
+      }
+      here = new LocalFiles(root, index, traits);
+    }
+  }
+
+  private static void download(Blocks blocks, OpenFolder folder, String name, Entry entry)
+      throws IOException {
+    BlobId content = entry.content();
+    if (content == null) {
+      Path target = FileNames.toPath(Objects.requireNonNull(entry.target()));
+      Files.createSymbolicLink(folder.path().resolve(name), target);
       return;
     }
-    try (OpenFolder folder = OpenFolder.of(root, parent)) {
-      Choice choice = choose(folder, parent, entry);
-      String path = FileNames.join(parent, choice.name());
-      if (entry.content() != null && !choice.isThere()) {
-        write(folder, new Draft(entry, parent, draftName(entry), choice), entry.content());
-        return;
-      }
-      if (!choice.isThere()) {
-        if (choice.before() != null) {
-          folder.delete(choice.name());
-        }
-        folder.createLinkOrFolder(choice.name(), entry.target());
-      }
-      if (entry.type() == Tree.Type.FOLDER) {
-        folders.put(entry.path(), path);
-      }
-      if (entry.type() != Tree.Type.FOLDER || !choice.isThere()) {
-        placed.put(entry.path(), new Placed(entry, path));
-      }
+    Blocks fatal =
+        digest -> {
+          try {
+            return blocks.read(digest);
+          } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+          }
+        };
+    if (content.size() > UNCHECKED_SIZE_MAX) {
+      Folder.requireRoom(folder.path(), sizeWithoutHoles(content, fatal));
+    }
+    try (FileChannel channel = folder.createPrivate(name)) {
+      FileBlocks.write(channel, null, content, fatal);
     }
   }
 
-  private Choice choose(OpenFolder folder, String parent, Entry entry) throws IOException {
-    for (int tries = 0; tries < NAMES_TRIED; tries++) {
-      String name = name(entry, tries);
-      String path = FileNames.join(parent, name);
-      FileStamp stamp = folder.stamp(name);
-      boolean isThere = stamp != null && holds(folder, path, stamp, entry);
-      boolean isFree =
-          stamp == null
-              || (!isThere
-                  && path.equals(entry.path())
-                  && !stamp.isFolder()
-                  && holds(folder, path, stamp, sent.entry(path)));
-      if (isThere || (isFree && !RESERVED.matcher(name).matches())) {
-        return new Choice(name, stamp, isThere);
-      }
+  private static long sizeWithoutHoles(BlobId content, Blocks blocks) throws IOException {
+    Blobs.Extents extents = new Blobs.Extents(blocks, content);
+    long size = 0;
+    for (long at = 0; at < content.size(); ) {
+      Blobs.Extent extent = extents.at(at);
+      size += extent.block() == null ? 0 : extent.size();
+      at = extent.end();
     }
-    throw new IOException(
-        "All names for %s are taken. Move some files away."
-            .formatted(FileNames.printable(entry.path())));
+    return size;
   }
 
-  /** The same at each try, so that the next one removes what a killed process has left. */
-  private String draftName(Entry entry) {
-    byte[] key = FileNames.toBytes(suffix + "/" + entry.path());
-    return OpenFolder.TEMPORARY + Digest.of(key).hex().substring(0, 16);
-  }
-
-  private String name(Entry entry, int tries) {
-    String name = FileNames.name(entry.path());
-    String end = tries == 0 ? "" : tries == 1 ? suffix : suffix + "." + tries;
-    while (FileNames.toBytes(name + end).length > 255) {
-      name = name.substring(0, name.offsetByCodePoints(name.length(), -1));
-    }
-    return name + end;
-  }
-
-  private boolean holds(OpenFolder folder, String path, FileStamp stamp, @Nullable Entry entry)
+  private static void restore(UndoLog log, OpenFolder folder, String name, Entry entry)
       throws IOException {
-    String name = FileNames.name(path);
-    if (entry == null || (stamp.type() != entry.type() && (FileStamp.IS_UNIX || !stamp.isFile()))) {
-      return false;
-    }
-    if (!stamp.isFile()) {
-      return stamp.isFolder() || folder.isLinkTo(name, entry.target());
-    }
-    Hashed hashed = index.find(path, stamp);
-    try {
-      if (hashed == null && stamp.size() == entry.size()) {
-        hashed = FileBlocks.hash(folder, name, entry.size(), Digest::of);
+    UndoLog.duplicate(log.placeOf(entry), folder.path().resolve(name), true);
+    if (entry.content() != null) {
+      Hashed hashed = FileBlocks.hash(folder, name, entry.size(), Digest::of);
+      if (hashed == null || !hashed.content().equals(entry.content())) {
+        throw new IOException("its copy " + log.placeOf(entry) + " has changed");
       }
-    } catch (AccessDeniedException unreadable) {
-      return false;
-    }
-    return hashed != null && hashed.content().equals(entry.content());
-  }
-
-  private void write(OpenFolder folder, Draft draft, BlobId content) throws IOException {
-    Entry entry = draft.entry();
-    FileStamp before = draft.choice().before();
-    drafts.put(entry.path(), draft);
-    folder.delete(draft.name());
-    try (FileChannel channel = folder.create(draft.name(), entry.isExecutable())) {
-      if (before != null && before.isFile()) {
-        folder.keepPrivate(draft.name(), before);
-      }
-      FileBlocks.write(channel, null, content, blocks);
-    }
-    folder.setModified(draft.name(), entry.modifiedNanos());
-  }
-
-  /** Renames a draft. It gets another name if the chosen one has changed hands meanwhile. */
-  private void publish(Draft draft) throws IOException {
-    try (OpenFolder folder = OpenFolder.of(root, draft.parent())) {
-      Choice choice = draft.choice();
-      if (!Objects.equals(choice.before(), folder.stamp(choice.name()))) {
-        choice = choose(folder, draft.parent(), draft.entry());
-      }
-      if (choice.isThere()) {
-        folder.delete(draft.name());
-      } else {
-        folder.move(draft.name(), folder, choice.name());
-      }
-      String path = FileNames.join(draft.parent(), choice.name());
-      placed.put(draft.entry().path(), new Placed(draft.entry(), path));
     }
   }
 
-  private void discard(Draft draft) {
-    try (OpenFolder folder = OpenFolder.of(root, draft.parent())) {
-      folder.delete(draft.name());
-    } catch (IOException _) {
-      // The first failure is the one to report, and the next try removes the draft.
-    }
+  private static Entry requireAfter(Change change) {
+    return Objects.requireNonNull(change.after());
   }
 }

@@ -3,6 +3,7 @@ package io.grapevine.run.folder;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.SPARSE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.grapevine.files.FileNames;
@@ -22,7 +23,6 @@ import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFileAttributeView;
-import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -147,6 +147,17 @@ final class OpenFolder implements Closeable {
         : open(name, options);
   }
 
+  /** Only the owner can read it, until it gets its mode. */
+  FileChannel createPrivate(String name) throws IOException {
+    Set<OpenOption> options = Set.of(CREATE_NEW, WRITE, SPARSE, NOFOLLOW_LINKS);
+    return FileStamp.IS_UNIX
+        ? open(
+            name,
+            options,
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))
+        : open(name, options);
+  }
+
   private FileChannel open(String name, Set<OpenOption> options, FileAttribute<?>... mode)
       throws IOException {
     Path file = FileNames.toPath(name);
@@ -181,23 +192,6 @@ final class OpenFolder implements Closeable {
       letters[i] = (mode & (0400 >> i)) == 0 ? '-' : letters[i];
     }
     view.setPermissions(PosixFilePermissions.fromString(new String(letters)));
-  }
-
-  /** Takes from a file the permissions of group and others that an earlier file did not have. */
-  void keepPrivate(String name, FileStamp earlier) throws IOException {
-    if (stream instanceof SecureDirectoryStream<Path> secure) {
-      PosixFileAttributeView view =
-          secure.getFileAttributeView(
-              FileNames.toPath(name), PosixFileAttributeView.class, NOFOLLOW_LINKS);
-      Set<PosixFilePermission> permissions = view.readAttributes().permissions();
-      if ((earlier.mode() & 0040) == 0) {
-        permissions.removeAll(PosixFilePermissions.fromString("---rwx---"));
-      }
-      if ((earlier.mode() & 0004) == 0) {
-        permissions.removeAll(PosixFilePermissions.fromString("------rwx"));
-      }
-      view.setPermissions(permissions);
-    }
   }
 
   /**

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -403,6 +404,9 @@ final class Execution {
     }
     ObjectNode result = JsonMapper.shared().createObjectNode().put("exitCode", status);
     result.put("seconds", TimeUnit.NANOSECONDS.toMillis(nanos) / 1e3);
+    Instant now = Instant.now();
+    result.put("startedAt", now.minusNanos(System.nanoTime() - state.startNanos()).toString());
+    result.put("endedAt", now.toString());
     result.put("machine", peer.name()).put("peerId", peer.id().toString());
     result.put("bytesFetched", state.bytesFetched()).put("outOfMemory", isOutOfMemory);
     if (!entries.isEmpty()) {

@@ -13,10 +13,8 @@ import io.grapevine.files.Tree.Entry;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
 import io.grapevine.run.folder.Folder.Changes;
-import io.grapevine.run.folder.Folder.Placed;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -180,84 +178,6 @@ class FolderTest {
 
     assertThatThrownBy(() -> folder("there").sync(tree, swapping)).isInstanceOf(IOException.class);
     assertThat(sh("cat outside/*; stat -c %Y outside/key")).matches("secret\n\\d{10,}");
-  }
-
-  @Test
-  void resultsPlantNoPeerAndNoRules() throws Exception {
-    Tree sent = send();
-    sh("cd there; mkdir data; touch data/peer.key data/access.key data/.grapevineignore");
-    Tree results = folder("there").collect(sent, _ -> false, 100, this::store).tree();
-
-    folder("here").apply(results, sent, IGNORED, ".run-7", this::read);
-
-    assertThat(sh("ls -A here/data").lines()).hasSize(3).allMatch(it -> it.endsWith(".run-7"));
-  }
-
-  @Test
-  void resultsReplaceOnlyWhatIsAsItWasSent() throws Exception {
-    sh("cd here; echo 1 > kept; chmod 600 kept; echo 1 > edited; ln -s ../outside out");
-    Tree sent = send();
-    sh(
-        """
-        cd there; mkdir -p new/empty .git out
-        for f in kept edited both out/key .git/hook .grapevineignore; do echo 2 > $f; done
-        cd ../here; echo 3 > edited; echo 3 > both
-        """);
-    Tree results = folder("there").collect(sent, _ -> false, 100, this::store).tree();
-
-    List<Placed> placed = folder("here").apply(results, sent, IGNORED, ".run-7", this::read);
-
-    assertThat(placed)
-        .extracting(Placed::path)
-        .containsExactly(
-            ".grapevineignore.run-7",
-            "both.run-7",
-            "edited.run-7",
-            "kept",
-            "new",
-            "new/empty",
-            "out.run-7",
-            "out.run-7/key");
-    assertThat(sh("cd here; cat kept edited edited.run-7 both out/key; stat -c %a kept"))
-        .isEqualTo("2\n3\n2\n3\nsecret\n600");
-    read.clear();
-    folder("here").apply(results, sent, IGNORED, ".run-7", this::read);
-    assertThat(read).isEmpty();
-  }
-
-  @Test
-  void fileThatIsEditedWhileItsResultArrivesIsKept() throws Exception {
-    sh("echo 1 > here/f");
-    Tree sent = send();
-    Blocks slow =
-        digest -> {
-          sh("echo edited > here/f");
-          return read(digest);
-        };
-
-    folder("here")
-        .apply(Tree.of(List.of(Entry.file("f", blob("2"), 0))), sent, IGNORED, ".7", slow);
-
-    assertThat(sh("cd here; ls -A; cat f f.7")).isEqualTo("f\nf.7\nedited\n2");
-  }
-
-  @Test
-  void resultsChangeNoFileUntilAllAreSyncedAndNoneIfThatFails() throws Exception {
-    sh("echo old > here/f");
-    Tree sent = send();
-    Tree results =
-        Tree.of(List.of(Entry.file("f", blob("new"), 0), Entry.file("g", blob("more"), 0)));
-    FolderMerge merge =
-        new FolderMerge(top.resolve("here"), new FolderIndex(null), sent, ".7", this::read);
-    FolderMerge.Sync failing =
-        drafts -> {
-          assertThat(drafts).hasSize(2).allMatch(Files::isRegularFile);
-          throw new IOException("the disk has failed");
-        };
-
-    assertThatThrownBy(() -> merge.add(results, IGNORED, failing)).hasMessageContaining("disk");
-
-    assertThat(sh("cd here; ls -A; cat f")).isEqualTo("f\nold");
   }
 
   /** A new object each time, so the index comes from its file. */

@@ -1,0 +1,62 @@
+package io.grapevine.run.command;
+
+import io.grapevine.cli.client.CommandException;
+import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.cli.client.UsageException;
+import io.grapevine.cli.commands.Arguments;
+import io.grapevine.cli.commands.Command;
+import io.grapevine.files.FileNames;
+import io.grapevine.run.folder.FolderMerge.Outcome;
+import io.grapevine.run.folder.Project;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** {@code grapevine undo}: takes back what a run has done to the project. It needs no peer. */
+record UndoCommand(Terminal terminal, PeerClient peer) {
+
+  /** Returns 0 only if everything is as it was before the run. */
+  int run(Arguments arguments) throws IOException {
+    if (arguments.operands().size() != 1) {
+      throw new UsageException("Name one run. The runs are listed by: grapevine jobs");
+    }
+    RunRecord run = new Runs(terminal).find(arguments.operands().getFirst());
+    try (var _ = run.lock()) {
+      if (run.items.isSweep()) {
+        throw new CommandException(
+            "%s is a sweep, which has changed none of your files. All its results are in %s"
+                .formatted(run, run.folder.resolve(run.name())));
+      } else if (Files.notExists(run.undoLog())) {
+        throw new CommandException(
+            run.isClosed()
+                ? run
+                    + " has nothing to undo: it changed no file, is undone already, or is more than"
+                    + " a week old."
+                : "%s has brought nothing back yet. To end it: grapevine cancel %d"
+                    .formatted(run, run.number));
+      }
+      if (!run.isClosed() && !run.isRetry) {
+        // Otherwise the background process would bring the files back again.
+        run.close(RunRecord.FAILED, run + " is undone; not all of its files had come back");
+      }
+      RunFiles files = new RunFiles(terminal, peer, run);
+      Outcome outcome = files.folder().merge(run.name(), run.undoLog()).undo(run.sentTree());
+      MergeReport report = new MergeReport(outcome, viewpoint(run.project));
+      report.conflicts().forEach(terminal::say);
+      if (!outcome.failures().isEmpty()) {
+        terminal.say(report.failures());
+      }
+      boolean isWhole = outcome.conflicts().isEmpty() && outcome.failures().isEmpty();
+      terminal.say(run + (isWhole ? " is undone" : " is partly undone") + report.summaryOfUndo());
+      return isWhole ? Command.DONE : Command.FAILED;
+    }
+  }
+
+  /** Paths are shown from where the user stands now, or else from the project's root. */
+  private Project viewpoint(Project project) throws IOException {
+    Path here = terminal.folder().toRealPath();
+    Path root = project.root();
+    return new Project(root, here.startsWith(root) ? FileNames.of(root.relativize(here)) : "");
+  }
+}

@@ -1,0 +1,221 @@
+package io.grapevine.run.folder;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.SPARSE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.grapevine.files.FileNames;
+import io.grapevine.files.Tree;
+import io.grapevine.files.Tree.Change;
+import io.grapevine.files.Tree.Entry;
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Digest;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The write-ahead log of the merges of one run, and the files that they overwrite or delete.
+ *
+ * <p>Each pass of a merge writes one record with its steps, and keeps the old files, before it
+ * changes anything. So the log may name steps that never happened, but it misses none. An undo
+ * compares each step with what is on the disk anyway. A record that a loss of power has torn is
+ * ignored, since its pass had not begun to change files.
+ *
+ * <p>An old file is kept as a hard link, which costs neither time nor room. It is copied if the log
+ * is on another file system, or if it has further names through which it could still change.
+ */
+final class UndoLog {
+  private static final int COPY_BUFFER_SIZE = 64 << 10;
+
+  /**
+   * What one pass of a merge is about to do.
+   *
+   * @param result identifies the result that it merges
+   * @param ceiling of the times, so that a later pass gives the remaining files the same ones
+   * @param drafts the paths of its temporary files, so that a later pass removes them
+   */
+  record Pass(String result, long ceiling, List<Change> steps, List<String> drafts) {}
+
+  private final Path directory;
+
+  UndoLog(Path directory) {
+    this.directory = directory;
+  }
+
+  /** Writes a record, and returns the paths that make it and the kept files durable. */
+  List<Path> append(Pass pass) throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    DataOutputStream out = new DataOutputStream(bytes);
+    out.writeUTF(pass.result());
+    out.writeLong(pass.ceiling());
+    out.writeInt(pass.steps().size());
+    for (Change step : pass.steps()) {
+      out.writeUTF(step.path());
+      write(out, step.before());
+      write(out, step.after());
+    }
+    out.writeInt(pass.drafts().size());
+    for (String draft : pass.drafts()) {
+      out.writeUTF(draft);
+    }
+    out.write(Digest.of(bytes.toByteArray()).toBytes());
+    Files.createDirectories(directory);
+    Path file = Files.write(record(count()), bytes.toByteArray(), CREATE_NEW, WRITE);
+    return List.of(file, directory, directory.resolveSibling(""));
+  }
+
+  private static void write(DataOutputStream out, @Nullable Entry entry) throws IOException {
+    out.writeUTF(entry == null ? "" : entry.type().name());
+    if (entry != null) {
+      out.writeInt(entry.mode());
+      out.writeLong(entry.modifiedNanos());
+      out.writeUTF(entry.content() == null ? "" : entry.content().toString());
+      out.writeUTF(entry.target() == null ? "" : entry.target());
+    }
+  }
+
+  /** The intact records, the oldest first. */
+  List<Pass> passes() throws IOException {
+    List<Pass> passes = new ArrayList<>();
+    for (int number = 0, count = count(); number < count; number++) {
+      byte[] bytes = Files.readAllBytes(record(number));
+      int end = Math.max(0, bytes.length - Digest.SIZE_BYTES);
+      byte[] digest = Digest.of(Arrays.copyOf(bytes, end)).toBytes();
+      if (Arrays.equals(digest, Arrays.copyOfRange(bytes, end, bytes.length))) {
+        passes.add(read(new DataInputStream(new ByteArrayInputStream(bytes))));
+      }
+    }
+    return passes;
+  }
+
+  private static Pass read(DataInputStream in) throws IOException {
+    Pass pass = new Pass(in.readUTF(), in.readLong(), new ArrayList<>(), new ArrayList<>());
+    for (int left = in.readInt(); left > 0; left--) {
+      String path = in.readUTF();
+      pass.steps().add(new Change(path, read(in, path), read(in, path)));
+    }
+    for (int left = in.readInt(); left > 0; left--) {
+      pass.drafts().add(in.readUTF());
+    }
+    return pass;
+  }
+
+  private static @Nullable Entry read(DataInputStream in, String path) throws IOException {
+    String type = in.readUTF();
+    if (type.isEmpty()) {
+      return null;
+    }
+    int mode = in.readInt();
+    long modified = in.readLong();
+    BlobId content = BlobId.ofText(in.readUTF()).orElse(null);
+    String target = in.readUTF();
+    return new Entry(
+        path, Tree.Type.valueOf(type), mode, modified, content, target.isEmpty() ? null : target);
+  }
+
+  private int count() {
+    int count = 0;
+    while (Files.exists(record(count))) {
+      count++;
+    }
+    return count;
+  }
+
+  private Path record(int number) {
+    return directory.resolve("pass-" + number);
+  }
+
+  /**
+   * The changes that lead back to the state before the first pass. If the user has edited a path
+   * between two passes, they lead back to that edit.
+   */
+  static List<Change> inverse(List<Pass> passes) {
+    Map<String, Change> back = new TreeMap<>();
+    for (Pass pass : passes) {
+      for (Change step : pass.steps()) {
+        Change earlier = back.get(step.path());
+        Entry original =
+            earlier != null
+                    && (isSame(earlier.before(), step.before())
+                        || isSame(earlier.before(), step.after()))
+                ? earlier.after()
+                : step.before();
+        back.put(step.path(), new Change(step.path(), step.after(), original));
+      }
+    }
+    return back.values().stream().filter(it -> it.before() != null || it.after() != null).toList();
+  }
+
+  private static boolean isSame(@Nullable Entry one, @Nullable Entry other) {
+    return one == null ? other == null : MergePlan.haveSameContent(one, other);
+  }
+
+  /** Where the old version of a file or a symlink is kept. */
+  Path placeOf(Entry entry) {
+    String key = entry.path() + "\0" + entry.content() + "\0" + entry.target();
+    return directory.resolve(Digest.of(FileNames.toBytes(key)).hex().substring(0, 32));
+  }
+
+  /**
+   * Makes {@code to} a hard link to a file, or else a copy that has the same holes. A symlink is
+   * copied as it is.
+   *
+   * @return whether content was written, which must be synced
+   */
+  static boolean duplicate(Path from, Path to, boolean mayLink) throws IOException {
+    Files.deleteIfExists(to);
+    if (Files.isSymbolicLink(from)) {
+      Files.copy(from, to, NOFOLLOW_LINKS);
+      return false;
+    }
+    try {
+      if (mayLink) {
+        Files.createLink(to, from);
+        return false;
+      }
+    } catch (FileSystemException | UnsupportedOperationException otherDisk) {
+      // A copy works everywhere.
+    }
+    Folder.requireRoom(to.resolveSibling(""), Files.size(from));
+    try (FileChannel in = FileChannel.open(from, READ, NOFOLLOW_LINKS);
+        FileChannel out = FileChannel.open(to, CREATE_NEW, WRITE, SPARSE)) {
+      copy(in, out);
+    } catch (IOException failed) {
+      Files.deleteIfExists(to);
+      throw failed;
+    }
+    return true;
+  }
+
+  private static void copy(FileChannel in, FileChannel out) throws IOException {
+    ByteBuffer buffer = ByteBuffer.allocate(COPY_BUFFER_SIZE);
+    byte[] zeros = new byte[COPY_BUFFER_SIZE];
+    long position = 0;
+    for (int count; (count = in.read(buffer.clear())) >= 0; position += count) {
+      if (!Arrays.equals(buffer.array(), 0, count, zeros, 0, count)) {
+        for (buffer.flip(); buffer.hasRemaining(); ) {
+          out.write(buffer, position + buffer.position());
+        }
+      }
+    }
+    if (out.size() < position) {
+      out.write(ByteBuffer.allocate(1), position - 1);
+    }
+  }
+}
