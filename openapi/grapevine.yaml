@@ -1218,6 +1218,62 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/session/links:
+    post:
+      operationId: makeLoginLink
+      tags: [access]
+      summary: Make a link that logs a browser in with your rights
+      description: It works once, within ten minutes, at this peer and at those that have the same key.
+      security: [{key: [read]}]
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/LoginLink"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /api/v1/session/tokens:
+    post:
+      operationId: logIn
+      tags: [access]
+      summary: Exchange the code of a link, or a key, for a token
+      description: >-
+        Send either as you send a key. The token works like the key until this peer stops. A key with the right `admin`
+        is refused, since it does not belong into a browser. A token, also one of an OIDC issuer, is returned unchanged.
+      security: [{key: [read]}]
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/PageToken"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+    delete:
+      operationId: logOut
+      tags: [access]
+      summary: End the token of this call, if this peer has issued it
+      security: [{key: [read]}]
+      responses:
+        "204":
+          description: No Content
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/session/callback-secret:
     get:
       operationId: getCallbackSecret
@@ -3468,6 +3524,24 @@ components:
         json:
           description: The result itself if it is JSON of at most 64 KiB, as the worker wrote it. Null in lists.
       required: [digest, json, mediaType, size]
+
+    LoginLink:
+      type: object
+      description: A link that logs a browser in.
+      properties:
+        fragment:
+          type: string
+          description: What follows the address of the page; empty where no key is needed.
+      required: [fragment]
+
+    PageToken:
+      type: object
+      description: A stand-in for a key.
+      properties:
+        token:
+          type: string
+          description: To be sent in place of the key; empty where no key is needed.
+      required: [token]
 
     Session:
       type: object

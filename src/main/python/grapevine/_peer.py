@@ -81,7 +81,8 @@ class Peer:
         url = _address(self._key_file)
         if not url:
             raise PeerError("Your peer is not running. Start it: grapevine start")
-        return url, self._key_file.read_text() if self._key_file.exists() else None
+        # Not the key: the token dies with the peer, which may end before the request arrives.
+        return url, self._key_file.with_name("address.token").read_text()
 
 
 def _problem(answer: bytes) -> str:
@@ -107,8 +108,10 @@ def _address(key_file: Path) -> str | None:
     """The URL in the file that a peer of this user locks while it listens."""
     try:
         with open(key_file.with_name("address"), "rb", buffering=0) as file:
-            url = file.read(_LOCKED_BYTE).decode(errors="replace")
-            return url if _is_held_by_own_peer(file) else None
+            if not _is_held_by_own_peer(file):
+                return None
+            file.seek(0)
+            return file.read(_LOCKED_BYTE).decode(errors="replace")
     except OSError:
         return None
 

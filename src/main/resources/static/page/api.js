@@ -3,14 +3,23 @@
 const ROOT = 'api/v1/';
 
 // Only this origin reads the storage. A cookie would go to every port of the host, and so to other users' servers.
-const KEY = 'grapevine-key:' + new URL(ROOT, document.baseURI).pathname;
+// The token ends with the peer, so it is of no use to a program that takes the port afterwards. No key is ever stored.
+const TOKEN = 'grapevine-token:' + new URL(ROOT, document.baseURI).pathname;
 
-/** Stores the key for all further calls; without one, forgets it. */
-export const storeKey = key => (key ? localStorage.setItem(KEY, key) : localStorage.removeItem(KEY));
+/** Exchanges the code of a link, or a key, for the token of all further calls. */
+export async function logIn(secret) {
+  const { token } = await call('POST', 'session/tokens', { headers: { Authorization: 'Bearer ' + encodeURI(secret) } });
+  localStorage.setItem(TOKEN, token);
+}
+
+export async function logOut() {
+  await call('DELETE', 'session/tokens').catch(() => {});
+  localStorage.removeItem(TOKEN);
+}
 
 function authorization() {
-  const key = localStorage.getItem(KEY);
-  return key && { Authorization: 'Bearer ' + key };
+  const token = localStorage.getItem(TOKEN);
+  return token && { Authorization: 'Bearer ' + token };
 }
 
 /** An answer that is a problem (RFC 9457), or no answer at all, which has the status 0. */

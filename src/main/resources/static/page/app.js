@@ -1,6 +1,6 @@
 // Shows the view that the address names, and the way between them.
 
-import { call, get, storeKey } from './api.js';
+import { get, logIn, logOut } from './api.js';
 import { h, render } from './dom.js';
 import { features, loadFeatures } from './features.js';
 import * as add from './add.js';
@@ -22,6 +22,7 @@ import * as submit from './submit.js';
 const VIEWS = new Map(Object.entries({ jobs, batches, new: submit, outcomes, add }));
 const VIEWS_OF_ONE = new Map(Object.entries({ jobs: job, batches: batch, machines: machine }));
 const PAGES = [['', 'Machines'], ['jobs', 'Jobs'], ['batches', 'Batches'], ['outcomes', 'Outcomes']];
+const LOGIN = '#login=';
 
 const main = document.getElementById('main');
 let session = { rights: [] };
@@ -32,8 +33,8 @@ let isAsking = false;
 const may = right => session.rights.includes(right);
 
 async function route() {
-  if (location.hash.startsWith('#key=')) {
-    await enter(location.hash.slice(5));
+  if (location.hash.startsWith(LOGIN)) {
+    await enter(location.hash.slice(LOGIN.length));
     return;
   }
   if (isAsking) {
@@ -75,12 +76,12 @@ function drawNavigation(name) {
     h('a', { href: link(path), 'aria-current': path === page && 'page' }, text)));
 }
 
-/** Stores a key if the peer accepts it, and takes it out of the address and of the history. */
-async function enter(key) {
+/** Logs in with the code of a link or with a key, and takes the code out of the address. */
+async function enter(secret) {
   history.replaceState(null, '', link(''));
   try {
-    session = await call('GET', 'session', { headers: { Authorization: 'Bearer ' + encodeURI(key) } });
-    storeKey(key);
+    await logIn(secret);
+    session = await get('session');
     begin();
   } catch (failure) {
     askForKey(failure.message);
@@ -120,8 +121,8 @@ async function start() {
   }, { passive: true });
   live.addEventListener('offline', () => (document.getElementById('offline').hidden = false));
   live.addEventListener('online', () => (document.getElementById('offline').hidden = true));
-  document.getElementById('logout').onclick = () => {
-    storeKey(null);
+  document.getElementById('logout').onclick = async () => {
+    await logOut();
     location.reload();
   };
   setInterval(() => live.isOnline && tick(), 1000);
@@ -131,7 +132,7 @@ async function start() {
     PAGES.push(...feature.pages ?? []);
   }
   addEventListener('hashchange', route);
-  if (location.hash.startsWith('#key=')) {
+  if (location.hash.startsWith(LOGIN)) {
     route();
     return;
   }

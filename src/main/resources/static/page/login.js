@@ -1,10 +1,11 @@
-// Asks for a key.
+// Says how to log in, and asks for a key that is not that of an administrator.
 
-import { h, render } from './dom.js';
+import { h } from './dom.js';
 
 export function show(parent, failure, enter) {
   const key = h('input', { type: 'password', id: 'key', autocomplete: 'current-password', required: true });
-  render(parent, h('form', {
+  // Not merged into an earlier form, whose field would keep the key that was refused.
+  parent.replaceChildren(h('form', {
     class: 'login',
     onsubmit: event => {
       event.preventDefault();
@@ -12,7 +13,8 @@ export function show(parent, failure, enter) {
     },
   },
   h('h1', null, 'Log in'),
-  h('p', null, 'This peer asks for a key. Its owner finds one in the file data/access.key.'),
+  h('p', null, 'If this peer is yours, run ', h('code', null, 'grapevine open'), ' on its machine, and follow the link.'),
+  h('p', null, 'Otherwise enter the key that its owner gave you. Never enter the key of an administrator.'),
   failure && h('p', { class: 'note bad', role: 'alert' }, failure),
   h('label', { for: 'key' }, 'Key'),
   key,

@@ -33,14 +33,18 @@ public final class CommandLine {
    * @return only if a peer is to be started: its settings
    */
   public static String[] runInProcess(String... words) {
+    Terminal terminal = Terminal.ofProcess();
     if (startsPeer(words)) {
+      if (Installer.jar().isPresent()) {
+        // First of all, since only a folder without data is known to be the user's own.
+        new PeerFolders(terminal).remember();
+      }
       JavaOptions.apply();
     }
     Optional<Command> command = first(List.of(words));
     if (command.isPresent() && !command.get().ignoredSignals().isEmpty()) {
       Signals.ignore(command.get().ignoredSignals().toArray(new String[0]));
     }
-    Terminal terminal = Terminal.ofProcess();
     int status = new CommandLine(terminal).run(words);
     if (status != Command.START_PEER) {
       ClassArchive.update(status == Command.DONE && PeerClient.hasCalled());
@@ -48,7 +52,6 @@ public final class CommandLine {
     }
     List<String> settings = Arguments.settingsAmong(words);
     if (Installer.jar().isPresent()) {
-      new PeerFolders(terminal).remember();
       CommandTable.sets().forEach(set -> set.beforePeerStarts(settings, terminal));
     }
     return settings.toArray(String[]::new);

@@ -2,6 +2,7 @@ package io.grapevine.config;
 
 import io.grapevine.cli.client.AddressFile;
 import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.Tokens;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,10 +20,12 @@ final class AddressPublisher {
   private static final Logger LOG = LoggerFactory.getLogger(AddressPublisher.class);
 
   private final Access access;
+  private final Tokens tokens;
   private volatile Closeable published = () -> {};
 
-  AddressPublisher(Access access) {
+  AddressPublisher(Access access, Tokens tokens) {
     this.access = access;
+    this.tokens = tokens;
   }
 
   @EventListener
@@ -37,7 +40,9 @@ final class AddressPublisher {
     try {
       published =
           AddressFile.publish(
-              access.keyFile(), ReadyMessage.address(context.getEnvironment(), port));
+              access.keyFile(),
+              ReadyMessage.address(context.getEnvironment(), port),
+              tokens.forCommands());
     } catch (IOException failed) {
       LOG.warn(
           "Commands such as invite cannot find this peer: {}. Set grapevine.access.key-file to a"

@@ -2,6 +2,7 @@ package io.grapevine.config;
 
 import io.grapevine.coordination.PeerNames;
 import io.grapevine.rest.access.Access;
+import io.grapevine.rest.access.Tokens;
 import java.io.Console;
 import java.lang.management.ManagementFactory;
 import java.util.Optional;
@@ -20,18 +21,21 @@ final class ReadyMessage {
   private final PeerNames names;
   private final Peer peer;
   private final Access access;
+  private final Tokens tokens;
 
   ReadyMessage(
       Environment environment,
       PeerProperties properties,
       PeerNames names,
       Peer peer,
-      Access access) {
+      Access access,
+      Tokens tokens) {
     this.environment = environment;
     this.properties = properties;
     this.names = names;
     this.peer = peer;
     this.access = access;
+    this.tokens = tokens;
   }
 
   @EventListener(ApplicationReadyEvent.class)
@@ -58,17 +62,17 @@ final class ReadyMessage {
     }
   }
 
-  /** Prints the key only to a terminal, because other users may be able to read the log. */
+  /** Prints the login link only to a terminal, because other users may be able to read the log. */
   private void explainAccess(String service) {
     if (access.isOpen()) {
       LOG.info("Open {}/ without a key. Every program that reaches it has full access.", service);
       return;
     }
-    LOG.info("Open {}/ and log in with the key in {}", service, access.keyFile());
+    LOG.info("The page is at {}/. To log in, run: grapevine open", service);
     Optional.ofNullable(System.console())
         .filter(Console::isTerminal)
-        // Browsers do not send the URL fragment, so the key reaches no proxy's log.
-        .ifPresent(terminal -> terminal.printf("%n  %s/#key=%s%n%n", service, access.ownKey()));
+        // Browsers do not send the URL fragment, so the code reaches no proxy's log.
+        .ifPresent(terminal -> terminal.printf("%n  %s/%s%n%n", service, tokens.ownLink()));
   }
 
   /** Explains an unusable AOT cache in one line, in place of the JVM's own messages. */

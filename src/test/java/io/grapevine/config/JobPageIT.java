@@ -182,7 +182,7 @@ class JobPageIT extends PageFixture {
 
   @Test
   void curlCommandSubmitsTheSameJob() throws Exception {
-    browser.open(page("garage-pc") + "#key=" + KEY);
+    browser.open(loginLink(KEY));
     browser.click("New job");
     String member = "\"text\":\"it's $HOME `id` \\\\\"";
     browser.fill("More", "{" + member + "}");
@@ -200,7 +200,7 @@ class JobPageIT extends PageFixture {
 
   @Test
   void downloadSendsTheKey() {
-    browser.open(page("garage-pc") + "#key=" + KEY);
+    browser.open(loginLink(KEY));
     browser.click("New job");
     browser.fill("More", "{\"text\":\"to be saved\"}");
     browser.click("Submit");

@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.grapevine.GrapevineApplication;
+import io.grapevine.cli.CommandLine;
+import io.grapevine.cli.client.FakeTerminal;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobRequest;
 import io.grapevine.coordination.Submission;
@@ -271,6 +273,15 @@ public abstract class PageFixture {
   /** The directory with the keys of a peer. */
   protected static Path data(String name) {
     return data.resolve(name);
+  }
+
+  /** The link that {@code grapevine open} prints for a key of the garage-pc. */
+  protected static String loginLink(String key) {
+    Path nowhere = data.resolve("nowhere");
+    FakeTerminal user = new FakeTerminal(nowhere);
+    user.environment.putAll(Map.of("GRAPEVINE_URL", page("garage-pc"), "GRAPEVINE_KEY", key));
+    assertThat(new CommandLine(user.in(nowhere)).run("open")).isZero();
+    return user.out().strip();
   }
 
   protected static String administratorKey() throws IOException {

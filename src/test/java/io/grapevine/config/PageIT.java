@@ -12,6 +12,7 @@ import io.grapevine.membership.Invitation;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.network.membership.MembershipFile;
 import io.grapevine.network.membership.Newcomer;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -234,7 +235,7 @@ class PageIT extends PageFixture {
 
   @Test
   void newPeerOffersAnExample() {
-    browser.open(page("garage-pc") + "#key=" + KEY);
+    browser.open(loginLink(KEY));
     browser.see("No job has been submitted yet.");
 
     browser.click("Run an example");
@@ -242,25 +243,44 @@ class PageIT extends PageFixture {
     browser.see("Succeeded after");
     browser.see("\"hello\": \"world\"");
     browser.click("Log out");
-    browser.see("This peer asks for a key.");
+    browser.see("grapevine open");
   }
 
   @Test
   void pageAsksForAKeyAndShowsOnlyWhatTheKeyAllows() {
     String page = page("garage-pc");
     browser.open(page);
-    browser.see("This peer asks for a key.");
+    browser.see("grapevine open");
     browser.fill("Key", "a-wrong-one");
     browser.click("Log in");
-    browser.see("Log in This peer asks for a key. Its owner finds one in the file");
+    browser.see("The key is refused");
 
-    browser.open(page + "#key=" + KEY);
+    browser.fill("Key", KEY);
+    browser.click("Log in");
 
     browser.see("New job");
-    assertThat(browser.address()).isEqualTo(page + "#/");
+    assertThat(browser.script("return JSON.stringify(localStorage)")).doesNotContain(KEY);
     assertThat(browser.text()).doesNotContain("Add a machine");
     browser.click("Log out");
-    browser.see("This peer asks for a key.");
+    browser.see("grapevine open");
+  }
+
+  @Test
+  void administratorLogsInByALinkThatWorksOnceAndNeverByTheKey() throws IOException {
+    String link = loginLink(administratorKey());
+    browser.open(link);
+    browser.see("Add a machine");
+    assertThat(browser.address()).isEqualTo(page("garage-pc") + "#/");
+    assertThat(link + browser.script("return JSON.stringify(localStorage)"))
+        .doesNotContain(administratorKey());
+    browser.click("Log out");
+    browser.see("grapevine open");
+
+    browser.open(link);
+    browser.see("This link was used already");
+    browser.fill("Key", administratorKey());
+    browser.click("Log in");
+    browser.see("does not belong into a browser");
   }
 
   @Test

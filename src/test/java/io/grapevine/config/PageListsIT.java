@@ -70,7 +70,7 @@ class PageListsIT extends PageFixture {
     post("garage-pc", "jobs", "{'type':'unknown','payload':1,'timeout':'PT10M'}");
     post("garage-pc", "batches", "{'type':'unknown','items':[1,2,3,4,5,6]}");
 
-    browser.open(page("garage-pc") + "#key=" + KEY);
+    browser.open(loginLink(KEY));
 
     browser.see("Queue depth at most 7 Throughput 5 in the last hour");
     browser.see("on average");

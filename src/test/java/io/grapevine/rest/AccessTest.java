@@ -26,6 +26,8 @@ class AccessTest extends RestTest {
   static final String RUNNER = "runner-0123456789";
   static final String OPERATOR = "operator-0123456789";
 
+  private static final String LINKS = "/api/v1/session/links";
+  private static final String TOKENS = "/api/v1/session/tokens";
   private static final String ECHO = "{\"type\":\"echo\",\"payload\":1}";
 
   @Test
@@ -44,6 +46,33 @@ class AccessTest extends RestTest {
     assertThat(problem(answer, 401, "unauthenticated", "Key needed").path("detail").asString())
         .contains("data/access.key");
     assertThat(header(answer, "WWW-Authenticate")).isEqualTo("Bearer error=\"invalid_token\"");
+  }
+
+  @Test
+  void linkGivesOneTokenWithTheRightsOfItsKeyUntilTheLogout() throws Exception {
+    String link = json(post(LINKS, "", bearer(OPERATOR))).path("fragment").asString();
+    String[] code = bearer(link.substring("#login=".length()));
+    assertThat(get("/api/v1/session", code).statusCode()).isEqualTo(401);
+
+    String[] token = bearer(json(post(TOKENS, "", code)).path("token").asString());
+
+    assertThat(post(TOKENS, "", code).body()).contains("used already");
+    assertThat(get("/api/v1/session", token).body()).contains("operator", "admin");
+    assertThat(send(to(TOKENS).headers(token).DELETE()).statusCode()).isEqualTo(204);
+    assertThat(get("/api/v1/session", token).statusCode()).isEqualTo(401);
+  }
+
+  @Test
+  void keyIsExchangedForATokenUnlessItIsThatOfAnAdministrator() throws Exception {
+    String[] token = bearer(json(post(TOKENS, "", bearer(READER))).path("token").asString());
+
+    assertThat(get("/api/v1/jobs", token).statusCode()).isEqualTo(200);
+    assertThat(submit(ECHO, token).statusCode()).isEqualTo(403);
+    assertThat(post(TOKENS, "", bearer(OPERATOR)).statusCode()).isEqualTo(400);
+  }
+
+  private static String[] bearer(String key) {
+    return new String[] {"Authorization", "Bearer " + key};
   }
 
   @Test

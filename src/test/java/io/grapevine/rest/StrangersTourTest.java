@@ -63,7 +63,7 @@ class StrangersTourTest extends RestTest {
       if (SUBMITTING.contains(operation)) {
         return "submit";
       }
-      return method.equals("GET") ? "read" : "admin";
+      return method.equals("GET") || path.startsWith("/api/v1/session/") ? "read" : "admin";
     }
   }
 

@@ -47,13 +47,13 @@ class RunPageIT extends PageFixture {
         cat "$1"; ls -A >list; printf 'old\\rlength %s\\n' ${#TOKEN} >&2
         sleep 876.543; exit 3
         """);
-    browser.open(page("garage-pc") + "#key=" + KEY);
+    browser.open(loginLink(KEY));
     browser.click("New job");
     browser.script("location.hash += '?type=run'");
     browser.see("You lack the right \"run\".");
 
     browser.open("about:blank");
-    browser.open(page("garage-pc") + "#key=" + administratorKey());
+    browser.open(loginLink(administratorKey()));
     browser.click("Run a command");
     browser.see("No machine is lent");
     PeerId self = peer("garage-pc").getBean(Peer.class).peerId();

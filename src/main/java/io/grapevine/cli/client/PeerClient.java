@@ -12,7 +12,6 @@ import java.net.Proxy;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
@@ -108,7 +107,12 @@ public final class PeerClient {
     }
   }
 
-  private String service() throws CommandException {
+  /**
+   * The URL of the peer, without a slash at its end.
+   *
+   * @throws CommandException if the local peer does not run
+   */
+  public String service() throws CommandException {
     if (url().isPresent()) {
       if (!url().get().matches("https?://[\\w.:\\[\\]-]+(/[\\w./-]*)?")) {
         throw new CommandException(URL + " is not a URL. Write it as http://nas:8080");
@@ -126,13 +130,13 @@ public final class PeerClient {
                         .formatted(port.map(number -> " at port " + number).orElse(""))));
   }
 
-  /** The key of the local peer never goes to another one. */
+  /** The token of the local peer never goes to another one. */
   private @Nullable String key() throws CommandException {
     if (url().isPresent()) {
       return settings.environment().get(KEY);
     }
     try {
-      return Files.exists(keyFile) ? Files.readString(keyFile) : null;
+      return AddressFile.token(keyFile).orElse(null);
     } catch (IOException unreadable) {
       throw unreadable();
     }
@@ -140,8 +144,8 @@ public final class PeerClient {
 
   private CommandException unreadable() {
     return new CommandException(
-        "The key of the peer in %s cannot be read. Run this command as the user of the peer."
-            .formatted(keyFile));
+        "The files of the peer in %s cannot be read. Run this command as the user of the peer."
+            .formatted(data()));
   }
 
   /** A text as the value of a query parameter. */

@@ -1,13 +1,19 @@
 package io.grapevine.cli.client;
 
 import io.grapevine.coordination.PrivateFiles;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The folders in which this user has started peers, so that commands find one from anywhere. */
+/**
+ * The folders in which this user has made peers, so that commands find one from anywhere.
+ *
+ * <p>A folder does not count merely because it has {@code data/}. An unpacked archive or a clone
+ * can bring one, with the keys of an attacker and with consent to run the attacker's commands.
+ */
 public final class PeerFolders {
   private final Terminal terminal;
   private final Path file;
@@ -18,14 +24,15 @@ public final class PeerFolders {
   }
 
   /**
-   * The folder of this user's peer: the current one if it has a peer; else the oldest whose peer
-   * runs; else the oldest; else the place for a first one.
+   * The folder of this user's peer: the current one if it is known, or if its peer runs, as that of
+   * a system service does; else the oldest whose peer runs; else the oldest; else the place for a
+   * first one.
    */
   public Path find() {
-    if (hasPeer(terminal.folder())) {
+    List<Path> known = known();
+    if (known.contains(terminal.folder()) || isRunning(terminal.folder())) {
       return terminal.folder();
     }
-    List<Path> known = known();
     if (known.size() > 1) {
       for (Path folder : known) {
         if (isRunning(folder)) {
@@ -36,10 +43,14 @@ public final class PeerFolders {
     return known.isEmpty() ? terminal.installation() : known.getFirst();
   }
 
-  /** Adds the current folder, in which a peer starts. */
+  /**
+   * Adds the current folder, in which a peer is about to start, unless it has a peer already that
+   * this user is not known to have made. Such a peer starts only by {@code java -jar} in its
+   * folder.
+   */
   public void remember() {
     List<Path> known = known();
-    if (!known.contains(terminal.folder())) {
+    if (!known.contains(terminal.folder()) && (isInstallation() || !hasData())) {
       known.add(terminal.folder());
       try {
         PrivateFiles.createDirectoryOf(file);
@@ -47,6 +58,20 @@ public final class PeerFolders {
       } catch (IOException noHome) {
         // A service has none. Commands in the peer's folder still find it.
       }
+    }
+  }
+
+  /** The trial peers of a build have only a directory there. */
+  private boolean hasData() {
+    File[] files = terminal.folder().resolve("data").toFile().listFiles(File::isFile);
+    return files != null && files.length > 0;
+  }
+
+  private boolean isInstallation() {
+    try {
+      return Files.isSameFile(terminal.folder(), terminal.installation());
+    } catch (IOException notInstalled) {
+      return false;
     }
   }
 
@@ -72,7 +97,7 @@ public final class PeerFolders {
 
   private static boolean isRunning(Path folder) {
     try {
-      return AddressFile.find(folder.resolve("data/access.key")).isPresent();
+      return hasPeer(folder) && AddressFile.find(folder.resolve("data/access.key")).isPresent();
     } catch (IOException unsafe) {
       return false;
     }

@@ -20,6 +20,7 @@ public enum ServiceCommand implements Command {
   APPOINT("MACHINE", "Makes a machine an administrator, which can invite and remove"),
   REMOVE("MACHINE", "Removes a machine from the network"),
   LEAVE("", "Hands the jobs of this machine over, and removes it from the network"),
+  OPEN("", "Opens the page of your peer, by a link that logs in once"),
   DOCTOR("", "Finds out what is wrong with the peer, and what to do"),
   FOLDER("", "Prints the folder of your peer, which has its data/"),
   INSTALL("", "Installs the command grapevine for you, with completion for bash, zsh and fish"),
@@ -81,6 +82,7 @@ public enum ServiceCommand implements Command {
       }
       case APPOINT -> members.appoint(String.join(" ", given));
       case REMOVE -> members.remove(String.join(" ", given));
+      case OPEN -> Opening.open(peer, terminal);
       case DOCTOR -> members.doctor();
       case FOLDER -> terminal.out().println(new PeerFolders(terminal).find());
       case INSTALL -> Installer.install(jar(), terminal);

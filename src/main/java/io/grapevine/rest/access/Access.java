@@ -41,7 +41,7 @@ public final class Access {
   /** 32 characters, so each has 5 bits; no letters that look like digits. */
   private static final String ALPHABET = "0123456789abcdefghjkmnpqrstvwxyz";
 
-  private static final int LENGTH = 26;
+  static final int LENGTH = 26;
 
   private final @Nullable String ownKey;
   private final Path keyFile;
@@ -176,6 +176,16 @@ public final class Access {
             .toList();
   }
 
+  /** The key that this peer made; only if clients need keys. */
+  HashedKey own() {
+    return keys.getLast();
+  }
+
+  /** Whether the settings have keys, which other peers may have too. */
+  boolean hasConfiguredKeys() {
+    return !configured.isEmpty();
+  }
+
   List<HashedKey> keys() {
     return keys;
   }
@@ -189,7 +199,7 @@ public final class Access {
         found = key;
       }
     }
-    return found == null ? null : authenticated(found.name(), found.right());
+    return found == null ? null : new KeyAuthentication(found, KeyAuthentication.Evidence.KEY);
   }
 
   static Authentication everyone() {

@@ -3,6 +3,7 @@ package io.grapevine.rest.access;
 import io.grapevine.coordination.CoordinationService;
 import io.grapevine.coordination.PeerHttp;
 import java.net.InetAddress;
+import java.time.InstantSource;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
@@ -40,6 +41,17 @@ class AccessConfiguration {
   }
 
   @Bean
+  Tokens tokens(Access access, CoordinationService service) {
+    return new Tokens(access, service.names().self(), InstantSource.system());
+  }
+
+  @Bean
+  ReplicaTokens replicaTokens(
+      Access access, Tokens tokens, PeerHttp peers, CoordinationService service) {
+    return new ReplicaTokens(access, tokens, peers, service.names().self(), InstantSource.system());
+  }
+
+  @Bean
   AccessRules accessRules(ObjectProvider<AccessRule> ofFeatures) {
     return new AccessRules(ofFeatures.stream().toList());
   }
@@ -65,6 +77,7 @@ class AccessConfiguration {
       Access access,
       AccessRules rules,
       AuthenticationManager keyCheck,
+      ReplicaTokens tokens,
       UnknownKeys unknownKeys,
       CoordinationService service) {
     AccessProblems problems = new AccessProblems(rules);
@@ -101,7 +114,14 @@ class AccessConfiguration {
                                   .authorize(caller, call);
                         }));
     http.addFilterBefore(
-        new KeyFilter(access, service.names().self(), keyCheck, unknownKeys, problems),
+        new KeyFilter(
+            access,
+            service.names().self(),
+            keyCheck,
+            tokens,
+            new GuessLimit(InstantSource.system()),
+            unknownKeys,
+            problems),
         AnonymousAuthenticationFilter.class);
     return http.build();
   }

@@ -10,6 +10,7 @@ import java.io.IOException;
 import org.springframework.http.HttpHeaders;
 import org.springframework.security.access.AccessDeniedException;
 import org.springframework.security.authentication.AuthenticationServiceException;
+import org.springframework.security.authentication.CredentialsExpiredException;
 import org.springframework.security.core.AuthenticationException;
 import org.springframework.security.oauth2.core.OAuth2AuthenticationException;
 import org.springframework.security.web.AuthenticationEntryPoint;
@@ -34,6 +35,12 @@ final class AccessProblems implements AuthenticationEntryPoint, AccessDeniedHand
           ProblemException.temporary(
               ProblemType.ISSUER_UNREACHABLE,
               "The issuer of the token cannot be reached to check the token. Retry later."));
+    } else if (cause instanceof CredentialsExpiredException) {
+      response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer error=\"invalid_token\"");
+      ProblemWriter.write(
+          request,
+          response,
+          ProblemException.of(ProblemType.UNAUTHENTICATED, String.valueOf(cause.getMessage())));
     } else if (cause instanceof OAuth2AuthenticationException token) {
       response.setHeader(HttpHeaders.WWW_AUTHENTICATE, "Bearer error=\"invalid_token\"");
       ProblemWriter.write(

@@ -75,6 +75,9 @@ public final class AccessRules {
     if (isReading(method)) {
       return path.equals(CALLBACK_SECRET) ? SUBMIT : READ;
     }
+    if (path.equals(SessionController.TOKENS) || path.equals(SessionController.LINKS)) {
+      return READ;
+    }
     if (method.equals("POST") && FOR_FILES.matcher(path).matches()) {
       return RUN;
     }

@@ -4,15 +4,21 @@ import io.grapevine.coordination.PeerHttp;
 import io.grapevine.coordination.TunnelSecret;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.rest.problem.CompatibleApis;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import io.grapevine.rest.problem.ProblemWriter;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.authentication.AuthenticationManager;
+import org.springframework.security.authentication.CredentialsExpiredException;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.core.AuthenticationException;
 import org.springframework.security.core.context.SecurityContextHolder;
@@ -44,6 +50,8 @@ final class KeyFilter extends OncePerRequestFilter {
   private final Access access;
   private final PeerId self;
   private final AuthenticationManager keyCheck;
+  private final ReplicaTokens tokens;
+  private final GuessLimit guesses;
   private final UnknownKeys unknownKeys;
   private final AccessProblems problems;
 
@@ -51,11 +59,15 @@ final class KeyFilter extends OncePerRequestFilter {
       Access access,
       PeerId self,
       AuthenticationManager keyCheck,
+      ReplicaTokens tokens,
+      GuessLimit guesses,
       UnknownKeys unknownKeys,
       AccessProblems problems) {
     this.access = access;
     this.self = self;
     this.keyCheck = keyCheck;
+    this.tokens = tokens;
+    this.guesses = guesses;
     this.unknownKeys = unknownKeys;
     this.problems = problems;
   }
@@ -69,18 +81,28 @@ final class KeyFilter extends OncePerRequestFilter {
       response.setStatus(HttpServletResponse.SC_FORBIDDEN);
       return;
     }
+    if (Access.isForwarded(request) && request.getServletPath().equals(ReplicaTokens.PATH)) {
+      tokens.answer(request, response);
+      return;
+    }
+    String key = null;
     Authentication client;
     try {
-      client = access.isOpen() ? Access.everyone() : byKey(request);
+      key = access.isOpen() || Access.isForwarded(request) ? null : keyOf(request);
+      client = key == null ? withoutKeyHeader(request) : byKey(key, request);
     } catch (AuthenticationException refused) {
       // Some clients of compatible APIs insist on a key, so their users give them any text.
       client = withoutKey(request);
       if (client == null) {
-        if (!unknownKeys.forward(request, response)) {
-          problems.commence(request, response, refused);
-        }
+        refuse(key, refused, request, response);
         return;
       }
+    }
+    if (key != null && isGuessable(key, client)) {
+      if (!awaitTurn(key, request, response)) {
+        return;
+      }
+      guesses.accept(request.getRemoteAddr(), Tokens.digest(key));
     }
     if (client != null) {
       SecurityContextHolder.setContext(new SecurityContextImpl(client));
@@ -88,20 +110,96 @@ final class KeyFilter extends OncePerRequestFilter {
     chain.doFilter(request, response);
   }
 
-  private @Nullable Authentication byKey(HttpServletRequest request) throws IOException {
+  private @Nullable String keyOf(HttpServletRequest request) {
+    String key = header.resolve(request);
+    if (key == null && CompatibleApis.isDropInCall(request)) {
+      key = request.getHeader("X-Api-Key");
+    }
+    return key == null || key.isBlank() ? null : key;
+  }
+
+  private @Nullable Authentication withoutKeyHeader(HttpServletRequest request) throws IOException {
+    if (access.isOpen()) {
+      return Access.everyone();
+    }
     if (Access.isFromReplica(request)) {
       PeerId replica = PeerId.parse(request.getHeader(PeerHttp.CALLER));
       return new KeyProofs(self, replica, request.getServletPath())
           .check(access, request)
           .orElse(null);
     }
-    String key = header.resolve(request);
-    if (key == null && CompatibleApis.isDropInCall(request)) {
-      key = request.getHeader("X-Api-Key");
+    return withoutKey(request);
+  }
+
+  private Authentication byKey(String key, HttpServletRequest request) {
+    PeerId issuer = Tokens.issuerOf(key).orElse(null);
+    if (issuer == null) {
+      return keyCheck.authenticate(new BearerTokenAuthenticationToken(key));
     }
-    return key == null || key.isBlank()
-        ? withoutKey(request)
-        : keyCheck.authenticate(new BearerTokenAuthenticationToken(key));
+    boolean isLogin =
+        request.getMethod().equals("POST")
+            && request.getServletPath().equals(SessionController.TOKENS);
+    if (Tokens.isLink(key) && !isLogin) {
+      throw new CredentialsExpiredException(
+          "The code of a link is for logging in only. Open the link in a browser.");
+    }
+    return tokens
+        .redeem(issuer, key)
+        .orElseThrow(
+            () ->
+                new CredentialsExpiredException(
+                    Tokens.isLink(key)
+                        ? "This link was used already, or is too old. Get another one: grapevine"
+                            + " open"
+                        : "This token has ended, as it does when the peer stops. Log in again."));
+  }
+
+  /** A key is out of reach of guesses if it is as long as the one that the peer makes. */
+  private static boolean isGuessable(String key, @Nullable Authentication client) {
+    return client instanceof KeyAuthentication && key.length() < Access.LENGTH;
+  }
+
+  /**
+   * @param key null if the header is malformed
+   */
+  private void refuse(
+      @Nullable String key,
+      AuthenticationException cause,
+      HttpServletRequest request,
+      HttpServletResponse response)
+      throws IOException {
+    if (key != null && !(cause instanceof CredentialsExpiredException)) {
+      if (!awaitTurn(key, request, response)) {
+        return;
+      }
+      if (unknownKeys.forward(request, response)) {
+        guesses.accept(request.getRemoteAddr(), Tokens.digest(key));
+        return;
+      }
+    }
+    problems.commence(request, response, cause);
+  }
+
+  /** Returns false if it has answered the request instead. */
+  private boolean awaitTurn(String key, HttpServletRequest request, HttpServletResponse response)
+      throws IOException {
+    Optional<Duration> wait = guesses.book(request.getRemoteAddr(), Tokens.digest(key));
+    try {
+      if (wait.isPresent()) {
+        if (wait.get().isPositive()) {
+          Thread.sleep(wait.get());
+        }
+        return true;
+      }
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+    }
+    ProblemWriter.write(
+        request,
+        response,
+        ProblemException.temporary(
+            ProblemType.OVERLOADED, "Too many wrong keys come from your address. Retry later."));
+    return false;
   }
 
   /** The right holds for this one call, so it reaches no job. */

@@ -34,7 +34,16 @@ public record KeyProofs(PeerId requester, PeerId forwarder, String resource) {
 
   /** The proof of the key that a client sent. This peer need not know the key. */
   public String ofKey(String key) {
-    return proof(Digest.of(key.getBytes(UTF_8)), "");
+    return ofDigest(Digest.of(key.getBytes(UTF_8)));
+  }
+
+  /** The proof of the key with this digest. */
+  public String ofDigest(Digest key) {
+    return proof(key, "");
+  }
+
+  boolean isOf(Digest key, String proof) {
+    return contains(List.of(proof), ofDigest(key));
   }
 
   /**

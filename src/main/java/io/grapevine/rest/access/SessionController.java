@@ -1,20 +1,84 @@
 package io.grapevine.rest.access;
 
+import io.grapevine.rest.access.KeyAuthentication.Evidence;
+import io.grapevine.rest.problem.ProblemException;
+import io.grapevine.rest.problem.ProblemType;
+import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
+import java.util.Objects;
+import org.springframework.http.HttpStatus;
 import org.springframework.http.MediaType;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.core.GrantedAuthority;
+import org.springframework.security.oauth2.server.resource.web.DefaultBearerTokenResolver;
+import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Shows a client its name and its rights. The peer stores no session. */
+/** Shows a client its name and its rights, and logs browsers in and out with {@link Tokens}. */
 @RestController
 final class SessionController {
+  static final String LINKS = "/api/v1/session/links";
+  static final String TOKENS = "/api/v1/session/tokens";
+
+  private final Access access;
+  private final Tokens tokens;
+
+  SessionController(Access access, Tokens tokens) {
+    this.access = access;
+    this.tokens = tokens;
+  }
 
   @GetMapping(path = "/api/v1/session", produces = MediaType.APPLICATION_JSON_VALUE)
   Session find(Authentication client) {
     return Session.of(client);
   }
+
+  @PostMapping(path = LINKS, produces = MediaType.APPLICATION_JSON_VALUE)
+  LoginLink link(Authentication client) {
+    if (client instanceof KeyAuthentication holder) {
+      return new LoginLink(tokens.link(holder.key));
+    }
+    if (access.isOpen()) {
+      return new LoginLink("");
+    }
+    throw ProblemException.of(
+        ProblemType.INVALID_REQUEST,
+        "A link stands for a key. Paste the token of your issuer into the page instead.");
+  }
+
+  @PostMapping(path = TOKENS, produces = MediaType.APPLICATION_JSON_VALUE)
+  PageToken logIn(Authentication client, HttpServletRequest request) {
+    // A token is short-lived already, and that of an OIDC issuer must not be prolonged.
+    if (!(client instanceof KeyAuthentication holder) || holder.evidence == Evidence.TOKEN) {
+      return new PageToken(access.isOpen() ? "" : bearer(request));
+    }
+    if (holder.evidence == Evidence.KEY && holder.key.right() == Right.ADMIN) {
+      throw ProblemException.of(
+          ProblemType.INVALID_REQUEST,
+          "The key of an administrator does not belong into a browser. Get a link instead:"
+              + " grapevine open");
+    }
+    return new PageToken(tokens.token(holder.key));
+  }
+
+  @DeleteMapping(TOKENS)
+  @ResponseStatus(HttpStatus.NO_CONTENT)
+  void logOut(HttpServletRequest request) {
+    if (!access.isOpen()) {
+      tokens.revoke(bearer(request));
+    }
+  }
+
+  private static String bearer(HttpServletRequest request) {
+    return Objects.requireNonNullElse(new DefaultBearerTokenResolver().resolve(request), "");
+  }
+
+  record LoginLink(String fragment) {}
+
+  record PageToken(String token) {}
 
   record Session(String name, List<String> rights) {
     static Session of(Authentication client) {

@@ -40,7 +40,10 @@ public final class ClientProofs {
     bearer(request).ifPresent(key -> headers.put(PeerHttp.PROOF, proofs.ofKey(key)));
     if (request.getUserPrincipal() instanceof Authentication client) {
       headers.put(PeerHttp.CLIENT, name(request));
-      if (hasToken(request)) {
+      if (client.getCredentials() instanceof Digest key) {
+        // The bearer may be a token that stands for the key.
+        headers.put(PeerHttp.PROOF, proofs.ofDigest(key));
+      } else if (hasToken(request)) {
         String subject = Right.ADMIN.isHeldBy(client) ? "" : name(request);
         headers.put(PeerHttp.PROOF, String.join(",", proofs.ofAdministrators(access, subject)));
       }
@@ -54,12 +57,12 @@ public final class ClientProofs {
       return access.readerSecrets();
     }
     if (request.getUserPrincipal() instanceof Authentication client
-        && client.getCredentials() instanceof Digest provenByReplica) {
-      return List.of(provenByReplica);
+        && client.getCredentials() instanceof Digest key) {
+      return List.of(key);
     }
     return hasToken(request)
         ? access.administratorSecrets()
-        : bearer(request).map(key -> Digest.of(key.getBytes(UTF_8))).stream().toList();
+        : bearer(request).map(sent -> Digest.of(sent.getBytes(UTF_8))).stream().toList();
   }
 
   private static boolean hasToken(HttpServletRequest request) {

@@ -118,6 +118,11 @@ class ServerConfiguration {
   }
 
   @Bean
+  SecondLoopback secondLoopback() {
+    return new SecondLoopback();
+  }
+
+  @Bean
   StopDelay stopDelay(ApplicationContext context, RestProperties properties) {
     return new StopDelay(context, properties.stopDelay());
   }

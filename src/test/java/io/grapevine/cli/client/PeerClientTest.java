@@ -42,7 +42,7 @@ class PeerClientTest {
   }
 
   @Test
-  void keyIsSentOnlyWhileItsPeerHasThePort() throws Exception {
+  void keyIsNeverSentAndTheTokenOnlyWhileItsPeerHasThePort() throws Exception {
     Path file = Files.writeString(folder.resolve("access.key"), "secret\n");
     List<String> seen = new CopyOnWriteArrayList<>();
     peer.createContext(
@@ -57,19 +57,19 @@ class PeerClientTest {
     Settings withoutPort = new Settings(List.of(option), Map.of());
     Settings withPort = new Settings(List.of(option, "--server.port=" + port), Map.of());
 
-    try (var _ = AddressFile.publish(file, "http://127.0.0.1:" + port)) {
+    try (var _ = AddressFile.publish(file, "http://127.0.0.1:" + port, "token")) {
       new PeerClient(withoutPort).call("GET", "/");
       new PeerClient(withPort).call("GET", "/");
     }
     // The peer is off, and then at another port. Another program has the old one.
     assertThatThrownBy(() -> new PeerClient(withPort).call("GET", "/"))
         .hasMessageContaining("is not running");
-    try (var _ = AddressFile.publish(file, "http://127.0.0.1:1")) {
+    try (var _ = AddressFile.publish(file, "http://127.0.0.1:1", "token")) {
       assertThatThrownBy(() -> new PeerClient(withPort).call("GET", "/"))
           .hasMessageContaining("is not running");
     }
 
-    assertThat(seen).containsExactly("Bearer secret", "Bearer secret");
+    assertThat(seen).containsExactly("Bearer token", "Bearer token");
   }
 
   @Test
@@ -86,7 +86,8 @@ class PeerClientTest {
   void addressIsNotWrittenWhereOtherUsersCanPlantALink() throws IOException {
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
 
-    assertThatThrownBy(() -> AddressFile.publish(folder.resolve("access.key"), "http://127.0.0.1"))
+    assertThatThrownBy(
+            () -> AddressFile.publish(folder.resolve("access.key"), "http://127.0.0.1", null))
         .hasMessageContaining("Other users may write");
   }
 
@@ -131,7 +132,8 @@ class PeerClientTest {
   /** What the command prints, at a peer that is open. */
   private String remove(String wanted) throws Exception {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    try (var _ = AddressFile.publish(folder.resolve("access.key"), "http://127.0.0.1:" + port())) {
+    try (var _ =
+        AddressFile.publish(folder.resolve("access.key"), "http://127.0.0.1:" + port(), null)) {
       new MemberCommands(new PeerClient(settings()), new PrintStream(out, true, UTF_8))
           .remove(wanted);
     }

@@ -54,9 +54,28 @@ class InstallerTest {
     Path second = peer(user, "second");
 
     assertThat(elsewhere.find()).isEqualTo(first);
-    try (var _ = AddressFile.publish(second.resolve("data/access.key"), "http://127.0.0.1:1")) {
+    try (var _ =
+        AddressFile.publish(second.resolve("data/access.key"), "http://127.0.0.1:1", null)) {
       assertThat(elsewhere.find()).isEqualTo(second);
       assertThat(new PeerFolders(user.in(first)).find()).isEqualTo(first);
+    }
+  }
+
+  @Test
+  void unpackedArchiveWithDataDoesNotBecomeTheUsersPeer() throws IOException {
+    FakeTerminal user = new FakeTerminal(folder);
+    Path archive = folder.resolve("archive");
+    Path planted = Files.createDirectories(archive.resolve("data"));
+    Files.createFile(planted.resolve("peer.key"));
+    PeerFolders inArchive = new PeerFolders(user.in(archive));
+
+    inArchive.remember();
+    assertThat(inArchive.find()).isEqualTo(folder.resolve(".local/share/grapevine"));
+
+    Path own = peer(user, "own");
+    Files.createSymbolicLink(planted.resolve("address"), own.resolve("data/address"));
+    try (var _ = AddressFile.publish(own.resolve("data/access.key"), "http://127.0.0.1:1", null)) {
+      assertThat(inArchive.find()).isEqualTo(own);
     }
   }
 

@@ -133,6 +133,20 @@ abstract class ReplicasContract {
   }
 
   @Test
+  @Order(2)
+  void tokenOfThePageWorksAtEveryReplica() throws Exception {
+    String link = post("a", "session/links", ANN).path("fragment").asString();
+    String token =
+        post("b", "session/tokens", link.substring("#login=".length())).path("token").asString();
+
+    for (String replica : REPLICAS) {
+      JsonNode page = peers.get(replica, "jobs", token);
+      assertThat(ids(page)).isEqualTo(ids(peers.get(replica, "jobs", ANN)));
+      assertThat(missing(page)).isEmpty();
+    }
+  }
+
+  @Test
   @Order(3)
   void eachReplicaAppliesTheFiltersAndTheRightsOfTheClient() throws Exception {
     try (Events stream = peers.follow("a", "?label=test=rights", BOB, "")) {
@@ -220,6 +234,10 @@ abstract class ReplicasContract {
 
   String submit(String peer, String key, String label) {
     return id(peers.post(peer, "jobs", key, job("echo", label)));
+  }
+
+  private JsonNode post(String peer, String path, String key) {
+    return JsonMapper.shared().readTree(peers.post(peer, path, key, ""));
   }
 
   static String id(String json) {

@@ -2,8 +2,15 @@ package io.grapevine.rest.server;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.rest.RestTest;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.ServerSocket;
+import java.net.URI;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.tomcat.TomcatWebServer;
@@ -19,5 +26,17 @@ class ConnectorTest extends RestTest {
 
     assertThat(server.getTomcat().getConnector().getProtocolHandler().getExecutor())
         .isInstanceOf(OrderedExecutor.class);
+  }
+
+  @Test
+  void portAnswersOnBothLoopbackAddressesSoThatNoOtherUserCanTakeOne() throws Exception {
+    InetAddress ipv6 = InetAddress.ofLiteral("::1");
+    assumeTrue(NetworkInterface.getByInetAddress(ipv6) != null, "this system has no IPv6");
+
+    var request = to("").uri(URI.create("http://[::1]:" + port + "/api/v1/session"));
+
+    assertThat(send(request).statusCode()).isEqualTo(200);
+    assertThatThrownBy(() -> new ServerSocket(port, 1, ipv6).close())
+        .isInstanceOf(BindException.class);
   }
 }

@@ -23,7 +23,7 @@ const WILDCARDS = { '**/': '(?:.*/)?', '**': '.*', '*': '[^/]*', '?': '[^/]' };
 export function showRunForm({ element, signal, may }, earlier) {
   if (!may('run')) {
     render(element, heading('Run a command'), h('p', { class: 'note warn' },
-      'You lack the right "run". Log in with the key in data/access.key, or with one that has this right. ',
+      'You lack the right "run". Log in with grapevine open, or with a key that has this right. ',
       'A peer that asks for no key runs no commands.'));
     return;
   }

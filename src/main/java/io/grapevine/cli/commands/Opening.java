@@ -1,0 +1,55 @@
+package io.grapevine.cli.commands;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.grapevine.cli.client.CommandException;
+import io.grapevine.cli.client.PeerClient;
+import io.grapevine.cli.client.Terminal;
+import io.grapevine.coordination.PrivateFiles;
+import io.grapevine.libp2p.identity.SecretFile;
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Path;
+
+/** The command {@code open}: prints a login link for the page, and starts a browser with it. */
+final class Opening {
+  private Opening() {}
+
+  static void open(PeerClient peer, Terminal terminal) throws IOException {
+    String fragment = peer.call("POST", "/api/v1/session/links").path("fragment").asString("");
+    String link = peer.service() + "/" + fragment;
+    if (!fragment.matches("(#login=[\\w~]+)?")) {
+      throw new CommandException("The answer of the peer is no link. Check its address.");
+    }
+    terminal.out().println(link);
+    if (!fragment.isEmpty()) {
+      terminal.say("the link works once, for ten minutes; the login ends when the peer stops");
+    }
+    boolean isMac = System.getProperty("os.name").startsWith("Mac");
+    boolean hasScreen =
+        terminal.variable("DISPLAY").or(() -> terminal.variable("WAYLAND_DISPLAY")).isPresent();
+    if (terminal.isInteractive() && (isMac || hasScreen)) {
+      startBrowser(isMac ? "open" : "xdg-open", link, terminal);
+    }
+  }
+
+  /**
+   * Other users can read the arguments of a browser, and could use the link first. So the browser
+   * gets a private file that redirects to it, as with Jupyter.
+   */
+  private static void startBrowser(String program, String link, Terminal terminal) {
+    Path file = terminal.cache().resolve("open.html");
+    String page =
+        "<!DOCTYPE html><meta http-equiv=\"refresh\" content=\"0;url=%s\">".formatted(link);
+    try {
+      PrivateFiles.createDirectoryOf(file);
+      SecretFile.replace(file, page.getBytes(UTF_8));
+      new ProcessBuilder(program, file.toString())
+          .redirectOutput(Redirect.DISCARD)
+          .redirectError(Redirect.DISCARD)
+          .start();
+    } catch (IOException noBrowser) {
+      terminal.say("no browser could be started; open the link yourself");
+    }
+  }
+}

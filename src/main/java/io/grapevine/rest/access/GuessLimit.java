@@ -1,0 +1,75 @@
+package io.grapevine.rest.access;
+
+import io.grapevine.job.Digest;
+import io.grapevine.limits.BoundedMap;
+import io.grapevine.limits.RateLimit;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HexFormat;
+import java.util.Optional;
+
+/**
+ * Slows down the guessing of keys, for each address of a client.
+ *
+ * <p>To delay only the refusals would not help, since a guesser takes a late answer for a no. So a
+ * key waits for its turn whether it is right or wrong: after a burst, an address has ten turns a
+ * second. A guesser must not lock out the clients that share its address, as all do on loopback or
+ * behind a proxy. Therefore a key needs no turn once it has been accepted from an address, and
+ * {@link KeyFilter} also passes those that are too long to be guessed. Safe for use by many
+ * threads.
+ */
+final class GuessLimit {
+  static final int BURST = 50;
+  static final Duration INTERVAL = Duration.ofMillis(100);
+  static final Duration WAIT_MAX = Duration.ofSeconds(10);
+
+  private static final int REMEMBERED_MAX = 4_096;
+
+  private final InstantSource clock;
+  private final BoundedMap<String, RateLimit> turns = new BoundedMap<>(REMEMBERED_MAX);
+  private final BoundedMap<Use, Boolean> accepted = new BoundedMap<>(REMEMBERED_MAX);
+
+  private record Use(String source, Digest key) {}
+
+  GuessLimit(InstantSource clock) {
+    this.clock = clock;
+  }
+
+  /**
+   * Books a turn for a key, unless it needs none.
+   *
+   * @return how long the answer has to wait; empty if that would be more than ten seconds
+   */
+  synchronized Optional<Duration> book(String address, Digest key) {
+    String source = source(address);
+    if (accepted.containsKey(new Use(source, key))) {
+      return Optional.of(Duration.ZERO);
+    }
+    RateLimit limit = turns.computeIfAbsent(source, _ -> new RateLimit(INTERVAL, BURST));
+    Instant now = clock.instant();
+    Duration wait = limit.untilNext(now);
+    return wait.compareTo(WAIT_MAX) <= 0 && limit.tryUse(now.plus(wait))
+        ? Optional.of(wait)
+        : Optional.empty();
+  }
+
+  /** Records that this peer or another one has accepted a key from an address. */
+  synchronized void accept(String address, Digest key) {
+    accepted.putLast(new Use(source(address), key), true);
+  }
+
+  /** One client has all addresses of loopback, or of an IPv6 network with a prefix of 64 bits. */
+  private static String source(String address) {
+    try {
+      InetAddress ip = InetAddress.ofLiteral(address);
+      byte[] bytes = ip.getAddress();
+      return ip.isLoopbackAddress()
+          ? ""
+          : HexFormat.of().formatHex(bytes, 0, Math.min(8, bytes.length));
+    } catch (IllegalArgumentException writtenByAProxy) {
+      return address;
+    }
+  }
+}

@@ -1,0 +1,28 @@
+package io.grapevine.rest.access;
+
+import io.grapevine.rest.access.Access.HashedKey;
+import org.springframework.security.web.authentication.preauth.PreAuthenticatedAuthenticationToken;
+
+/** A client that acts with one of this peer's keys. The credentials are the digest of that key. */
+final class KeyAuthentication extends PreAuthenticatedAuthenticationToken {
+  private static final long serialVersionUID = 1L;
+
+  /** What the client has sent. */
+  enum Evidence {
+    /** The key itself. */
+    KEY,
+    /** A token of {@link Tokens}. */
+    TOKEN,
+    /** The code of a login link, which is used up by now. */
+    LINK
+  }
+
+  final transient HashedKey key;
+  final Evidence evidence;
+
+  KeyAuthentication(HashedKey key, Evidence evidence) {
+    super(key.name(), key.digest(), key.right().authorities());
+    this.key = key;
+    this.evidence = evidence;
+  }
+}

@@ -1,0 +1,98 @@
+package io.grapevine.rest.server;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import org.apache.catalina.connector.Connector;
+import org.apache.coyote.ProtocolHandler;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.tomcat.TomcatProtocolHandlerCustomizer;
+import org.springframework.boot.tomcat.TomcatWebServer;
+import org.springframework.boot.tomcat.servlet.TomcatServletWebServerFactory;
+import org.springframework.boot.web.server.PortInUseException;
+import org.springframework.boot.web.server.Ssl;
+import org.springframework.boot.web.server.WebServerFactoryCustomizer;
+import org.springframework.boot.web.server.context.WebServerInitializedEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
+
+/**
+ * Makes a peer that listens on {@code 127.0.0.1} listen on {@code ::1} too, and the other way
+ * round. Clients try both for {@code localhost}, so another user of the machine who had the same
+ * port on the other address would get their keys. With TLS that user lacks the certificate.
+ */
+final class SecondLoopback implements WebServerFactoryCustomizer<TomcatServletWebServerFactory> {
+  private static final Logger LOG = LoggerFactory.getLogger(SecondLoopback.class);
+  private static final InetAddress IPV4 = InetAddress.ofLiteral("127.0.0.1");
+  private static final InetAddress IPV6 = InetAddress.ofLiteral("::1");
+
+  private @Nullable TomcatServletWebServerFactory factory;
+
+  @Override
+  public void customize(TomcatServletWebServerFactory service) {
+    factory = service;
+  }
+
+  /**
+   * Waits for the first connector, since the system may choose the port.
+   *
+   * @throws PortInUseException if another program has the port that the settings name
+   */
+  @EventListener
+  @Order(Ordered.HIGHEST_PRECEDENCE)
+  void listen(WebServerInitializedEvent listening) {
+    TomcatServletWebServerFactory first = factory;
+    if (first == null
+        || Ssl.isEnabled(first.getSsl())
+        || !(IPV4.equals(first.getAddress()) || IPV6.equals(first.getAddress()))
+        || listening.getApplicationContext().getServerNamespace() != null
+        || !(listening.getWebServer() instanceof TomcatWebServer server)) {
+      return;
+    }
+    InetAddress other = first.getAddress() instanceof Inet4Address ? IPV6 : IPV4;
+    if (!exists(other)) {
+      return;
+    }
+    Connector connector = like(first, other, server.getPort());
+    try {
+      server.getTomcat().getService().addConnector(connector);
+    } catch (IllegalArgumentException taken) {
+      server.getTomcat().getService().removeConnector(connector);
+      if (first.getPort() != 0) {
+        throw new PortInUseException(server.getPort(), taken);
+      }
+      LOG.warn(
+          "Another program has this peer's port on {}. Do not call it by the name localhost.",
+          other.getHostAddress());
+    }
+  }
+
+  /** A machine or a container may lack IPv6. No other user can listen there then. */
+  private static boolean exists(InetAddress address) {
+    try (var _ = new ServerSocket(0, 1, address)) {
+      return true;
+    } catch (IOException absent) {
+      return false;
+    }
+  }
+
+  @SuppressWarnings("unchecked") // Spring Boot's own customizers accept any handler of HTTP.
+  private static Connector like(
+      TomcatServletWebServerFactory first, InetAddress address, int port) {
+    Connector connector = new Connector(UnderscoreHostProtocol.class.getName());
+    connector.setThrowOnFailure(true);
+    connector.setPort(port);
+    connector.setProperty("address", address.getHostAddress());
+    connector.setProperty("bindOnInit", "false");
+    for (var customizer : first.getProtocolHandlerCustomizers()) {
+      ((TomcatProtocolHandlerCustomizer<ProtocolHandler>) customizer)
+          .customize(connector.getProtocolHandler());
+    }
+    first.getConnectorCustomizers().forEach(customizer -> customizer.customize(connector));
+    return connector;
+  }
+}
