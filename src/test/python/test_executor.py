@@ -13,6 +13,7 @@ import unittest
 from pathlib import Path
 
 from grapevine import Executor, GrapevineError
+from grapevine._files import Project
 from grapevine._peer import Peer
 
 PATIENCE = 120
@@ -27,7 +28,7 @@ def setUpModule():
     Path("shapes/__init__.py").write_text("import grapevine\ndef area(side): return side * side")
     for name in ("data.txt", "private.txt", "private.py"):
         Path(name).write_text("# content")
-    Path(".grapevineignore").write_text("priv*.py")
+    Path(".grapevineignore").write_text("[p]riv*.py")
 
 
 def executor(max_workers=2, **options):
@@ -64,6 +65,19 @@ class ExecutorTest(unittest.TestCase):
             area, mode, names, returned = pool.submit(look, large).result(PATIENCE)
         self.assertEqual((area, mode, names), (9, "fast", [".grapevine", "data.txt", "shapes"]))
         self.assertTrue(returned == large)
+
+    def test_named_folder_goes_without_its_secrets_and_the_targets_of_its_symlinks(self):
+        with tempfile.TemporaryDirectory() as outside:
+            folder = Path(outside, "input")
+            (folder / ".aws").mkdir(parents=True)
+            for name in ("a.csv", ".env.local", ".aws/config", "../notes"):
+                (folder / name).write_text("content")
+            (folder / "out").symlink_to("../notes")
+            (folder / "settings").symlink_to(".env.local")
+            with self.assertWarnsRegex(UserWarning, "is a symlink"):
+                files = Project(Peer(), [folder]).files
+            self.assertRaisesRegex(GrapevineError, "secret", Project, Peer(), [folder / ".aws"])
+        self.assertEqual([name for name in files if name.startswith("input")], ["input/a.csv"])
 
     def test_each_failure_stays_with_its_call(self):
         def act(what):

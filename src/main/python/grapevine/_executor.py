@@ -99,7 +99,7 @@ class Executor(concurrent.futures.Executor):
             self._peer = Peer()
             if "run" not in self._peer.json("GET", "session", patience=0)["rights"]:
                 raise GrapevineError("Your key lacks the right run. A peer that asks for no key runs no commands.")
-            self._project = Project(files)
+            self._project = Project(self._peer, files)
             self._payload["files"] = upload(self._peer, self._project.files)
 
     def submit(self, fn, /, *args, **kwargs) -> Future:

@@ -5,9 +5,9 @@ from __future__ import annotations
 import hashlib
 import io
 import os
-import re
 import struct
 import sys
+import warnings
 from pathlib import Path, PurePosixPath
 
 import cloudpickle
@@ -21,18 +21,16 @@ _CHUNK_SIZE = 1 << 20
 _PARTS_MAX = 1024
 _REFERENCE = struct.Struct(">32sqi")
 _FILES_MAX = 50_000
-_ALWAYS_LEFT_OUT = {".git", ".venv", ".env", "node_modules", "__pycache__"}
-_KEYS = {"peer.key", "access.key", "network.keys"}
+_CHECKED_MAX = 2000
 _PROJECT_FILES = ["pyproject.toml", "uv.lock", ".python-version", "requirements.txt"]
-_WILDCARDS = {"**/": "(?:.*/)?", "**": ".*", "*": "[^/]*", "?": "[^/]"}
 
 
 class Project:
     """The user's modules, the files that the user names, and this package."""
 
-    def __init__(self, named) -> None:
+    def __init__(self, peer: Peer, named) -> None:
+        self._peer = peer
         self._folder = Path.cwd()
-        self._rules = _rules(self._folder / ".grapevineignore")
         #: By their paths in the run's folder.
         self.files: dict[str, Path] = {}
         #: The folders that modules are imported from, each with its path in the run's folder.
@@ -42,53 +40,83 @@ class Project:
             is_inside = root.is_relative_to(self._folder)
             place = root.relative_to(self._folder).as_posix() if is_inside else OWN + "/script"
             self.roots[str(root)] = place
-            self._add(root, place, ".py", lambda it: it in imported or (it / "__init__.py").exists())
-        self.files.update((name, self._folder / name) for name in _PROJECT_FILES if self._is_sent(name))
+            rules = _Rules(peer, self._folder if is_inside else root)
+            self._add(root, place, rules, _is_module, lambda it: it in imported or (it / "__init__.py").exists())
+        self._add(self._folder, ".", _Rules(peer, self._folder), lambda it: it.name in _PROJECT_FILES, lambda _: False)
         for name in [named] if isinstance(named, (str, os.PathLike)) else named:
             self._add_named(name)
         for package in (Path(__file__).parent, Path(cloudpickle.__file__).parent):
             self.files.update((f"{OWN}/lib/{package.name}/{file.name}", file) for file in package.glob("*.py"))
-
-    def _is_sent(self, name: str) -> bool:
-        return (self._folder / name).is_file() and not self._is_left_out(name)
 
     def _add_named(self, name) -> None:
         path = Path(os.path.abspath(name))
         if not path.exists():
             raise FileNotFoundError(f"files names {name}, which does not exist. Check the path.")
         place = path.relative_to(self._folder).as_posix() if path.is_relative_to(self._folder) else path.name
+        real = path.resolve()
+        if (path.is_dir() or path.is_symlink()) and _Rules(self._peer, real.parent).is_secret(real):
+            raise GrapevineError(f"files names {name}, which leads to the secret {real}. Name each such file itself.")
         if path.is_dir():
-            self._add(path, place, "", lambda _: True)
+            self._add(real, place, _Rules(self._peer, real), lambda _: True, lambda _: True)
         else:
             self.files[place] = path
 
-    def _add(self, folder: Path, place: str, suffix: str, enters) -> None:
-        for path in folder.iterdir():
-            name = PurePosixPath(place, path.name).as_posix()
-            if self._is_left_out(name) or not os.access(path, os.R_OK):
-                continue
-            if path.is_file() and name.endswith(suffix):
-                self.files[name] = path
-            elif path.is_dir() and enters(path) and not folder.resolve().is_relative_to(path.resolve()):
-                self._add(path, name, suffix, enters)
-            if len(self.files) > _FILES_MAX:
+    def _add(self, top: Path, place: str, rules: _Rules, wants, enters) -> None:
+        """Walks over a folder one level at a time, so that the peer is asked once for each level."""
+        level = [top]
+        while level:
+            entries = [path for folder in level for path in folder.iterdir() if os.access(path, os.R_OK)]
+            level = []
+            for path in rules.allowed(entries):
+                if not (enters(path) if path.is_dir() else path.is_file() and wants(path)):
+                    continue
+                if path.is_symlink() and not rules.allowed([path.resolve()]):
+                    warnings.warn(f"{path} is a symlink to something that stays here. To send it, name it in files.")
+                elif not path.is_dir():
+                    self.files[PurePosixPath(place, *path.relative_to(top).parts).as_posix()] = path
+                elif not path.parent.resolve().is_relative_to(path.resolve()):
+                    level.append(path)
+            if len(self.files) + len(level) > _FILES_MAX:
                 raise GrapevineError("More than 50 000 files would go along. Leave some out in .grapevineignore.")
 
-    def _is_left_out(self, path: str) -> bool:
-        name = PurePosixPath(path).name
-        verdicts = (leaves_out for pattern, leaves_out in reversed(self._rules) if pattern.match(path))
-        return name in _KEYS or next(verdicts, name.lower() in _ALWAYS_LEFT_OUT)
+
+class _Rules:
+    """Asks the peer what the rules of grapevine run say about the paths below a folder."""
+
+    def __init__(self, peer: Peer, root: Path) -> None:
+        self._peer = peer
+        self._root = root
+
+    def allowed(self, paths: list[Path]) -> list[Path]:
+        """Drops caches, secrets, what .grapevineignore names, and all that is outside the folder."""
+        inside = [path for path in paths if path.is_relative_to(self._root) and path != self._root]
+        left_out = {self._root / name for name in self._ask(inside)}
+        return [path for path in inside if left_out.isdisjoint([path, *path.parents])]
+
+    def is_secret(self, path: Path) -> bool:
+        return "a secret" in self._ask([path]).values()
+
+    def _ask(self, paths: list[Path]) -> dict[str, str]:
+        """Returns the reason for each path that must stay."""
+        folders = {it for parent in {path.parent for path in paths} for it in (parent, *parent.parents)}
+        texts = {
+            self._name(folder): (folder / ".grapevineignore").read_text("utf-8", "replace")
+            for folder in folders
+            if folder.is_relative_to(self._root) and (folder / ".grapevineignore").is_file()
+        }
+        names = [self._name(path) + ("/" if path.is_dir() else "") for path in paths]
+        reasons = {}
+        for at in range(0, len(names), _CHECKED_MAX):
+            question = {"paths": names[at : at + _CHECKED_MAX], "ignoreFiles": texts}
+            reasons.update(self._peer.json("POST", "file-rules/check", question)["leftOut"])
+        return reasons
+
+    def _name(self, path: Path) -> str:
+        return "/".join(path.relative_to(self._root).parts)
 
 
-def _rules(file: Path):
-    rules = []
-    for line in map(str.strip, file.read_text("utf-8", "replace").splitlines() if file.is_file() else []):
-        pattern = line.removeprefix("!").rstrip("/")
-        if pattern and not pattern.startswith("#"):
-            signs = re.findall(r"\*\*/|\*\*|.", re.sub(r"^\.?/", "", pattern))
-            body = "".join(_WILDCARDS.get(sign) or re.escape(sign) for sign in signs)
-            rules.append((re.compile(("" if "/" in pattern else "(?:.*/)?") + body + "(?:/|$)"), line[0] != "!"))
-    return rules
+def _is_module(path: Path) -> bool:
+    return path.suffix == ".py"
 
 
 def _is_installed(path: Path) -> bool:

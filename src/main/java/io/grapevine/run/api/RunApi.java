@@ -11,7 +11,13 @@ import org.springframework.context.annotation.Import;
 /** What the feature adds to the HTTP API and to the page, if the application has them. */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnBean(Submissions.class)
-@Import({ConsoleController.class, LendingController.class, RunAccess.class, RunPolicy.class})
+@Import({
+  ConsoleController.class,
+  FileRulesController.class,
+  LendingController.class,
+  RunAccess.class,
+  RunPolicy.class
+})
 public class RunApi {
   @Bean
   Feature runFeature() {

@@ -15,9 +15,8 @@ export const RUN = 'run';
 /** Each file is a call of its own. */
 const FILES_MAX = 2000;
 
-const LEFT_OUT = ['.git', '.venv', '.env', 'node_modules', '__pycache__'];
-const KEYS = ['peer.key', 'access.key', 'network.keys'];
-const WILDCARDS = { '**/': '(?:.*/)?', '**': '.*', '*': '[^/]*', '?': '[^/]' };
+/** The most paths that the peer checks in one call. */
+const CHECKED_MAX = 2000;
 
 /** @param earlier a job that is to run again with changes, or null */
 export function showRunForm({ element, signal, may }, earlier) {
@@ -146,17 +145,19 @@ function fileChooser(tree) {
 
   async function add(input) {
     const chosen = new Map([...input.files].map(file => [file.webkitRelativePath.replace(/^[^/]*\//, '') || file.name, file]));
-    const ignoredPart = ignoring(await chosen.get('.grapevineignore')?.text() ?? '');
-    for (const [path, file] of chosen) {
-      const ignored = file.webkitRelativePath && ignoredPart(path);
-      if (ignored) {
-        leftOut.add(ignored);
-      } else {
-        unsent.set(path, file);
-        sizes.set(path, file.size);
-      }
-    }
+    const isFolder = input.webkitdirectory;
     input.value = '';
+    try {
+      (isFolder ? await removeLeftOut(chosen) : []).forEach(name => leftOut.add(name));
+    } catch (failure) {
+      render(summary, `The folder was not added. ${failure.message}`);
+      announce(summary.textContent);
+      return;
+    }
+    for (const [path, file] of chosen) {
+      unsent.set(path, file);
+      sizes.set(path, file.size);
+    }
     draw();
     announce(summary.textContent);
   }
@@ -205,16 +206,20 @@ function fileChooser(tree) {
   };
 }
 
-/** Makes a function that gives the part of a path that leaves it out, if any. The rules are those of grapevine run. */
-function ignoring(text) {
-  const rules = text.split('\n').map(line => line.trim()).filter(line => /^[^#]/.test(line)).reverse().map(line => {
-    const pattern = line.replace(/^!|\/+$/g, '');
-    const body = pattern.replace(/^\.?\//, '').replace(/\*\*\/|\*\*|[^\w/]/g, sign => WILDCARDS[sign] ?? '\\' + sign);
-    return { matcher: new RegExp(`^${pattern.includes('/') ? '' : '(?:.*/)?'}${body}(?=/|$)`), isTakenIn: line.startsWith('!') };
-  });
-  return path => {
-    const named = names => path.split('/').find(name => names.includes(name.toLowerCase()));
-    const rule = rules.find(({ matcher }) => matcher.test(path));
-    return named(KEYS) ?? (rule ? !rule.isTakenIn && rule.matcher.exec(path)[0] : named(LEFT_OUT));
-  };
+/** Asks the peer which files of a folder stay here, and removes them from the map. Returns the names to show. */
+async function removeLeftOut(files) {
+  const ignoreFiles = {};
+  for (const [path, file] of files) {
+    if (/(^|\/)\.grapevineignore$/.test(path)) {
+      ignoreFiles[path.replace(/\/?[^/]*$/, '')] = await file.text();
+    }
+  }
+  const names = new Set();
+  const stays = path => path !== '' && (names.has(path) || stays(path.replace(/\/?[^/]*$/, '')));
+  for (let open = [...files.keys()].sort(); open.length > 0; open = open.slice(CHECKED_MAX).filter(path => !stays(path))) {
+    const body = JSON.stringify({ paths: open.slice(0, CHECKED_MAX), ignoreFiles });
+    Object.keys((await call('POST', 'file-rules/check', { body })).leftOut).forEach(name => names.add(name));
+  }
+  [...files.keys()].filter(stays).forEach(path => files.delete(path));
+  return names;
 }
