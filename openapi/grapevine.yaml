@@ -3642,7 +3642,7 @@ components:
         target:
           type: [string, "null"]
           description: Of a link.
-      required: [modifiedAt, path, size, target, type]
+      required: [mode, modifiedAt, path, size, target, type]
 
     TreeEntryPage:
       type: object

@@ -47,7 +47,7 @@ public final class FileNames {
   }
 
   /** The number of bytes that {@link #toBytes} gives. */
-  static int length(String path) {
+  public static int length(String path) {
     return isAscii(path) ? path.length() : toBytes(path).length;
   }
 

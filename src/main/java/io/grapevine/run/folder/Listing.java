@@ -30,9 +30,6 @@ public final class Listing {
   private static final int PATH_LENGTH_MAX = Tree.PATH_LENGTH_MAX - 256;
   private static final int DEPTH_MAX = 100;
 
-  /** No name of this many characters has more than 255 bytes in UTF-8. */
-  private static final int NAME_LENGTH_SAFE = 85;
-
   /** The reason for a symlink that is left out. */
   public static final String LEADS_OUTSIDE = "is a link that leads outside";
 
@@ -116,7 +113,7 @@ public final class Listing {
   Listing requireComplete() throws IOException {
     if (!isComplete()) {
       throw new IOException(
-          "%s has too many files: the limit is %d. Name some in %s, or pack them into an archive."
+          "%s has too many files: the limit is %d. Name their folders in %s, or pack them into an archive."
               .formatted(root, ENTRIES_MAX, FileRules.IGNORE_FILE));
     }
     return this;
@@ -206,7 +203,7 @@ public final class Listing {
     String prefix = path.isEmpty() ? "" : path.concat("/");
     for (String name : names) {
       String child = prefix.concat(name);
-      int length = FileNames.toBytes(child).length;
+      int length = FileNames.length(child);
       count++;
       encodedSize += length + 64;
       if (!isComplete()) {
@@ -238,7 +235,7 @@ public final class Listing {
         }
       } else if (stamp.type() == Tree.Type.LINK) {
         addLink(folder, path, name);
-      } else if (name.length() > NAME_LENGTH_SAFE && FileNames.toBytes(name).length > 255) {
+      } else if (FileNames.length(name) > 255) {
         leftOut.put(path, "has a name of more than 255 bytes");
       } else {
         addFile(path, path, stamp);
@@ -270,7 +267,7 @@ public final class Listing {
     }
     if (target.startsWith(root)) {
       String relative = FileNames.of(folder.path().relativize(target));
-      encodedSize += FileNames.toBytes(relative).length;
+      encodedSize += FileNames.length(relative);
       others.add(Tree.Entry.link(path, relative.isEmpty() ? "." : relative));
     } else {
       leftOut.put(path, LEADS_OUTSIDE);
