@@ -88,12 +88,16 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     Optional<BlobId> outputs = outputs(result);
     Outcome outcome = outputs.isEmpty() ? Outcome.NONE : merge(outputs.get(), sent, status, lines);
     MergeReport report = new MergeReport(outcome, run.project);
+    CacheReport caches =
+        new CacheReport(result, run.project, new RunFiles(terminal, peer, run).cacheMemory());
+    lines.addAll(run.arguments().has(RunOption.FRESH) ? List.of() : caches.warnings());
     lines.addAll(report.warnings());
     lines.addAll(unmatched());
     lines.add(
         (exitCode(result) == 0 ? "" : "exit code " + exitCode(result) + " after ")
             + Words.time(result.path("seconds").asDouble(0))
-            + report.summary());
+            + report.summary()
+            + caches.summary());
     if (!outcome.failures().isEmpty()) {
       throw new CommandException(report.failures() + "\n" + String.join("\n", lines));
     }
@@ -138,6 +142,7 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     }
     String folder = FileNames.join(run.project.directory(), run.name());
     Outcome outcome = merge.setAside(changes, files.rules(sent), path -> folder + "/" + path);
+    ResultFolder.mark(run.folder.resolve(run.name()));
     lines.add(
         "the command changed HEAD or refs of git, which never come back; so your files are as they"
             + " were"

@@ -12,6 +12,8 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 
 /** Adds the commands for runs to the program. */
 public final class RunCommandSet implements CommandSet {
@@ -70,7 +72,12 @@ public final class RunCommandSet implements CommandSet {
   /** After a restart of the machine, the files of open runs come back without a command. */
   @Override
   public void beforePeerStarts(List<String> settings, Terminal terminal) {
-    new Runs(terminal).expireUndoLogs(Instant.now());
+    Runs runs = new Runs(terminal);
+    // Each command does this too, but the user may give none for months.
+    var _ =
+        Executors.newSingleThreadScheduledExecutor(
+                Thread.ofPlatform().daemon().name("undo-expiry").factory())
+            .scheduleWithFixedDelay(() -> runs.expireUndoLogs(Instant.now()), 0, 1, TimeUnit.HOURS);
     try {
       PeerClient peer = new PeerClient(new Settings(settings, terminal.environment()));
       new Collector(terminal, peer).ensure();

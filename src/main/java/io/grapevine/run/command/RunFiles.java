@@ -81,6 +81,11 @@ final class RunFiles {
     return new Folder(project.root(), cached("index", project.root()));
   }
 
+  /** The file that remembers which caches of the project each machine has. */
+  Path cacheMemory() throws IOException {
+    return cached("caches", project.root());
+  }
+
   private Path cached(String kind, Path path) throws IOException {
     Path folders = terminal.cache().resolve("folders");
     if (!Files.isDirectory(folders)) {
@@ -106,11 +111,14 @@ final class RunFiles {
   RunSources scan() throws IOException {
     SendMemory memory = SendMemory.load(cached("memory", project.root()));
     Path gitCache = RunGit.cache(terminal);
+    List<String> words = new ArrayList<>(run.words);
+    run.items.lists().values().forEach(words::addAll);
     return new RunSources(
         project,
         with,
         ownFolders(),
         sweepFolder(),
+        words,
         root -> new TrackedFiles(root, gitCache, terminal.environment()),
         memory);
   }

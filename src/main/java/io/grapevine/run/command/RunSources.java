@@ -58,6 +58,7 @@ final class RunSources {
    *
    * @param ownFolders real paths that have the keys of a peer or the records of runs
    * @param unreported further paths of the project that stay here without a word
+   * @param words the arguments and items of the run, which can name a folder of results
    * @param git tells what git tracks below a real path
    * @throws CommandException if a path of {@code --with} must not leave this machine
    */
@@ -66,6 +67,7 @@ final class RunSources {
       List<With> with,
       List<Path> ownFolders,
       List<String> unreported,
+      List<String> words,
       Function<Path, TrackedFiles> git,
       SendMemory memory)
       throws IOException {
@@ -80,7 +82,8 @@ final class RunSources {
       excluded.put(one.place(), "");
     }
     Selection selection =
-        new Selection(project.root(), git.apply(project.root()), excluded, memory);
+        new Selection(project.root(), git.apply(project.root()), excluded, memory)
+            .withResultsOnly(ResultFolder.namedBy(project, words));
     sources.add(new Source(project.root(), "", "", selection, selection.list()));
     for (With one : with) {
       sources.add(scan(one));

@@ -257,6 +257,7 @@ final class SweepResults {
         // The line break comes first, so a line that a crash has cut spoils no other one.
         text.append('\n').append(new String(line, UTF_8));
       }
+      ResultFolder.mark(root);
       Disk.sync(written);
       Path file = run.file("rows");
       Files.writeString(file, text, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
@@ -405,6 +406,7 @@ final class SweepResults {
       table.append(cell(folders.get(item))).append('\n');
     }
     Disk.replace(Disk.createDirectories(root).resolve(TABLE), table.toString().getBytes(UTF_8));
+    ResultFolder.mark(root);
     tableAt = System.nanoTime();
   }
 

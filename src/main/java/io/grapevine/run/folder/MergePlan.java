@@ -102,6 +102,7 @@ final class MergePlan {
   private final Map<String, Reason> held = new TreeMap<>();
   private final Map<String, String> renames = new TreeMap<>();
   private final Map<String, String> copies = new HashMap<>();
+  private final Set<String> takenByCopies = new HashSet<>();
   private final SequencedMap<String, Change> steps = new TreeMap<>();
 
   /**
@@ -425,8 +426,8 @@ final class MergePlan {
       String copy = FileNames.join(folder, copyName(FileNames.name(path), number));
       Local local = here.at(copy);
       if (!changes.containsKey(copy)
-          && !steps.containsKey(copy)
-          && (!local.isPresent() || local.holds(theirs))) {
+          && (!local.isPresent() || local.holds(theirs))
+          && takenByCopies.add(here.foldsCase() ? folded(copy) : copy)) {
         if (!local.isPresent()) {
           steps.put(copy, new Change(copy, null, theirs.at(copy)));
         }

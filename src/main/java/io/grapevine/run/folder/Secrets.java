@@ -62,6 +62,11 @@ final class Secrets {
    * @param folder the name of the folder that has the entry
    */
   static boolean isSecret(String folder, String name, boolean isFolder) {
+    // The run's version of a secret is written beside it, as .npmrc.run-7.
+    int copy = name.lastIndexOf(".run-");
+    if (copy > 0 && isSecret(folder, name.substring(0, copy), isFolder)) {
+      return true;
+    }
     if (NAMES.contains(name)) {
       return true;
     }

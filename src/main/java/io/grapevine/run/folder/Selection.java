@@ -17,6 +17,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,12 @@ public final class Selection {
   /** The reason for a path that holds the keys of a peer or the records of runs. */
   public static final String OWN = "Grapevine's own files";
 
+  /** The reason for a folder with the results of an earlier run. */
+  public static final String RESULTS = "results of a run; name the folder to send it";
+
+  /** The empty file that marks a folder of results. No worker can create it. */
+  public static final String RESULTS_MARKER = OpenFolder.TEMPORARY + "results";
+
   private final Path root;
   private final TrackedFiles tracked;
   private final Map<String, String> excluded;
@@ -54,6 +61,7 @@ public final class Selection {
 
   private final SortedMap<String, String> leftOut = new TreeMap<>();
   private final SortedSet<String> trackedThoughIgnored = new TreeSet<>();
+  private Predicate<String> wantsResults = _ -> true;
   private int changedFiles;
   private long changedBytes;
 
@@ -70,6 +78,12 @@ public final class Selection {
     this.excluded = excluded;
     this.memory = memory;
     this.rootHash = root.hashCode();
+  }
+
+  /** Leaves out the folders of results, except those whose paths pass a test. */
+  public Selection withResultsOnly(Predicate<String> isWanted) {
+    wantsResults = isWanted;
+    return this;
   }
 
   /**
@@ -255,6 +269,11 @@ public final class Selection {
         inner = scope.enter(path, names::contains, Selection.this::hasSources);
         if (names.contains("peer.key") && names.contains("access.key")) {
           leaveOut(path, OWN);
+          return null;
+        } else if (names.contains(RESULTS_MARKER)
+            && !wantsResults.test(path)
+            && !tracked.isTracked(path)) {
+          leaveOut(path, RESULTS);
           return null;
         } else if (!admits(path, inner)) {
           return null;

@@ -11,6 +11,8 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,6 +59,23 @@ class RunRecordTest {
         .containsExactly(request.key(), request.body());
     run.accept("job");
     assertThat(run.file("run.json")).content().doesNotContain("s3cr3t");
+  }
+
+  @Test
+  void whatARunHasKeptForUndoGoesAfterAWeek() throws IOException {
+    RunRecord run = create();
+    run.close(0, "");
+    Path log = Files.createDirectory(run.undoLog());
+    Files.writeString(log.resolve("kept"), "old");
+    Instant merged = Files.getLastModifiedTime(log).toInstant();
+
+    new Runs(terminal()).expireUndoLogs(merged.plus(Duration.ofDays(6)));
+    assertThat(log).isNotEmptyDirectory();
+    new Runs(terminal()).expireUndoLogs(merged.plus(Duration.ofDays(8)));
+    assertThat(log).doesNotExist();
+
+    assertThat(new CommandLine(terminal()).run("undo", "1")).isOne();
+    assertThat(printed.toString(UTF_8)).contains("run 1 has nothing to undo");
   }
 
   private RunRecord create() throws IOException {

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,6 +39,7 @@ class RunSourcesTest {
       """;
 
   private Path home;
+  private final List<String> words = new ArrayList<>();
   private Path root;
   private Shell shell;
 
@@ -46,6 +48,20 @@ class RunSourcesTest {
     home = folder.toRealPath();
     root = Files.createDirectory(home.resolve("project"));
     shell = Shell.withGitConfig(home);
+  }
+
+  @Test
+  void resultsOfASweepStayUnlessTheRunNamesThem() throws Exception {
+    sh("put run-1/table.csv run-10/table.csv run-2/mine");
+    ResultFolder.mark(root.resolve("run-1"));
+    ResultFolder.mark(root.resolve("run-10"));
+
+    assertThat(scanIn("").project().selection().leftOut()).containsOnlyKeys("run-1", "run-10");
+    assertThat(scanIn("run-1").project().selection().leftOut()).containsOnlyKeys("run-10");
+    words.add("cat ./run-10/table.csv");
+    assertThat(scanIn("").project().selection().leftOut()).containsOnlyKeys("run-1");
+    words.add("run-*/table.csv");
+    assertThat(scanIn("").project().selection().leftOut()).isEmpty();
   }
 
   private void sh(String script) throws Exception {
@@ -59,6 +75,7 @@ class RunSourcesTest {
         RunSources.with(project, List.of(with)),
         List.of(home.resolve("peer/data"), root.resolve("state")),
         List.of(),
+        words,
         real -> new TrackedFiles(real, home.resolve("cache"), shell.environment()),
         SendMemory.load(home.resolve("memory")));
   }

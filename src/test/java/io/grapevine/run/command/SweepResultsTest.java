@@ -16,6 +16,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -80,6 +81,14 @@ class SweepResultsTest {
 
     assertThat(sweep.unfinished()).containsExactly(0);
     assertThat(sweep.report()).contains("No machine has its files");
+  }
+
+  @Test
+  void tableGuardsEveryFormulaAndLeavesNumbersAlone() {
+    assertThat(Stream.of("=A1", "-2+A1", "+A1", "@A1", "\t=A1", "a;=A1").map(SweepResults::cell))
+        .containsExactly("'=A1", "'-2+A1", "'+A1", "'@A1", "' =A1", "a;'=A1");
+    assertThat(Stream.of("-0.5", "-1e-3", "a=b").map(SweepResults::cell))
+        .containsExactly("-0.5", "-1e-3", "a=b");
   }
 
   private void collect() throws IOException {

@@ -13,6 +13,7 @@ const PAUSE = 500;
 
 const LISTED_MAX = 200;
 const FILES = 'files/';
+const DELETED = 'deleted/';
 
 /** The section, and what brings it up to date with each state of the job. */
 export function runResult(id, signal, may) {
@@ -59,7 +60,7 @@ export function runResult(id, signal, may) {
     }
     const { items, nextCursor } = outputs ? await get(tree, { limit: LISTED_MAX }, signal) : { items: [] };
     await Promise.all(streams.map(one => one.readEnd(tree, Boolean(nextCursor) || items.some(entry => entry.path === one.name), signal)));
-    render(files, fileList(tree, items, Boolean(nextCursor), id));
+    render(files, fileList(tree, items, Boolean(nextCursor), id), deletedList(items, Boolean(nextCursor)));
     return true;
   }
 
@@ -136,12 +137,22 @@ function fileList(tree, entries, hasMore, id) {
   const archive = () => getBlob(tree + '/archive', { path: 'files' });
   return [
     h('div', { class: 'heading' }, h('h2', null, 'New and changed files'),
-      inside.length > 0 && downloadButton(`run-${id}.tar`, archive, 'Download all as .tar')),
-    inside.length === 0 && h('p', { class: 'quiet' }, 'None.'),
+      (inside.length > 0 || hasMore) && downloadButton(`run-${id}.tar`, archive, 'Download all as .tar')),
+    inside.length === 0 && !hasMore && h('p', { class: 'quiet' }, 'None.'),
     h('ul', { class: 'files' }, files.map(({ path, size }) => h('li', null,
       downloadButton(path.split('/').pop(), () => getBlob(tree + '/file', { path }), path.slice(FILES.length)),
       h('span', { class: 'quiet' }, bytes(size))))),
     hasMore && h('p', { class: 'quiet' }, `These are the first ${plural(files.length, 'file')}. The archive has all.`),
+  ];
+}
+
+/** A folder is only the parent of what is gone. The deleted paths come first in the tree. */
+function deletedList(entries, hasMore) {
+  const gone = entries.filter(entry => entry.path.startsWith(DELETED) && entry.type !== 'FOLDER');
+  return gone.length > 0 && [
+    h('h2', null, 'Deleted'),
+    h('ul', { class: 'files' }, gone.map(({ path }) => h('li', null, path.slice(DELETED.length)))),
+    hasMore && entries.at(-1).path.startsWith(DELETED) && h('p', { class: 'quiet' }, 'More were deleted.'),
   ];
 }
 

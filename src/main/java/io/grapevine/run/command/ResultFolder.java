@@ -1,0 +1,44 @@
+package io.grapevine.run.command;
+
+import io.grapevine.files.Disk;
+import io.grapevine.files.FileNames;
+import io.grapevine.run.folder.Project;
+import io.grapevine.run.folder.Selection;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/**
+ * The folder {@code run-10/}, which has the results of a sweep, or of a run that moved git's HEAD.
+ * A marker in it keeps it from going along with later runs, unless they name it.
+ */
+final class ResultFolder {
+  private ResultFolder() {}
+
+  /** Marks a folder of results, if it exists. */
+  static void mark(Path folder) throws IOException {
+    Path marker = folder.resolve(Selection.RESULTS_MARKER);
+    if (Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS) && Files.notExists(marker)) {
+      Disk.replace(marker, new byte[0]);
+    }
+  }
+
+  /**
+   * Tells whether a run names a folder of results: it starts there, or one of its words has the
+   * folder's name or a wildcard such as {@code run-*}.
+   *
+   * @param words the arguments and the items
+   */
+  static Predicate<String> namedBy(Project project, List<String> words) {
+    return path -> {
+      String name = Pattern.quote(FileNames.name(path));
+      Pattern mention = Pattern.compile("(?<![\\w-])(" + name + "(?![\\w-])|run-\\d*[*?\\[{$])");
+      return (project.directory() + "/").startsWith(path + "/")
+          || words.stream().anyMatch(word -> mention.matcher(word).find());
+    };
+  }
+}
