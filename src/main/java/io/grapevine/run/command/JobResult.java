@@ -86,7 +86,13 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
       lines.add("the command ran out of memory on " + machine + ". Ask for more with --memory");
     }
     Optional<BlobId> outputs = outputs(result);
-    Outcome outcome = outputs.isEmpty() ? Outcome.NONE : merge(outputs.get(), sent, status, lines);
+    Outcome outcome = outputs.isEmpty() ? Outcome.NONE : merge(outputs.get(), sent, status);
+    if (isGitChanged()) {
+      lines.add(
+          "the command changed HEAD or refs of git, which never come back; so your files are as"
+              + " they were"
+              + (outcome.changes().isEmpty() ? "" : ", and its files are in " + run.name() + "/"));
+    }
     MergeReport report = new MergeReport(outcome, run.project);
     CacheReport caches =
         new CacheReport(result, run.project, new RunFiles(terminal, peer, run).cacheMemory());
@@ -122,32 +128,30 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     }
   }
 
-  private Outcome merge(BlobId outputs, Tree sent, StatusLine status, List<String> lines)
-      throws IOException {
+  private Outcome merge(BlobId outputs, Tree sent, StatusLine status) throws IOException {
     FileClient client = new FileClient(peer);
     client.fetch(
         outputs, sources(run, job, result), new ProgressBar(run + " fetches", status::show));
     Tree all = client.tree(outputs);
-    boolean isGitChanged = result.path("gitChanged").asBoolean(false);
-    if (all.entry("files") == null && all.entry("deleted") == null && !isGitChanged) {
+    if (all.entry("files") == null && all.entry("deleted") == null) {
       return Outcome.NONE;
     }
     Blocks blocks = client.blocks(all, new ProgressBar(run + " brings back", status::show));
     RunChanges changes = changes(result, all, blocks);
     RunFiles files = new RunFiles(terminal, peer, run);
     FolderMerge merge = files.folder().merge(run.name(), run.undoLog());
-    if (!isGitChanged) {
+    if (!isGitChanged()) {
       long sentNanos = Files.getLastModifiedTime(run.file("sent")).to(TimeUnit.NANOSECONDS);
       return merge.merge(sent, sentNanos, changes, files.rules(sent));
     }
     String folder = FileNames.join(run.project.directory(), run.name());
     Outcome outcome = merge.setAside(changes, files.rules(sent), path -> folder + "/" + path);
     ResultFolder.mark(run.folder.resolve(run.name()));
-    lines.add(
-        "the command changed HEAD or refs of git, which never come back; so your files are as they"
-            + " were"
-            + (outcome.changes().isEmpty() ? "" : ", and its files are in " + run.name() + "/"));
     return outcome;
+  }
+
+  private boolean isGitChanged() {
+    return result.path("gitChanged").asBoolean(false);
   }
 
   /** Names the patterns of {@code --out} that matched nothing, as the user wrote them. */

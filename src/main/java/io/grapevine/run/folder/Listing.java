@@ -256,6 +256,18 @@ public final class Listing {
   }
 
   private void addLink(OpenFolder folder, String path, String name) throws IOException {
+    String target = targetInside(root, folder, name);
+    if (target == null) {
+      leftOut.put(path, LEADS_OUTSIDE);
+    } else {
+      encodedSize += FileNames.length(target);
+      others.add(Tree.Entry.link(path, target));
+    }
+  }
+
+  /** The target of a symlink in the form of a tree; null if it leads out of the root. */
+  static @Nullable String targetInside(Path root, OpenFolder folder, String name)
+      throws IOException {
     Path written = folder.path().resolve(folder.target(name));
     Path target = written.normalize();
     // The text alone can mislead: "link/.." is not ".", and the root can have a second path.
@@ -265,13 +277,11 @@ public final class Listing {
         && Files.isDirectory(parent)) {
       target = parent.toRealPath().resolve(written.getFileName()).normalize();
     }
-    if (target.startsWith(root)) {
-      String relative = FileNames.of(folder.path().relativize(target));
-      encodedSize += FileNames.length(relative);
-      others.add(Tree.Entry.link(path, relative.isEmpty() ? "." : relative));
-    } else {
-      leftOut.put(path, LEADS_OUTSIDE);
+    if (!target.startsWith(root)) {
+      return null;
     }
+    String relative = FileNames.of(folder.path().relativize(target));
+    return relative.isEmpty() ? "." : relative;
   }
 
   /** Whether a target has ".." after a name. */

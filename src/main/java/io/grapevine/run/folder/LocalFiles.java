@@ -155,13 +155,11 @@ final class LocalFiles implements MergePlan.Here {
     return hashed == null ? null : hashed.entry(path);
   }
 
-  /** The target has the form in which a listing sends it. */
   private @Nullable Entry link(String path) throws IOException {
-    Path place = root.resolve(FileNames.toPath(path));
-    Path folder = place.resolveSibling("");
-    Path target = folder.resolve(Files.readSymbolicLink(place)).normalize();
-    String relative = FileNames.of(folder.relativize(target));
-    return target.startsWith(root) ? Entry.link(path, relative.isEmpty() ? "." : relative) : null;
+    try (OpenFolder folder = OpenFolder.of(root, FileNames.parent(path))) {
+      String target = Listing.targetInside(root, folder, FileNames.name(path));
+      return target == null ? null : Entry.link(path, target);
+    }
   }
 
   /** The paths that the user has changed since the plan saw them. */

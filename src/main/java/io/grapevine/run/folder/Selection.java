@@ -195,7 +195,9 @@ public final class Selection {
     @Override
     public boolean accepts(String path, String name, FileStamp stamp) throws IOException {
       String folded = FileRules.fold(name);
-      String reason = FileRules.isGitName(folded) ? "" : excluded.get(path);
+      // The drafts of a merge that is under way are not the user's either.
+      boolean isInternal = FileRules.isGitName(folded) || name.startsWith(OpenFolder.TEMPORARY);
+      String reason = isInternal ? "" : excluded.get(path);
       if (reason != null) {
         return leaveOut(path, reason);
       }

@@ -52,10 +52,11 @@ class RunSourcesTest {
 
   @Test
   void resultsOfASweepStayUnlessTheRunNamesThem() throws Exception {
-    sh("put run-1/table.csv run-10/table.csv run-2/mine");
+    sh("put run-1/table.csv run-10/table.csv run-2/mine .grapevine-run-3-draft");
     ResultFolder.mark(root.resolve("run-1"));
     ResultFolder.mark(root.resolve("run-10"));
 
+    assertThat(scanIn("").project().listing().sizes()).containsOnlyKeys("run-2/mine");
     assertThat(scanIn("").project().selection().leftOut()).containsOnlyKeys("run-1", "run-10");
     assertThat(scanIn("run-1").project().selection().leftOut()).containsOnlyKeys("run-10");
     words.add("cat ./run-10/table.csv");
