@@ -96,6 +96,9 @@ public interface OtherRequesters {
     /** Whether the result of this job may name files, which only members can fetch. */
     boolean hasFiles(JobId job);
 
+    /** Lets a successor fetch the files of jobs or batches. */
+    void handingOver(List<JobId> jobs, PeerId successor);
+
     /** Another peer has these jobs and their files now. */
     void handedOver(List<JobId> jobs);
 

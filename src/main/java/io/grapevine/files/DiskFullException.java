@@ -10,6 +10,10 @@ public final class DiskFullException extends DiskException {
     super("The disk of %s is full. Make room there.".formatted(path));
   }
 
+  DiskFullException(String message) {
+    super(message);
+  }
+
   public DiskFullException(Path folder, long neededBytes, long freeBytes) {
     super(
         "The disk of %s is full: %d MB are needed, and %d MB are free. Make room there."

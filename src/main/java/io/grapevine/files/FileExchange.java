@@ -3,15 +3,15 @@ package io.grapevine.files;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
+import io.grapevine.job.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,21 +27,33 @@ public interface FileExchange {
   /** The store of this peer. */
   BlockStore store();
 
-  /** Serves a tree and its files to each peer that knows its id. It does not block. */
+  /** Serves a tree and its files to the peers that its owner allows. It does not block. */
   void shareTree(Object owner, BlobId tree);
+
+  /**
+   * Lets a peer fetch the trees of an owner until their release. It does nothing unless the owner
+   * shares a tree already, and does not block.
+   */
+  void allow(Object owner, PeerId reader);
+
+  /**
+   * Serves the blocks of a tree that have come from a source to each peer that shows a ticket, as
+   * long as they are here. It pins nothing, and does not block.
+   */
+  void acceptTicket(BlobId tree, PeerId source, Digest ticket);
 
   /**
    * Brings all blocks of a tree into the store, and blocks until they are durable. It continues
    * after a break. Calls for the same tree run one after the other, so only the first moves bytes.
    * The tree stays pinned after a failure, too.
    *
-   * <p>A tree can name any block. So one that is here is spared only if it has come from these
-   * sources before: the author of a tree must not get what it knows by its digest alone.
+   * <p>A tree can name any block. So one that is here is spared only if these sources have had it
+   * before: see {@link Inventory}.
    *
-   * @param sources peers that share the tree; the source of a kept tree is asked, too. With none,
-   *     with this peer among them, or if the store keeps the tree, it is trusted, and each block
-   *     that is here is spared
-   * @return the bytes that came over the network
+   * @param sources peers that share the tree with this one. With none, or with this peer among
+   *     them, the tree is trusted: each block that is here is spared, and the source of a kept tree
+   *     is asked, too
+   * @return the bytes of the blocks that came, before compression
    * @throws DiskException if the tree does not fit, or the disk fails
    * @throws java.nio.file.NoSuchFileException if all sources answer that they do not share it
    * @throws IOException if the tree is malformed, or if no block has come for two minutes
@@ -55,20 +67,15 @@ public interface FileExchange {
    */
   default void fetchChecked(Object owner, BlobId tree, List<PeerId> sources, Listener listener)
       throws IOException, InterruptedException {
-    AtomicLong size = new AtomicLong();
-    Listener measuring =
-        (present, total) -> {
-          size.set(total);
-          listener.progressed(present, total);
-        };
-    if (fetch(owner, tree, sources, measuring) < size.get()) {
-      AtomicBoolean isWhole = new AtomicBoolean();
-      listener.during(size.get(), () -> isWhole.set(store().check(tree)));
-      if (!isWhole.get()) {
-        fetch(owner, tree, sources, listener);
-      }
-    }
+    fetch(owner, tree, sources, listener);
   }
+
+  /**
+   * Does {@link #fetchChecked} for a trusted tree, from peers that have {@linkplain #acceptTicket
+   * accepted} these tickets.
+   */
+  void fetchWithTickets(Object owner, BlobId tree, Map<PeerId, Digest> tickets)
+      throws IOException, InterruptedException;
 
   /**
    * Removes the damaged blocks of a tree, and fetches what is missing if the tree is kept and has a
@@ -121,8 +128,8 @@ public interface FileExchange {
     /**
      * Called before the first block of the content, and then a few times a second.
      *
-     * @param presentBytes that the store has of the tree
-     * @param totalBytes of the tree's different blocks; it grows once the tree is read
+     * @param presentBytes of the files, as far as the store is known to have them
+     * @param totalBytes of all files; 0 until the root of the tree is here
      * @throws IOException to end the fetch, for example because the tree is too large
      */
     void progressed(long presentBytes, long totalBytes) throws IOException;

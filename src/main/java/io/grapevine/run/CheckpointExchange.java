@@ -80,6 +80,7 @@ public final class CheckpointExchange implements Checkpoints, AutoCloseable {
       throws IOException, InterruptedException {
     Object owner = new Object();
     files.shareTree(owner, tree);
+    files.allow(owner, requester);
     try {
       String _ = ask(requester, job + " " + tree);
     } finally {
@@ -145,7 +146,12 @@ public final class CheckpointExchange implements Checkpoints, AutoCloseable {
         files.release(next);
       }
     }
-    return Optional.ofNullable(kept.get(name)).map(it -> it.tree().toString()).orElse("");
+    Kept last = kept.get(name);
+    if (last == null) {
+      return "";
+    }
+    files.allow(last.owner(), worker);
+    return last.tree().toString();
   }
 
   /** An item keeps its checkpoint from one share to the next. */

@@ -81,7 +81,11 @@ public final class TransferBenchmark {
   private void measure(String name, String share, int count, boolean hasOutage) throws Exception {
     Process requester = peers.getFirst();
     List<Process> workers = List.copyOf(peers).subList(1, 1 + count);
-    String fetch = "fetch " + ask(requester, share) + " " + ask(requester, "address");
+    String tree = ask(requester, share);
+    for (Process worker : workers) {
+      String _ = ask(requester, "allow " + tree + " " + ask(worker, "id"));
+    }
+    String fetch = "fetch " + tree + " " + ask(requester, "address");
     double requesterBefore = sent(List.of(requester));
     double allBefore = sent(peers);
     double requesterTime = processorSeconds(requester);

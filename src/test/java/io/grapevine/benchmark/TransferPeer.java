@@ -72,6 +72,11 @@ final class TransferPeer implements NetworkObserver {
         Object answer =
             switch (words[0]) {
               case "address" -> address + "/p2p/" + host.peerId();
+              case "id" -> host.peerId();
+              case "allow" -> {
+                files.allow(BlobId.parse(words[1]), PeerId.parse(words[2]));
+                yield words[2];
+              }
               case "sent" -> peer.sent.get();
               case "share" -> share(files, words);
               default -> fetch(host, files, BlobId.parse(words[1]), Multiaddr.parse(words[2]));

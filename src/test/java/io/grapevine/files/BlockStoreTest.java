@@ -9,14 +9,17 @@ import io.grapevine.job.Digest;
 import io.grapevine.testing.Damage;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -81,7 +84,7 @@ class BlockStoreTest {
     assertThat(Damage.flip(folder, bytes(100, 1))).isOne();
 
     assertThatThrownBy(() -> store.read(digest)).isInstanceOf(NoSuchFileException.class);
-    assertThat(store.has(digest)).isFalse();
+    assertThat(has(store, digest)).isFalse();
   }
 
   @ParameterizedTest
@@ -118,7 +121,7 @@ class BlockStoreTest {
     BlobId block = new BlobId(store.write(bytes(100, 1)), 100);
     Damage.flip(folder, bytes(100, 1));
 
-    assertThatThrownBy(() -> store.bytes(List.of(block), () -> {}).stream().read())
+    assertThatThrownBy(() -> store.bytes(List.of(block)).stream().read())
         .hasMessageContaining("damaged");
   }
 
@@ -157,7 +160,7 @@ class BlockStoreTest {
 
   @Test
   void leastRecentlyUsedBlocksGoAboveTheSize() throws IOException {
-    BlockStore store = store(3L * BlockStore.PAGE);
+    BlockStore store = store(3L * (100 + Pack.HEADER_SIZE));
     Digest first = writeLater(store, 1);
     Digest second = writeLater(store, 2);
     Digest third = writeLater(store, 3);
@@ -167,7 +170,7 @@ class BlockStoreTest {
     Digest fourth = writeLater(store, 4);
 
     assertThat(List.of(first, second, third, fourth))
-        .filteredOn(store::has)
+        .filteredOn(it -> has(store, it))
         .containsExactly(first, third, fourth);
   }
 
@@ -179,7 +182,7 @@ class BlockStoreTest {
 
     store.write(bytes(100, 2));
 
-    assertThat(store.has(first)).isTrue();
+    assertThat(has(store, first)).isTrue();
   }
 
   @Test
@@ -221,7 +224,7 @@ class BlockStoreTest {
         .hasMessageContaining("is full");
 
     free++;
-    assertThat(store.has(store.write(bytes(100, 1)))).isTrue();
+    assertThat(has(store, store.write(bytes(100, 1)))).isTrue();
   }
 
   @Test
@@ -229,28 +232,159 @@ class BlockStoreTest {
     BlockStore cache = store(1000).cache("results", 0);
     Digest pinned = cache.write(bytes(100, 1));
     Digest other = cache.write(bytes(100, 2));
-    cache.pinBlocks(() -> assertThat(cache.has(pinned)).isTrue());
+    cache.pinBlocks(() -> assertThat(has(cache, pinned)).isTrue());
     now = now.plusSeconds(5);
     free = BlockStore.RESERVE;
 
     assertThatThrownBy(() -> cache.makeRoom(1)).isInstanceOf(DiskFullException.class);
 
-    assertThat(List.of(pinned, other)).filteredOn(cache::has).containsExactly(pinned);
+    assertThat(List.of(pinned, other)).filteredOn(it -> has(cache, it)).containsExactly(pinned);
   }
 
   @Test
   void cacheKeepsTheBlocksOfABrokenFetchForAMinute() throws IOException {
     BlockStore cache = store(1000).cache("results", 0);
     BlobId block = new BlobId(cache.write(bytes(100, 1)), 100);
-    cache.noteOrigin(block.digest(), Peers.SELF);
+    cache.inventory(List.of(Peers.SELF)).add(block.digest());
     cache.keepForBreak(List.of(block), Peers.SELF);
     free = BlockStore.RESERVE;
 
     for (boolean isKept : List.of(true, false)) {
       now = now.plus(BlockStore.BREAK_MAX);
       assertThatThrownBy(() -> cache.makeRoom(1)).isInstanceOf(DiskFullException.class);
-      assertThat(cache.has(block, Peers.SELF)).isEqualTo(isKept);
+      assertThat(cache.has(block)).isEqualTo(isKept);
     }
+  }
+
+  @Test
+  void thousandsOfBlocksTakeOnePackAndAreFoundAfterARestart() throws IOException {
+    BlockStore store = store(1 << 30);
+    List<Digest> digests = new ArrayList<>();
+    for (int seed = 0; seed < 3000; seed++) {
+      digests.add(store.write(bytes(100, seed)));
+    }
+    store.sync();
+
+    assertThat(folder.resolve("packs").toFile().list()).hasSize(2);
+    BlockStore restarted = store(1 << 30);
+    assertThat(digests).allMatch(digest -> has(restarted, digest));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 50})
+  void indexThatAPowerLossCutIsRebuiltFromItsPack(int size) throws IOException {
+    BlockStore store = store(1000);
+    BlobId tree = tree(store);
+    store.sync();
+
+    try (var index = new RandomAccessFile(folder.resolve("packs/1-own.index").toFile(), "rw")) {
+      index.setLength(size);
+    }
+
+    assertThat(store(1000).check(tree)).isTrue();
+  }
+
+  @Test
+  void damagedBlockStaysRemovedAfterARestartAndItsNeighboursStay() throws IOException {
+    BlockStore store = store(1000);
+    Digest damaged = store.write(bytes(100, 1));
+    Digest neighbour = store.write(bytes(100, 2));
+    store.sync();
+    Damage.flip(folder, bytes(100, 1));
+    assertThat(store.isIntact(new BlobId(damaged, 100))).isFalse();
+
+    BlockStore restarted = store(1000);
+
+    assertThat(has(restarted, damaged)).isFalse();
+    assertThat(restarted.read(neighbour)).isEqualTo(bytes(100, 2));
+  }
+
+  @Test
+  void streamOfALargeDamagedBlockFailsBeforeItsEnd() throws IOException {
+    BlockStore store = store(1 << 30);
+    byte[] block = bytes(300_000, 1);
+    Digest digest = store.write(block);
+    Damage.flip(folder, block);
+    ByteArrayOutputStream given = new ByteArrayOutputStream();
+
+    assertThatThrownBy(() -> store.open(digest).transferTo(given)).hasMessageContaining("damaged");
+    assertThat(given.size()).isLessThan(block.length);
+  }
+
+  @Test
+  void wholeTreeIsKnownWithoutTheDiskUntilABlockIsLost() throws IOException {
+    BlockStore store = store(1000);
+    BlobId tree = tree(store);
+    assertThat(store.hasTree(tree)).isTrue();
+    Damage.flip(folder, store.read(tree.digest()));
+
+    assertThat(store.hasTree(tree)).isTrue();
+    assertThat(store.check(tree)).isFalse();
+    assertThat(store.hasTree(tree)).isFalse();
+  }
+
+  @Test
+  void useOfAWholeTreeKeepsItsFilesAlthoughItDoesNotTouchThem() throws IOException {
+    BlockStore store = store(0);
+    BlobId tree = tree(store);
+    Digest other = store.write(bytes(100, 2));
+    assertThat(store.hasTree(tree)).isTrue();
+    now = now.plus(Duration.ofHours(2));
+    assertThat(store.hasTree(tree)).isTrue();
+
+    store.makeRoom(0);
+
+    assertThat(has(store, other)).isFalse();
+    assertThat(store.check(tree)).isTrue();
+    assertThat(store(0).check(tree)).as("after the compaction and a restart").isTrue();
+  }
+
+  @Test
+  void inventoryOfAPeerHasOnlyItsBlocksAlsoAfterARestart() throws IOException {
+    BlockStore store = store(1000);
+    BlobId block = new BlobId(store.write(bytes(100, 1)), 100);
+    Inventory inventory = store.inventory(List.of(Peers.numbered(1)));
+    inventory.add(block.digest());
+    inventory.flush();
+
+    BlockStore restarted = store(1000);
+
+    assertThat(restarted.inventory(List.of(Peers.numbered(1))).has(block)).isTrue();
+    assertThat(restarted.inventory(List.of(Peers.numbered(2))).has(block)).isFalse();
+  }
+
+  @Test
+  void senderCannotTakeTheLastRoomOfTheDiskFromOthers() throws IOException {
+    BlockStore store = store(Long.MAX_VALUE / 4);
+    free = BlockStore.RESERVE + 1_000_000_000;
+
+    store.chargedTo("greedy").makeRoom(890_000_000);
+    assertThatThrownBy(() -> store.chargedTo("greedy").makeRoom(910_000_000))
+        .isInstanceOf(DiskFullException.class)
+        .hasMessageContaining("left for others");
+  }
+
+  @Test
+  void senderCannotTakeTheLastEntriesOfTheIndexFromOthers() throws IOException {
+    var limits = new Collector.Limits(1 << 30, 100, BlockStore.GRACE, false);
+    BlockStore store = new BlockStore(folder, limits, () -> free, () -> now);
+    BlockStore greedy = store.chargedTo("greedy");
+
+    assertThatThrownBy(
+            () -> {
+              for (int seed = 0; seed < 100; seed++) {
+                greedy.makeRoom(100);
+                greedy.write(bytes(100, seed));
+              }
+            })
+        .isInstanceOf(DiskFullException.class);
+
+    assertThat(has(store, store.chargedTo("modest").write(bytes(100, -1)))).isTrue();
+  }
+
+  /** Whether a block of 100 bytes is here. */
+  private static boolean has(BlockStore store, Digest digest) {
+    return store.has(new BlobId(digest, 100));
   }
 
   private BlockStore store(long sizeMax) {

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.Consoles;
 import io.grapevine.files.BlockStore;
-import io.grapevine.files.Manifest;
+import io.grapevine.files.Node;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
@@ -50,12 +50,17 @@ public final class FakeFiles extends NoFiles implements Consoles {
     if (!store.hasTree(tree) && !remote.hasTree(tree)) {
       throw new NoSuchFileException(tree.toString());
     }
-    for (BlobId block : Manifest.of(remote, tree).blocks().toList()) {
-      if (remote.has(block)) {
-        store.write(remote.read(block.digest()));
-      }
+    if (remote.hasTree(tree)) {
+      copy(Node.tree(tree));
     }
     return 0;
+  }
+
+  private void copy(Node node) throws IOException {
+    store.write(remote.read(node.block().digest()));
+    for (Node child : node.children(remote)) {
+      copy(child);
+    }
   }
 
   @Override

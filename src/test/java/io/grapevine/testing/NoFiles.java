@@ -5,9 +5,11 @@ import io.grapevine.files.FileExchange;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
+import io.grapevine.job.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 
 /** An exchange that moves nothing. Fakes override what they do. */
 public class NoFiles implements FileExchange {
@@ -24,6 +26,17 @@ public class NoFiles implements FileExchange {
   @Override
   public long fetch(Object owner, BlobId tree, List<PeerId> sources, Listener listener)
       throws IOException, InterruptedException {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public void allow(Object owner, PeerId reader) {}
+
+  @Override
+  public void acceptTicket(BlobId tree, PeerId source, Digest ticket) {}
+
+  @Override
+  public void fetchWithTickets(Object owner, BlobId tree, Map<PeerId, Digest> tickets) {
     throw new UnsupportedOperationException();
   }
 

@@ -1,6 +1,7 @@
 package io.grapevine.coordination.peer;
 
 import static io.grapevine.limits.Comparables.min;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.coordination.FilesArrivingException;
 import io.grapevine.coordination.JobRequest;
@@ -9,13 +10,17 @@ import io.grapevine.coordination.Submission;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.files.DiskException;
 import io.grapevine.files.FileExchange;
+import io.grapevine.files.FileExchange.Listener;
+import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Client;
 import io.grapevine.job.Content;
+import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.ReservationId;
 import io.grapevine.job.TreeNames;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
@@ -23,8 +28,10 @@ import io.grapevine.worker.Assignment;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -32,15 +39,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the trees of files that jobs name. A requester shares those of a payload until the job is
- * over. A worker shares those of a result until it is acknowledged, and the requester fetches them
- * before that. So the files of a job that has a result are at its requester, and a transfer that
- * breaks is continued as the delivery of any result is. Safe for use by many threads.
+ * Keeps the trees of files that jobs name. A requester shares those of a payload with the job's
+ * workers and heirs until the job is over. A worker shares those of a result with its requester
+ * until it is acknowledged, and the requester fetches them before that. So the files of a job that
+ * has a result are at its requester, and a transfer that breaks is continued as the delivery of any
+ * result is. Safe for use by many threads.
  */
 public final class JobFiles {
   private static final Logger LOG = LoggerFactory.getLogger(JobFiles.class);
@@ -90,7 +97,7 @@ public final class JobFiles {
       return Optional.empty();
     }
     try {
-      exchange.store().sync(trees.keySet());
+      exchange.store().sync();
     } catch (IOException failed) {
       LOG.warn("a job is refused, since its files cannot be stored. {}", failed.getMessage());
       return Optional.of(
@@ -121,6 +128,20 @@ public final class JobFiles {
   }
 
   /**
+   * Lets a worker or a successor fetch the trees of a job, or of the batch that it is a share of.
+   */
+  void allow(JobSpec job, PeerId reader) {
+    allow(Objects.requireNonNullElse(job.batch(), job.id()), reader);
+  }
+
+  /** Lets a peer fetch the trees of a job or a batch. It does not block. */
+  void allow(JobId job, PeerId reader) {
+    if (payloads.contains(job)) {
+      exchange.allow(job, reader);
+    }
+  }
+
+  /**
    * Fetches the trees of jobs that another peer hands over. It waits less long than the sender
    * does, and the transfer goes on until the sender asks again.
    *
@@ -142,7 +163,12 @@ public final class JobFiles {
             ids,
             _ ->
                 CompletableFuture.supplyAsync(
-                    () -> fetchPayloads(named, List.of(sender)), Thread::startVirtualThread));
+                    () ->
+                        fetchPayloads(
+                            named,
+                            (owner, tree) ->
+                                exchange.fetchChecked(owner, tree, List.of(sender), Listener.NONE)),
+                    Thread::startVirtualThread));
     boolean isDone =
         transfer
             .thenApply(_ -> true)
@@ -163,20 +189,28 @@ public final class JobFiles {
    */
   void takeOver(List<JobEvent> history) {
     Job job = Job.of(history);
-    Stream<PeerId> first = Stream.of(self, JobEvent.submission(history).requester());
-    List<PeerId> sources =
-        Stream.concat(first, job.attempts().stream().map(Job.Attempt::worker)).distinct().toList();
-    fetchPayloads(List.of(job.spec()), sources)
+    Map<PeerId, Digest> tickets = new HashMap<>();
+    for (JobEvent event : history) {
+      if (event instanceof JobEvent.Awarded award) {
+        tickets.put(award.worker(), ticket(award.attempt(), award.reservation()));
+      }
+    }
+    fetchPayloads(
+            List.of(job.spec()), (owner, tree) -> exchange.fetchWithTickets(owner, tree, tickets))
         .ifPresent(why -> LOG.warn("job {} continues without its files. {}", job.id(), why));
   }
 
+  private interface Fetch {
+    void run(Object owner, BlobId tree) throws IOException, InterruptedException;
+  }
+
   /** The store keeps the trees long enough for {@link #share}. Returns what went wrong. */
-  private Optional<String> fetchPayloads(List<JobSpec> jobs, List<PeerId> sources) {
+  private Optional<String> fetchPayloads(List<JobSpec> jobs, Fetch fetch) {
     Object owner = new Object();
     try {
       for (JobSpec job : jobs) {
         for (BlobId tree : trees(job.type(), job.payload()).keySet()) {
-          exchange.fetchChecked(owner, tree, sources, FileExchange.Listener.NONE);
+          fetch.run(owner, tree);
         }
       }
       return Optional.empty();
@@ -195,7 +229,7 @@ public final class JobFiles {
   }
 
   /** Fetches the trees of a result, syncs them, and keeps them as long as their job. */
-  void fetch(JobSpec job, Content result, PeerId worker, FileExchange.Listener listener)
+  void fetch(JobSpec job, Content result, PeerId worker, Listener listener)
       throws IOException, InterruptedException {
     if (!mayHaveTrees(job.type())) {
       return;
@@ -225,6 +259,23 @@ public final class JobFiles {
   }
 
   // The worker
+
+  /** Serves the trees of a payload to an heir of its requester. It does not block. */
+  void serveToHeirs(Assignment attempt, WorkType type, Content payload) {
+    if (mayHaveTrees(type)) {
+      Digest ticket = ticket(attempt.attempt(), attempt.reservation());
+      Thread.startVirtualThread(
+          () ->
+              trees(type, payload)
+                  .keySet()
+                  .forEach(tree -> exchange.acceptTicket(tree, attempt.requester(), ticket)));
+    }
+  }
+
+  /** A reservation is random, and only its worker and the job's journal have it. */
+  private static Digest ticket(AttemptId attempt, ReservationId reservation) {
+    return Digest.of(("grapevine-heir " + attempt + " " + reservation).getBytes(UTF_8));
+  }
 
   /**
    * Syncs the trees of a new result, keeps them through a restart, and shares them until {@link
@@ -271,6 +322,7 @@ public final class JobFiles {
   private void share(Assignment attempt, Set<BlobId> trees) {
     results.put(attempt, trees);
     trees.forEach(tree -> exchange.shareTree(attempt, tree));
+    exchange.allow(attempt, attempt.requester());
   }
 
   /** The requester has the result, or will not ask for it. Never waits. */

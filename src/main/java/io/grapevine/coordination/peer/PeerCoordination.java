@@ -484,6 +484,11 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     }
 
     @Override
+    public void handingOver(List<JobId> jobs, PeerId successor) {
+      jobs.forEach(job -> components.files().allow(job, successor));
+    }
+
+    @Override
     public void handedOver(List<JobId> jobs) {
       jobs.forEach(components.files()::release);
     }

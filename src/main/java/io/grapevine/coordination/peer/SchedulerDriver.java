@@ -342,6 +342,10 @@ final class SchedulerDriver implements DeadlineListener, JobJournal.Ownership {
     switch (effect) {
       case SchedulerEffect.Write write -> write(write);
       case SchedulerEffect.Notify(JobEvent event) -> notify(event);
+      case SchedulerEffect.Dial award -> {
+        files.allow(award.job(), award.worker());
+        network.send(award);
+      }
       case SchedulerEffect.ToNetwork message -> network.send(message);
       case SchedulerEffect.Rejected(JobId job, var reason, Duration retryAfter) ->
           reject(job, reason, retryAfter);

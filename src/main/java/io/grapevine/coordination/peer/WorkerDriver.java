@@ -357,6 +357,7 @@ final class WorkerDriver implements DeadlineListener, JobRunner.RunListener {
 
   private void start(WorkerEffect.StartRun start, boolean isResumed) {
     runs.put(start.assignment(), start.type());
+    files.serveToHeirs(start.assignment(), start.type(), start.payload());
     Client submitter = start.submitter();
     // A batch has a share for every few items, and its requester logs the batch as a whole.
     LOG.atLevel(ShareFormat.isShare(start.payload()) ? Level.DEBUG : Level.INFO)

@@ -1,8 +1,11 @@
 package io.grapevine.network.blocks;
 
+import com.google.protobuf.ByteString;
 import io.grapevine.coordination.Spool;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
+import io.grapevine.files.Inventory;
+import io.grapevine.files.Node;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Bytes;
 import io.grapevine.job.Content;
@@ -18,15 +21,17 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,14 +42,14 @@ public final class BlockExchange implements FileExchange {
   /** Time without a block after which a failure of a tree's source is final. */
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-  /** Released trees whose fetched blocks are still served: partners may be a little behind. */
-  private static final int RELEASED_MAX = 16;
+  /** Tickets that this peer accepts. A partner or heir whose ticket has gone asks elsewhere. */
+  private static final int TICKETS_MAX = 4096;
 
   /**
-   * Answers that one peer sends to this one at a time. Each puts a window of bytes in front of the
-   * heartbeats on the connection.
+   * Streams on which one peer sends blocks to this one at a time. Each puts a window of bytes in
+   * front of the heartbeats on the connection.
    */
-  private static final int ROUNDS_PER_PEER = 3;
+  private static final int TURNS_PER_PEER = 3;
 
   /** Less than the time after which a peer or a client stops waiting for an answer. */
   private static final Duration REPAIR_WAIT = Duration.ofSeconds(5);
@@ -57,15 +62,32 @@ public final class BlockExchange implements FileExchange {
   // The store keeps each block for an hour. A row of large jobs would fill a small disk with that.
   private final BlockStore payloads;
   private final BlockStore results;
-  private final Map<Object, ServedTree.OfContent> contents = new ConcurrentHashMap<>();
+  private final Map<Object, Served.OfContent> contents = new ConcurrentHashMap<>();
   private final Map<BlobId, Thread> repairs = new ConcurrentHashMap<>();
 
+  /** Each latch opens when its fetch ends. */
+  private final Map<Fetch, CountDownLatch> fetches = new ConcurrentHashMap<>();
+
   // All guarded by this.
-  private final Map<BlobId, ServedTree> trees = new HashMap<>();
-  private final Map<BlobId, ServedTree> released = new BoundedMap<>(RELEASED_MAX);
-  private final Map<BlobId, ServedTree> kept = new BoundedMap<>(RELEASED_MAX);
-  private final Map<Object, Set<ServedTree>> owned = new HashMap<>();
-  private final Map<Object, Semaphore> rounds = new BoundedMap<>(1024);
+  private final Map<Object, Owner> owners = new HashMap<>();
+  private final Map<BlobId, SharedTree> shared = new HashMap<>();
+  private final Map<Ticket, PeerId> sourceByTicket = new BoundedMap<>(TICKETS_MAX);
+  private final Map<Object, Semaphore> turns = new BoundedMap<>(1024);
+
+  /** The trees that an owner shares, and the peers that may read them. */
+  private static final class Owner {
+    final Set<BlobId> trees = new HashSet<>();
+    final Set<PeerId> readers = new HashSet<>();
+  }
+
+  private record SharedTree(Set<Owner> owners, Referrals referrals) {}
+
+  private record Ticket(BlobId tree, ByteString secret) {}
+
+  /**
+   * @param doubted the peers whose inventory decides which blocks are here; none for all blocks
+   */
+  private record Fetch(BlobId tree, Set<PeerId> doubted) {}
 
   /** Serves the protocol from now on. */
   public BlockExchange(Swarm host, BlockStore store, NetworkObserver observer) {
@@ -73,7 +95,7 @@ public final class BlockExchange implements FileExchange {
     this.store = store;
     this.payloads = store.cache("payloads", Long.MAX_VALUE);
     this.results = store.cache("results", 0);
-    host.register(new BlockServer(store, this::find, this::repair, observer).binding());
+    host.register(new BlockServer(this::find, observer).binding());
   }
 
   @Override
@@ -82,25 +104,117 @@ public final class BlockExchange implements FileExchange {
   }
 
   @Override
-  public void shareTree(Object owner, BlobId tree) {
-    own(owner, tree, true);
+  public synchronized void shareTree(Object owner, BlobId tree) {
+    store.pin(owner, tree);
+    Owner sharing = owners.computeIfAbsent(owner, _ -> new Owner());
+    sharing.trees.add(tree);
+    shared
+        .computeIfAbsent(tree, _ -> new SharedTree(new HashSet<>(), new Referrals()))
+        .owners()
+        .add(sharing);
   }
 
   @Override
-  public long fetch(Object owner, BlobId id, List<PeerId> sources, Listener listener)
-      throws IOException, InterruptedException {
-    ServedTree tree = own(owner, id, false);
-    List<PeerId> others =
-        Stream.concat(sources.stream(), store.source(id).stream())
-            .filter(it -> !it.equals(host.peerId()))
-            .toList();
-    List<PeerId> doubted = sources.contains(host.peerId()) || store.isKept(id) ? List.of() : others;
-    tree.fetching.lockInterruptibly();
-    try {
-      return new Download(host, store, tree, doubted, this::rounds, PATIENCE).run(others, listener);
-    } finally {
-      tree.fetching.unlock();
+  public synchronized void allow(Object owner, PeerId reader) {
+    Owner sharing = owners.get(owner);
+    if (sharing != null) {
+      sharing.readers.add(reader);
     }
+  }
+
+  @Override
+  public void acceptTicket(BlobId tree, PeerId source, Digest ticket) {
+    accept(new Ticket(tree, ByteString.copyFrom(ticket.toBytes())), source);
+  }
+
+  private synchronized void accept(Ticket ticket, PeerId source) {
+    sourceByTicket.put(ticket, source);
+  }
+
+  @Override
+  public long fetch(Object owner, BlobId tree, List<PeerId> sources, Listener listener)
+      throws IOException, InterruptedException {
+    return fetch(owner, tree, withoutTickets(sources), false, listener);
+  }
+
+  @Override
+  public void fetchChecked(Object owner, BlobId tree, List<PeerId> sources, Listener listener)
+      throws IOException, InterruptedException {
+    fetch(owner, tree, withoutTickets(sources), true, listener);
+  }
+
+  @Override
+  public void fetchWithTickets(Object owner, BlobId tree, Map<PeerId, Digest> tickets)
+      throws IOException, InterruptedException {
+    Map<PeerId, ByteString> sources = withoutTickets(List.of());
+    tickets.forEach((peer, ticket) -> sources.put(peer, ByteString.copyFrom(ticket.toBytes())));
+    sources.put(host.peerId(), ByteString.EMPTY);
+    fetch(owner, tree, sources, true, Listener.NONE);
+  }
+
+  private static Map<PeerId, ByteString> withoutTickets(List<PeerId> peers) {
+    Map<PeerId, ByteString> sources = new LinkedHashMap<>();
+    peers.forEach(peer -> sources.put(peer, ByteString.EMPTY));
+    return sources;
+  }
+
+  private long fetch(
+      Object owner, BlobId tree, Map<PeerId, ByteString> sources, boolean checks, Listener listener)
+      throws IOException, InterruptedException {
+    store.pin(owner, tree);
+    boolean isTrusted = sources.isEmpty() || sources.containsKey(host.peerId());
+    if (isTrusted) {
+      store.source(tree).ifPresent(source -> sources.putIfAbsent(source, ByteString.EMPTY));
+      sources.remove(host.peerId());
+    }
+    Fetch fetch = new Fetch(tree, isTrusted ? Set.of() : Set.copyOf(sources.keySet()));
+    CountDownLatch ended = new CountDownLatch(1);
+    for (CountDownLatch other; (other = fetches.putIfAbsent(fetch, ended)) != null; ) {
+      other.await();
+    }
+    try {
+      return download(fetch, sources, checks, listener);
+    } finally {
+      fetches.remove(fetch);
+      ended.countDown();
+    }
+  }
+
+  private long download(
+      Fetch fetch, Map<PeerId, ByteString> sources, boolean checks, Listener listener)
+      throws IOException, InterruptedException {
+    Node root = Node.tree(fetch.tree());
+    Inventory inventory =
+        fetch.doubted().isEmpty() ? store.inventory() : store.inventory(fetch.doubted());
+    PeerId first = sources.keySet().stream().findFirst().orElse(host.peerId());
+    // One of two sources must not get, with a ticket of its own, what the other one has sent.
+    Consumer<ByteString> onTicket =
+        fetch.doubted().size() == 1 ? it -> accept(new Ticket(fetch.tree(), it), first) : null;
+    BlockStore charged = store.chargedTo(first.toString());
+    WantList wants = new WantList(store, inventory, checks);
+    // That renews the lease before the want list relies on it, and notices a deleted store.
+    if (inventory.isWhole(root) && !checks) {
+      wants.begin(List.of(root));
+    } else {
+      listener.during(0, () -> wants.begin(List.of(root)));
+    }
+    long bytes;
+    try {
+      var context = new Download.Context(host, charged, this::turns, PATIENCE, onTicket);
+      bytes = new Download(context, fetch.tree(), wants).run(sources, listener);
+    } finally {
+      inventory.flush();
+    }
+    listener.during(
+        wants.totalBytes(),
+        () -> {
+          store.sync();
+          if (!inventory.isWhole(root)) {
+            store.sync(List.of(fetch.tree())); // names a failure of the disk
+            throw new IOException("Blocks were lost during the transfer. Try again.");
+          }
+        });
+    return bytes;
   }
 
   @Override
@@ -145,8 +259,8 @@ public final class BlockExchange implements FileExchange {
     }
     byte[] digests = index.toByteArray();
     BlobId id = new BlobId(Digest.of(digests), content.size(), digests.length);
-    List<BlobId> blocks = blocks(digests, id.size());
-    contents.put(owner, new ServedTree.OfContent(store, id, blocks, content.bytes(), reader));
+    List<Node> blocks = blocks(digests, id.size()).stream().map(Node::blob).toList();
+    contents.put(owner, new Served.OfContent(id, blocks, content.bytes(), reader));
     return Bytes.wrap(digests);
   }
 
@@ -165,88 +279,90 @@ public final class BlockExchange implements FileExchange {
   public Fetched fetchContent(
       Bytes index, long size, PeerId source, boolean isPayload, Listener listener)
       throws IOException, InterruptedException {
-    BlockStore cache = isPayload ? payloads : results;
+    BlockStore cache = (isPayload ? payloads : results).chargedTo(source.toString());
     // A size that no disk takes is refused before its digests are on the heap.
     cache.makeRoom(index.isLarge() ? size : 0);
     BlobId id = new BlobId(Digest.of(index.array()), size, (int) index.size());
     List<BlobId> blocks = blocks(index.array(), size);
-    Bytes stored = cache.bytes(blocks, () -> {});
-    ServedTree wanted = new ServedTree.OfContent(cache, id, blocks, stored, source);
-    Runnable pin = () -> blocks.forEach(block -> cache.has(block, source));
+    Inventory inventory = cache.inventory(List.of(source));
+    Runnable pin = () -> blocks.forEach(inventory::has);
     cache.pinBlocks(pin);
     // One turn lasts for the whole content, since a stream that waits would time out.
-    Semaphore turns = rounds(List.of(source));
+    Semaphore turn = turns(List.of(source));
     try {
-      while (!turns.tryAcquire(250, TimeUnit.MILLISECONDS)) {
+      while (!turn.tryAcquire(250, TimeUnit.MILLISECONDS)) {
         listener.progressed(0, size);
       }
       try {
         long present = 0;
-        for (BlobId block :
-            blocks.stream().distinct().filter(it -> cache.has(it, source)).toList()) {
-          // A block that a power failure has damaged would spoil each job with this content.
+        for (BlobId block : blocks.stream().distinct().filter(inventory::has).toList()) {
+          // A block that the disk has damaged would spoil each job with this content.
           present += cache.isIntact(block) ? block.size() : 0;
           listener.progressed(present, size);
           Spool.takeTurn();
         }
         cache.makeRoom(2 * size - present);
-        new Download(host, cache, wanted, List.of(source), _ -> new Semaphore(1), Duration.ZERO)
-            .run(List.of(source), listener);
+        WantList wants = new WantList(cache, inventory, false);
+        wants.begin(blocks.stream().map(Node::blob).toList());
+        var context = new Download.Context(host, cache, _ -> new Semaphore(1), Duration.ZERO, null);
+        new Download(context, id, wants).run(withoutTickets(List.of(source)), listener);
       } finally {
-        turns.release();
+        turn.release();
+        inventory.flush();
       }
     } catch (IOException | InterruptedException | RuntimeException failed) {
       cache.unpinBlocks(pin);
       cache.keepForBreak(blocks, source);
       throw failed;
     }
-    return new Fetched(stored, () -> cache.unpinBlocks(pin));
+    return new Fetched(cache.bytes(blocks), () -> cache.unpinBlocks(pin));
   }
 
   @Override
   public synchronized void release(Object owner) {
     contents.remove(owner);
-    for (ServedTree tree : Objects.requireNonNullElse(owned.remove(owner), Set.<ServedTree>of())) {
-      if (tree.removeOwner(owner)) {
-        trees.remove(tree.id());
-        store.unpin(tree);
-        if (!tree.received().isEmpty()) {
-          released.put(tree.id(), tree);
-        }
+    store.unpin(owner);
+    Owner sharing = owners.remove(owner);
+    if (sharing != null) {
+      for (BlobId tree : sharing.trees) {
+        shared.computeIfPresent(
+            tree, (_, it) -> it.owners().remove(sharing) && it.owners().isEmpty() ? null : it);
       }
     }
   }
 
-  private synchronized ServedTree own(Object owner, BlobId id, boolean shares) {
-    ServedTree tree =
-        trees.computeIfAbsent(
-            id, _ -> Objects.requireNonNullElse(released.remove(id), new ServedTree(store, id)));
-    tree.addOwner(owner, shares);
-    owned.computeIfAbsent(owner, _ -> new HashSet<>()).add(tree);
-    store.pin(tree, id);
-    return tree;
-  }
-
-  private Optional<ServedTree> find(BlobId id, PeerId asker) {
-    for (ServedTree.OfContent content : contents.values()) {
-      if (content.id().equals(id) && content.peer.equals(asker)) {
+  /** The id of a tree is no permission: a command on a worker can learn those of other jobs. */
+  private Optional<Served> find(BlobId id, PeerId asker, ByteString ticket) {
+    for (Served.OfContent content : contents.values()) {
+      if (content.id().equals(id) && content.reader().equals(asker)) {
         return Optional.of(content);
       }
     }
-    return store.mayRead(id, asker.toString()) ? Optional.of(kept(id)) : find(id);
+    Referrals referrals = referralsFor(id, asker);
+    if (referrals != null || store.mayRead(id, asker.toString())) {
+      return Optional.of(new Served.AsSource(store, id, asker, referrals, () -> repair(id)));
+    }
+    return sourceOf(new Ticket(id, ticket))
+        .map(
+            source -> {
+              Fetch fetch = new Fetch(id, Set.of(source));
+              return new Served.AsPartner(store, id, source, () -> fetches.containsKey(fetch));
+            });
   }
 
-  private synchronized ServedTree kept(BlobId id) {
-    ServedTree tree = kept.computeIfAbsent(id, _ -> new ServedTree(store, id));
-    tree.addOwner(this, true);
-    return tree;
+  /** Null unless the tree is shared with this peer. */
+  private synchronized @Nullable Referrals referralsFor(BlobId id, PeerId asker) {
+    SharedTree tree = shared.get(id);
+    return tree != null && tree.owners().stream().anyMatch(owner -> owner.readers.contains(asker))
+        ? tree.referrals()
+        : null;
   }
 
-  private synchronized Optional<ServedTree> find(BlobId id) {
-    return Optional.ofNullable(trees.getOrDefault(id, released.get(id)));
+  private synchronized Optional<PeerId> sourceOf(Ticket ticket) {
+    return Optional.ofNullable(sourceByTicket.get(ticket));
   }
 
-  private synchronized Semaphore rounds(Object peer) {
-    return rounds.computeIfAbsent(peer, _ -> new Semaphore(ROUNDS_PER_PEER, true));
+  private synchronized Semaphore turns(Object peer) {
+    return turns.computeIfAbsent(peer, _ -> new Semaphore(TURNS_PER_PEER, true));
   }
 }

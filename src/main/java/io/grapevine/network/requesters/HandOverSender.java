@@ -61,6 +61,7 @@ final class HandOverSender {
           new Transfer(UUID.randomUUID(), successor, some.stream().map(SizedJob::id).toList());
       store.send(transfer);
       context.local().suspend(transfer.jobs());
+      context.local().handingOver(transfer.jobs(), successor);
       try {
         deliver(transfer, some, end);
         settled(transfer, true);

@@ -51,11 +51,12 @@ final class BlockController {
   @PostMapping(consumes = APPLICATION_OCTET_STREAM_VALUE)
   @ResponseStatus(HttpStatus.NO_CONTENT)
   void write(HttpServletRequest request) throws IOException {
+    BlockStore charged = store.chargedTo(String.valueOf(request.getRemoteUser()));
     InputStream in = new BufferedInputStream(request.getInputStream());
     for (String line = line(in); !line.isEmpty(); line = line(in)) {
       BlobId id = id(line);
       try {
-        if (!store.write(id.digest(), (int) id.size(), in)) {
+        if (!charged.write(id.digest(), (int) id.size(), in)) {
           throw invalid("The bytes after %s have another digest. Send them again.".formatted(id));
         }
       } catch (EOFException early) {

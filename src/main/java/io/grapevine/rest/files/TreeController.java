@@ -85,13 +85,14 @@ final class TreeController {
     try (var _ = reserve()) {
       Tree before = base == null ? Tree.of(List.of()) : tree(base);
       String name = Tree.Entry.folder(Objects.requireNonNullElse(path, "")).path();
-      BlobId content = Blobs.write(store, request.getInputStream());
+      BlockStore charged = store.chargedTo(String.valueOf(request.getRemoteUser()));
+      BlobId content = Blobs.write(charged, request.getInputStream());
       long now = Instant.EPOCH.until(Instant.now(), ChronoUnit.NANOS);
       Tree.Entry file =
           new Tree.Entry(name, Tree.Type.FILE, executable ? 0755 : 0644, now, content, null);
       Tree tree = before.plus(Tree.of(List.of(file)));
-      BlobId stored = tree.write(store);
-      store.sync(List.of(stored));
+      BlobId stored = tree.write(charged);
+      store.sync();
       return new Stored(stored.toString(), tree.size());
     } catch (IllegalArgumentException wrong) {
       throw Parameters.wrong(

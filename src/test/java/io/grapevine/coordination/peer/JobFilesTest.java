@@ -1,11 +1,13 @@
 package io.grapevine.coordination.peer;
 
 import static io.grapevine.testing.JobSamples.ECHO;
+import static io.grapevine.testing.JobSamples.SLOT_ORIGIN;
 import static io.grapevine.testing.JobSamples.job;
 import static io.grapevine.testing.JobSamples.peer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.entry;
 import static org.awaitility.Awaitility.await;
 
 import io.grapevine.coordination.FilesArrivingException;
@@ -13,11 +15,15 @@ import io.grapevine.coordination.PayloadError;
 import io.grapevine.coordination.WorkCatalog;
 import io.grapevine.coordination.WorkTypeDescription;
 import io.grapevine.files.BlockStore;
+import io.grapevine.files.Tree;
+import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
+import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobOptions;
 import io.grapevine.job.JobSpec;
+import io.grapevine.job.ReservationId;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.testing.NoFiles;
@@ -38,7 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class JobFilesTest extends NoFiles implements WorkCatalog {
-  private static final BlobId TREE = new BlobId(Digest.of(new byte[1]), 1);
+  private static final BlobId TREE = Tree.EMPTY.id();
   private static final Content NAMING =
       Content.of(Content.JSON, ("{\"files\":\"" + TREE + "\"}").getBytes(UTF_8));
   private static final JobSpec JOB =
@@ -52,6 +58,9 @@ class JobFilesTest extends NoFiles implements WorkCatalog {
 
   private final JobFiles files = new JobFiles(peer(99), this, this, Duration.ofDays(1));
   private final Map<Object, BlobId> shared = new ConcurrentHashMap<>();
+  private final Map<Object, PeerId> readers = new ConcurrentHashMap<>();
+  private final Map<PeerId, Digest> accepted = new ConcurrentHashMap<>();
+  private final Map<PeerId, Digest> shown = new ConcurrentHashMap<>();
   private final CountDownLatch arrived = new CountDownLatch(1);
   private final AtomicInteger fetches = new AtomicInteger();
   @TempDir private Path folder;
@@ -70,11 +79,42 @@ class JobFilesTest extends NoFiles implements WorkCatalog {
     Assignment attempt = Runs.assignment(1);
     files.offerAgain(attempt, NAMING);
     assertThat(shared).isEmpty();
-    store().keep(TREE, Instant.now().plusSeconds(3600), List.of());
+    store().keep(Tree.EMPTY.write(store()), Instant.now().plusSeconds(3600), List.of());
 
     files.offerAgain(attempt, NAMING);
 
     assertThat(shared).containsEntry(attempt, TREE);
+  }
+
+  @Test
+  void treeOfAResultIsServedToItsRequester() throws IOException {
+    Assignment attempt = Runs.assignment(1);
+    Tree.EMPTY.write(store());
+
+    files.offer(attempt, ECHO, NAMING);
+
+    assertThat(readers).containsExactly(entry(attempt, attempt.requester()));
+  }
+
+  @Test
+  void heirShowsAWorkerTheTicketThatItAccepts() {
+    Assignment attempt = new Assignment(peer(1), new AttemptId(JOB.id(), 1), new ReservationId(7));
+    files.serveToHeirs(attempt, ECHO, NAMING);
+
+    files.takeOver(
+        List.of(
+            new JobEvent.Submitted(JOB.id(), Instant.EPOCH, JOB, attempt.requester()),
+            new JobEvent.Awarded(
+                JOB.id(),
+                Instant.EPOCH,
+                attempt.attempt(),
+                peer(2),
+                attempt.reservation(),
+                SLOT_ORIGIN,
+                List.of())));
+
+    await().until(() -> !accepted.isEmpty());
+    assertThat(shown).containsExactly(entry(peer(2), accepted.get(attempt.requester())));
   }
 
   @Test
@@ -107,6 +147,21 @@ class JobFilesTest extends NoFiles implements WorkCatalog {
     fetches.incrementAndGet();
     arrived.await();
     return 0;
+  }
+
+  @Override
+  public void allow(Object owner, PeerId reader) {
+    readers.put(owner, reader);
+  }
+
+  @Override
+  public void acceptTicket(BlobId tree, PeerId source, Digest ticket) {
+    accepted.put(source, ticket);
+  }
+
+  @Override
+  public void fetchWithTickets(Object owner, BlobId tree, Map<PeerId, Digest> tickets) {
+    shown.putAll(tickets);
   }
 
   @Override

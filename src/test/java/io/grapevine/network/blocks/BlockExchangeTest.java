@@ -1,6 +1,7 @@
 package io.grapevine.network.blocks;
 
 import static io.grapevine.job.BlobId.BLOCK_SIZE;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -13,7 +14,6 @@ import io.grapevine.files.BlockStore;
 import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.FileExchange.Listener;
-import io.grapevine.files.Manifest;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Bytes;
@@ -29,13 +29,15 @@ import io.grapevine.network.NetworkObserver;
 import io.grapevine.network.Networks;
 import io.grapevine.network.Topics;
 import io.grapevine.network.wire.BlockAnswer;
+import io.grapevine.network.wire.BlockReply;
 import io.grapevine.network.wire.BlockRequest;
-import io.grapevine.network.wire.TradingPartner;
+import io.grapevine.network.wire.WantedBlocks;
+import io.grapevine.network.wire.WireFields;
 import io.grapevine.testing.Damage;
 import java.io.ByteArrayInputStream;
+import java.io.File;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,8 +45,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -91,6 +93,12 @@ class BlockExchangeTest {
       return files.fetchContent(index, BLOCK_SIZE + 10, from, isPayload, Listener.NONE);
     }
 
+    /** As a worker of the job that the source shares its trees for. */
+    long fetch(BlobId tree, Peer source) throws IOException, InterruptedException {
+      source.files.allow(JOB, host.peerId());
+      return fetch(tree, source.host);
+    }
+
     long fetch(BlobId tree, Host source) throws IOException, InterruptedException {
       host.connect(source.peerId(), source.addresses(), SOON);
       return files.fetch(JOB, tree, List.of(source.peerId()), Listener.NONE);
@@ -109,70 +117,163 @@ class BlockExchangeTest {
     byte[] large = bytes(BLOCK_SIZE + 1000);
     BlobId tree = share(source, large, bytes(10), new byte[0]);
 
-    assertThat(worker.fetch(tree, source.host)).isCloseTo(large.length, within(1000L));
+    assertThat(worker.fetch(tree, source)).isCloseTo(large.length, within(1000L));
     assertThat(worker.store().hasTree(tree)).isTrue();
-    assertThat(worker.fetch(tree, source.host)).isZero();
+    assertThat(worker.fetch(tree, source)).isZero();
 
     large[BLOCK_SIZE]++;
     BlobId changed = share(source, large);
-    assertThat(worker.fetch(changed, source.host)).isBetween(1000L, 5L << 19);
+    assertThat(worker.fetch(changed, source)).isBetween(1000L, 5L << 19);
   }
 
   @Test
-  void sourceSendsManySmallBlocksInOneAnswerAndOthersToTheNextPeer() throws Exception {
+  void editDeepInAProjectTakesOneRequestAndItsDirectories() throws Exception {
     Peer source = peer();
-    BlobId tree = share(source, files(100, 10));
-    Host first = host();
+    Peer worker = peer();
+    List<Tree.Entry> entries = new ArrayList<>();
+    for (int i = 0; i < 3000; i++) {
+      entries.add(file(source, "%d/%d/%d/%d".formatted(i % 7, i % 11, i % 13, i), bytes(100)));
+    }
+    worker.fetch(share(source, Tree.of(entries)), source);
+    entries.set(0, file(source, entries.getFirst().path(), bytes(100)));
+    BlobId edited = share(source, Tree.of(entries));
+    source.files.allow(JOB, worker.host.peerId());
 
-    BlockAnswer one = ask(first, source.host, all(tree, 1, 101).setBytesMax(500).setRecord(of(1)));
-    BlockAnswer two = ask(host(), source.host, all(tree, 1, 101).setRecord(of(2)));
+    BlockAnswer answer = ask(worker.host, source.host, root(edited).setPush(true));
 
-    assertThat(one.getBlocksList()).hasSize(50);
-    assertThat(two.getBlocksList()).hasSize(50).doesNotContainAnyElementsOf(one.getBlocksList());
-    assertThat(two.getPartnersList()).containsExactly(partner(first).setRecord(of(1)).build());
+    assertThat(answer.getPushedList()).hasSize(4);
+    assertThat(worker.fetch(edited, source)).isLessThan(3000);
+    assertThat(worker.store().check(edited)).isTrue();
   }
 
   @Test
-  void workerGetsFromAPartnerWhatTheSourceDoesNotSend() throws Exception {
+  void resultSparesTheInputAndTheNextInputSparesTheResult() throws Exception {
+    Peer requester = peer();
+    Peer worker = peer();
+    byte[] input = bytes(300_000);
+    byte[] output = bytes(300_000);
+    worker.fetch(share(requester, input), requester);
+
+    assertThat(requester.fetch(share(worker, output, input), worker)).isLessThan(301_000);
+    assertThat(worker.fetch(share(requester, input, output), requester)).isLessThan(1000);
+  }
+
+  @Test
+  void workerGetsFromAPartnerWhatTheSourceHasSentThere() throws Exception {
     Peer source = peer();
     Peer first = peer();
-    BlobId tree = share(source, files(9, 1 << 20));
-    first.fetch(tree, source.host);
+    Peer second = peer();
+    BlobId tree = share(source, files(12, 1 << 20));
+    first.fetch(tree, source);
     first.files.release(JOB);
-    Host slow =
-        scripted(
-            stream -> {
-              var _ = request(stream);
-              send(stream, source, tree, BlockAnswer.newBuilder().addBlocks(0));
-              int number = wanted(request(stream)).nextSetBit(0);
-              var answer = BlockAnswer.newBuilder().addPartners(partner(first.host));
-              send(stream, source, tree, answer.addBlocks(number));
-              stream.input().readAllBytes();
-            });
+    source.files.allow(JOB, second.host.peerId());
+    ByteString ticket = ask(second.host, source.host, root(tree)).getTicket();
+
+    var request = file(tree, 0).setRecord(ByteString.copyFromUtf8("a record"));
+    assertThat(reply(second.host, source.host, request).getPartner().getPeer().toByteArray())
+        .isEqualTo(first.host.peerId().toBytes());
+    assertThat(reply(second.host, first.host, file(tree, 0).setTicket(ticket)))
+        .isEqualTo(BlockReply.getDefaultInstance());
+    second.fetch(tree, source);
+    assertThat(second.store().check(tree)).isTrue();
+  }
+
+  @Test
+  void workerGetsFromTheSourceWhatAPartnerDoesNotSend() throws Exception {
+    Peer source = peer();
+    Peer first = peer();
+    BlobId tree = share(source, files(12, 1 << 20));
+    first.fetch(tree, source);
+    first.host.close();
     Peer second = peer();
 
-    second.fetch(tree, slow);
+    second.fetch(tree, source);
 
-    assertThat(second.store().hasTree(tree)).isTrue();
+    assertThat(second.store().check(tree)).isTrue();
   }
 
   @Test
   void fetchContinuesAfterABreakWithoutTheBlocksThatItHas() throws Exception {
     Peer source = peer();
-    BlobId tree = share(source, files(3, 1000));
+    byte[][] files = files(3, 1000);
+    BlobId tree = share(source, files);
     AtomicInteger streams = new AtomicInteger();
     Host breaking =
         scripted(
             stream -> {
               boolean breaks = streams.incrementAndGet() == 1;
-              for (int round = 0; !breaks || round < 2; round++) {
-                int number = wanted(request(stream)).nextSetBit(0);
-                send(stream, source, tree, BlockAnswer.newBuilder().addBlocks(number));
+              try (PieceOutput out = new PieceOutput(stream.output(), new LinkRate())) {
+                for (int blocks = 0; !breaks || blocks < 2; ) {
+                  WantedBlocks wanted = request(stream).getWanted(0);
+                  WireFields.send(out, BlockAnswer.newBuilder());
+                  for (int i = 0; i < wanted.getChildrenCount() && (!breaks || blocks++ < 2); i++) {
+                    WireFields.send(out, BlockReply.newBuilder());
+                    out.write(
+                        wanted.getPathCount() == 0
+                            ? source.store().read(tree.digest())
+                            : files[wanted.getChildren(i)]);
+                    out.flush();
+                  }
+                }
               }
             });
 
     assertThat(peer().fetch(tree, breaking)).isEqualTo(tree.size() + 3000);
     assertThat(streams).hasValueGreaterThan(1);
+  }
+
+  @Test
+  void borrowerThatHasLearnedTheIdOfATreeGetsItFromNobody() throws Exception {
+    Peer victim = peer();
+    Peer worker = peer();
+    Peer thief = peer();
+    BlobId tree = share(victim, "name,salary".getBytes(UTF_8));
+    worker.fetch(tree, victim);
+
+    for (Peer holder : List.of(victim, worker)) {
+      assertThatThrownBy(() -> thief.fetch(tree, holder.host))
+          .isInstanceOf(NoSuchFileException.class);
+    }
+    // Nor does it get the tree by naming it in a job of its own, even where it is kept.
+    worker
+        .store()
+        .keep(List.of(tree), Instant.now().plusSeconds(600), List.of(), victim.host.peerId());
+    thief.files.shareTree(JOB, tree);
+    assertThatThrownBy(() -> worker.fetch(tree, thief)).isInstanceOf(NoSuchFileException.class);
+    // That fetch has made the worker accept a ticket from the thief.
+    ByteString ticket = ask(worker.host, thief.host, root(tree)).getTicket();
+    assertThat(reply(thief.host, worker.host, root(tree).setTicket(ticket)).getMissing()).isTrue();
+  }
+
+  @Test
+  void heirGetsATreeFromAWorkerWithItsTicketOnly() throws Exception {
+    Peer requester = peer();
+    Peer worker = peer();
+    Peer heir = peer();
+    BlobId tree = share(requester, bytes(10));
+    worker.fetch(tree, requester);
+    Digest ticket = Digest.of(bytes(32));
+    worker.files.acceptTicket(tree, requester.host.peerId(), ticket);
+    PeerId from = worker.host.peerId();
+    heir.host.connect(from, worker.host.addresses(), SOON);
+
+    assertThatThrownBy(
+            () -> heir.files.fetchWithTickets(JOB, tree, Map.of(from, Digest.of(bytes(32)))))
+        .isInstanceOf(NoSuchFileException.class);
+    heir.files.fetchWithTickets(JOB, tree, Map.of(from, ticket));
+
+    assertThat(heir.store().hasTree(tree)).isTrue();
+  }
+
+  @Test
+  void pathThatLeadsOutOfTheTreeEndsTheStream() throws Exception {
+    Peer source = peer();
+    BlobId tree = share(source, bytes(10));
+    Host hostile = host();
+    source.files.allow(JOB, hostile.peerId());
+
+    assertThatThrownBy(() -> reply(hostile, source.host, file(tree, 1)))
+        .isInstanceOf(IOException.class);
   }
 
   @Test
@@ -202,46 +303,34 @@ class BlockExchangeTest {
   }
 
   @Test
-  void partnerGivesNoBlockThatItHadBefore() throws Exception {
-    Peer source = peer();
-    Peer worker = peer();
-    byte[] secret = bytes(10);
-    worker.fetch(share(source, secret), source.host);
-    BlobId tree = share(source, secret, bytes(10));
-    worker.fetch(tree, source.host);
-
-    BlockAnswer answer = ask(host(), worker.host, all(tree, 0, 3));
-
-    assertThat(answer.getBlocksList()).containsExactlyInAnyOrder(0, 2);
-  }
-
-  @Test
   void treeThatNamesTheBlockOfAnotherPeerDoesNotArrive() throws Exception {
     Peer owner = peer();
     Peer successor = peer();
     Peer thief = peer();
     byte[] secret = bytes(10);
-    successor.fetch(share(owner, secret), owner.host);
+    successor.fetch(share(owner, secret), owner);
     BlobId named = new BlobId(Digest.of(secret), secret.length);
     BlobId forged = Tree.of(List.of(Tree.Entry.file("loot", named, 0))).write(thief.store());
     thief.files.shareTree(JOB, forged);
 
-    assertThatThrownBy(() -> successor.fetch(forged, thief.host))
+    assertThatThrownBy(() -> successor.fetch(forged, thief))
         .isInstanceOf(NoSuchFileException.class);
 
     thief.store().write(secret);
-    assertThat(successor.fetch(forged, thief.host)).isEqualTo(secret.length);
+    assertThat(successor.fetch(forged, thief)).isEqualTo(secret.length);
   }
 
-  @Test
-  void damagedBlockIsNotStoredAndTheSourceRemovesIt() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {10, 300_000})
+  void damagedBlockIsNotStoredAndTheSourceRemovesIt(int size) throws Exception {
     Peer source = peer();
     Peer worker = peer();
-    BlobId tree = share(source, bytes(10));
-    BlobId block = Manifest.of(source.store(), tree).block(1);
-    Damage.flip(source.folder, source.store().read(block.digest()));
+    byte[] file = bytes(size);
+    BlobId tree = share(source, file);
+    BlobId block = new BlobId(Digest.of(file), size);
+    Damage.flip(source.folder, file);
 
-    assertThatThrownBy(() -> worker.fetch(tree, source.host)).hasMessageContaining("again");
+    assertThatThrownBy(() -> worker.fetch(tree, source)).hasMessageContaining("again");
 
     assertThat(worker.store().has(block)).isFalse();
     assertThat(source.store().has(block)).isFalse();
@@ -252,7 +341,7 @@ class BlockExchangeTest {
     Peer worker = peer();
     Peer requester = peer();
     byte[] file = bytes(10);
-    requester.fetch(share(worker, file), worker.host);
+    requester.fetch(share(worker, file), worker);
     Damage.flip(requester.folder, file);
     BlobId next = share(worker, file, bytes(20));
 
@@ -267,14 +356,14 @@ class BlockExchangeTest {
     Peer worker = peer();
     Peer home = peer();
     Peer laptop = peer();
-    BlobId tree = share(worker, bytes(10));
-    home.fetch(tree, worker.host);
+    byte[] file = bytes(10);
+    BlobId tree = share(worker, file);
+    home.fetch(tree, worker);
     List<String> readers = List.of(laptop.host.peerId().toString());
     home.store().keep(List.of(tree), Instant.now().plusSeconds(600), readers, worker.host.peerId());
     worker.files.release(JOB);
     worker.store().keep(tree, Instant.EPOCH, List.of(home.host.peerId().toString()));
-    Damage.flip(
-        home.folder, home.store().read(Manifest.of(home.store(), tree).block(damaged).digest()));
+    Damage.flip(home.folder, damaged == 0 ? home.store().read(tree.digest()) : file);
 
     // On a busy machine, the repair may take longer than the home waits for it.
     await()
@@ -286,33 +375,35 @@ class BlockExchangeTest {
   }
 
   @Test
-  void answerWithAnUnwantedBlockIsRefused() throws Exception {
+  void blockWithOtherBytesIsRefused() throws Exception {
     Peer worker = peer();
     Host hostile =
         scripted(
             stream -> {
               var _ = request(stream);
-              BlockAnswer answer = BlockAnswer.newBuilder().addBlocks(7).build();
-              stream.output().write(LengthPrefixed.frame(answer.toByteArray()));
+              try (PieceOutput out = new PieceOutput(stream.output(), new LinkRate())) {
+                out.write(new byte[2 + BLOCK_SIZE]);
+                out.flush();
+              }
             });
 
     assertThatThrownBy(
             () ->
                 worker.fetch(Bytes.wrap(bytes(64)), new Peer(hostile, worker.files, folder), true))
-        .hasMessageContaining("not wanted");
+        .hasMessageContaining("wrong content");
   }
 
   @Test
-  void fullDiskFailsTheFetchBeforeTheContentComes() throws Exception {
+  void fullDiskFailsTheFetchAndTheNextOneContinuesIt() throws Exception {
     Peer source = peer();
     Peer worker = peer();
     BlobId tree = share(source, files(2, 1000));
-    free = (256 << 20) + 1500;
+    free = BlockStore.RESERVE + 500;
 
-    assertThatThrownBy(() -> worker.fetch(tree, source.host)).isInstanceOf(DiskFullException.class);
+    assertThatThrownBy(() -> worker.fetch(tree, source)).isInstanceOf(DiskFullException.class);
 
     free = Long.MAX_VALUE / 4;
-    assertThat(worker.fetch(tree, source.host)).isEqualTo(2000);
+    assertThat(worker.fetch(tree, source)).isEqualTo(2000);
   }
 
   @Test
@@ -355,7 +446,7 @@ class BlockExchangeTest {
 
     source.files.release(JOB);
     BlobId id = new BlobId(Digest.of(index.array()), content.size(), (int) index.size());
-    assertThat(ask(reader.host, source.host, all(id, 0, 2)).getUnknown()).isTrue();
+    assertThat(ask(reader.host, source.host, root(id)).getUnknown()).isTrue();
   }
 
   @Test
@@ -364,15 +455,15 @@ class BlockExchangeTest {
     Peer worker = peer();
     Bytes index = source.share(Content.of("text/plain", bytes(BLOCK_SIZE + 10)), worker);
     var _ = worker.fetch(index, source, true);
-    CompletableFuture<BitSet> asked = new CompletableFuture<>();
-    Host thief = scripted(stream -> asked.complete(wanted(request(stream))));
+    CompletableFuture<BlockRequest> asked = new CompletableFuture<>();
+    Host thief = scripted(stream -> asked.complete(request(stream)));
 
     assertThatThrownBy(() -> worker.fetch(index, new Peer(thief, source.files, folder), true))
         .isInstanceOf(IOException.class);
 
-    assertThat(asked.get().cardinality()).isEqualTo(2);
+    assertThat(asked.get().getWanted(0).getChildrenList()).contains(0);
     BlobId id = new BlobId(Digest.of(index.array()), BLOCK_SIZE + 10, (int) index.size());
-    assertThat(ask(thief, worker.host, all(id, 0, 2)).getUnknown()).isTrue();
+    assertThat(ask(thief, worker.host, root(id)).getUnknown()).isTrue();
   }
 
   @Test
@@ -383,7 +474,7 @@ class BlockExchangeTest {
     Bytes index = source.share(content, worker);
     var _ = worker.fetch(index, source, true);
 
-    Files.write(lastBlock(worker, "payloads", index), bytes(10));
+    assertThat(Damage.flip(worker.folder, content.bytes().slice(0, 100).array())).isOne();
 
     assertThat(worker.fetch(index, source, true).array()).isEqualTo(content.bytes().array());
   }
@@ -396,13 +487,11 @@ class BlockExchangeTest {
     Bytes used = requester.fetch(source.share(content, requester), source, false);
     Bytes index = source.share(Content.of("text/plain", bytes(BLOCK_SIZE + 10)), requester);
     FileExchange.Fetched other = requester.fetchPinned(index, source, false);
-    assertThat(lastBlock(requester, "results", index)).exists();
+    assertThat(bytesOfResults(requester)).isGreaterThan(2L * BLOCK_SIZE);
 
     other.release().run();
 
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> !Files.exists(lastBlock(requester, "results", index)));
+    await().atMost(Duration.ofMinutes(1)).until(() -> bytesOfResults(requester) < 2L * BLOCK_SIZE);
     assertThat(used.array()).isEqualTo(content.bytes().array());
   }
 
@@ -431,9 +520,9 @@ class BlockExchangeTest {
     return new WeakReference<>(source);
   }
 
-  private static Path lastBlock(Peer peer, String cache, Bytes index) {
-    String name = Digest.ofDigest(index.slice(Digest.SIZE_BYTES, index.size()).array()).hex();
-    return peer.folder.resolve(cache, name.substring(0, 2), name);
+  private static long bytesOfResults(Peer peer) {
+    File[] files = peer.folder.resolve("results/packs").toFile().listFiles();
+    return Arrays.stream(files).mapToLong(File::length).sum();
   }
 
   private Host host() throws IOException {
@@ -457,55 +546,55 @@ class BlockExchangeTest {
   private static BlobId share(Peer peer, byte[]... files) throws IOException {
     List<Tree.Entry> entries = new ArrayList<>();
     for (byte[] file : files) {
-      BlobId content = Blobs.write(peer.store(), new ByteArrayInputStream(file));
-      entries.add(Tree.Entry.file("%03d".formatted(entries.size()), content, 0));
+      entries.add(file(peer, "%03d".formatted(entries.size()), file));
     }
-    BlobId tree = Tree.of(entries).write(peer.store());
-    peer.files.shareTree(JOB, tree);
-    return tree;
+    return share(peer, Tree.of(entries));
   }
 
-  private static BlockRequest.Builder all(BlobId tree, int from, int to) {
-    BitSet wanted = new BitSet();
-    wanted.set(from, to);
+  private static BlobId share(Peer peer, Tree tree) throws IOException {
+    peer.files.shareTree(JOB, tree.write(peer.store()));
+    return tree.id();
+  }
+
+  private static Tree.Entry file(Peer peer, String path, byte[] content) throws IOException {
+    return Tree.Entry.file(path, Blobs.write(peer.store(), new ByteArrayInputStream(content)), 0);
+  }
+
+  private static BlockRequest.Builder root(BlobId tree) {
     return BlockRequest.newBuilder()
         .setTree(tree.toString())
-        .setWanted(ByteString.copyFrom(wanted.toByteArray()))
-        .setBytesMax(BLOCK_SIZE);
+        .addWanted(WantedBlocks.newBuilder().addChildren(0));
+  }
+
+  private static BlockRequest.Builder file(BlobId tree, int number) {
+    return root(tree).setWanted(0, WantedBlocks.newBuilder().addPath(0).addChildren(number));
   }
 
   private static BlockAnswer ask(Host from, Host to, BlockRequest.Builder request)
       throws IOException {
+    return BlockAnswer.parseFrom(frame(from, to, request, 0));
+  }
+
+  private static BlockReply reply(Host from, Host to, BlockRequest.Builder request)
+      throws IOException {
+    return BlockReply.parseFrom(frame(from, to, request, 1));
+  }
+
+  private static byte[] frame(Host from, Host to, BlockRequest.Builder request, int skipped)
+      throws IOException {
     from.connect(to.peerId(), to.addresses(), SOON);
-    try (Stream stream = from.open(to.peerId(), List.of(Topics.BLOCKS_PROTOCOL), SOON)) {
-      stream.output().write(LengthPrefixed.frame(request.build().toByteArray()));
-      return BlockAnswer.parseFrom(LengthPrefixed.read(stream.input(), BlockServer.FRAME_MAX));
+    try (Stream stream = from.open(to.peerId(), List.of(Topics.BLOCKS_PROTOCOL), SOON);
+        PieceInput in = new PieceInput(stream.input())) {
+      WireFields.send(stream.output(), request);
+      for (int i = 0; i < skipped; i++) {
+        var _ = LengthPrefixed.read(in, BlockServer.FRAME_MAX);
+      }
+      return LengthPrefixed.read(in, BlockServer.FRAME_MAX);
     }
   }
 
   private static BlockRequest request(Stream stream) throws IOException {
-    return BlockRequest.parseFrom(LengthPrefixed.read(stream.input(), BlockServer.FRAME_MAX));
-  }
-
-  private static BitSet wanted(BlockRequest request) {
-    return BitSet.valueOf(request.getWanted().toByteArray());
-  }
-
-  private static void send(Stream stream, Peer source, BlobId tree, BlockAnswer.Builder answer)
-      throws IOException {
-    BlobId block = Manifest.of(source.store(), tree).block(answer.getBlocks(0));
-    stream.output().write(LengthPrefixed.frame(answer.build().toByteArray()));
-    stream.output().write(source.store().read(block.digest()));
-  }
-
-  private static TradingPartner.Builder partner(Host host) {
-    return TradingPartner.newBuilder()
-        .setPeer(ByteString.copyFrom(host.peerId().toBytes()))
-        .setRecord(ByteString.copyFrom(host.signedRecord().encoded()));
-  }
-
-  private static ByteString of(int value) {
-    return ByteString.copyFrom(new byte[] {(byte) value});
+    return WireFields.read(stream.input(), BlockRequest.parser(), BlockServer.FRAME_MAX);
   }
 
   private byte[][] files(int count, int size) {

@@ -1,0 +1,59 @@
+package io.grapevine.files;
+
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Bytes;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.NoSuchFileException;
+
+/** Reads stored blocks as one run of bytes, fastest in order. Safe for use by many threads. */
+final class StoredBytes implements Bytes.Source {
+  /** Finds the block or the hole with the byte at an offset. */
+  @FunctionalInterface
+  interface Layout {
+    Blobs.Extent at(long offset) throws IOException;
+  }
+
+  private final BlockStore store;
+  private final Layout layout;
+  private final Runnable repair;
+
+  /** The rest of the current block, which begins at {@link #next}; -1 if there is none. */
+  private InputStream rest = InputStream.nullInputStream();
+
+  private long next = -1;
+
+  StoredBytes(BlockStore store, Layout layout, Runnable repair) {
+    this.store = store;
+    this.layout = layout;
+    this.repair = repair;
+  }
+
+  @Override
+  public synchronized byte[] read(long at) throws IOException {
+    Blobs.Extent extent = layout.at(at);
+    byte[] piece = new byte[(int) Math.min(extent.end() - at, Bytes.PIECE_MAX)];
+    BlobId block = extent.block();
+    if (block != null) {
+      boolean continues = at == next && at != extent.offset();
+      next = -1;
+      if (!continues) {
+        rest = open(block);
+        rest.skipNBytes(at - extent.offset());
+      }
+      int _ = rest.readNBytes(piece, 0, piece.length);
+      next = at + piece.length;
+    }
+    return piece;
+  }
+
+  private InputStream open(BlobId block) throws IOException {
+    if (!store.isIntact(block)) {
+      repair.run();
+      if (!store.isIntact(block)) {
+        throw new NoSuchFileException(block.toString(), null, "damaged or missing");
+      }
+    }
+    return store.open(block.digest());
+  }
+}

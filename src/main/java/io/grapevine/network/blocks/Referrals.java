@@ -1,0 +1,54 @@
+package io.grapevine.network.blocks;
+
+import com.google.protobuf.ByteString;
+import io.grapevine.job.Digest;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.limits.BoundedMap;
+import io.grapevine.network.wire.TradingPartner;
+import java.security.SecureRandom;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers to which fetcher a source has sent each block of a tree, so that the other fetchers can
+ * get it there. Safe for use by many threads.
+ */
+final class Referrals {
+  /** A block or a fetcher that is forgotten costs the source one more upload. */
+  private static final int BLOCKS_MAX = 32_768;
+
+  private static final int FETCHERS_MAX = 128;
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  /** A secret of the tree's fetchers. With it they show each other that the source serves them. */
+  final ByteString ticket;
+
+  private final Map<Digest, PeerId> holders = new BoundedMap<>(BLOCKS_MAX);
+  private final Map<PeerId, TradingPartner> fetchers = new BoundedMap<>(FETCHERS_MAX);
+
+  Referrals() {
+    byte[] secret = new byte[Digest.SIZE_BYTES];
+    RANDOM.nextBytes(secret);
+    ticket = ByteString.copyFrom(secret);
+  }
+
+  /**
+   * The other fetcher that was sent a block. If there is none, the asker is that fetcher from now
+   * on, and the caller sends it the block.
+   *
+   * @param record the asker's signed peer record
+   */
+  synchronized @Nullable TradingPartner holder(Digest block, PeerId asker, ByteString record) {
+    PeerId holder = holders.get(block);
+    if (holder != null && !holder.equals(asker) && fetchers.containsKey(holder)) {
+      return fetchers.get(holder);
+    }
+    holders.put(block, asker);
+    TradingPartner known = fetchers.get(asker);
+    if (known == null || !known.getRecord().equals(record)) {
+      ByteString peer = ByteString.copyFrom(asker.toBytes());
+      fetchers.put(asker, TradingPartner.newBuilder().setPeer(peer).setRecord(record).build());
+    }
+    return null;
+  }
+}

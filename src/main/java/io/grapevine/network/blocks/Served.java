@@ -1,0 +1,153 @@
+package io.grapevine.network.blocks;
+
+import com.google.protobuf.ByteString;
+import io.grapevine.files.BlockStore;
+import io.grapevine.files.Inventory;
+import io.grapevine.files.IoAction;
+import io.grapevine.files.Node;
+import io.grapevine.job.BlobId;
+import io.grapevine.job.Bytes;
+import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.transport.Sockets;
+import io.grapevine.network.wire.TradingPartner;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.NoSuchFileException;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** What the sender of one request may get. For one thread. */
+sealed interface Served {
+
+  /** The children of the empty path. */
+  List<Node> top();
+
+  /**
+   * Opens a block.
+   *
+   * @throws NoSuchFileException if it is not here
+   */
+  InputStream open(BlobId block) throws IOException;
+
+  /** Takes a few seconds at most to bring a block here that {@link #open} has missed. */
+  default void recover(BlobId block) throws IOException {}
+
+  private static InputStream open(BlockStore store, Inventory inventory, BlobId block)
+      throws IOException {
+    if (!inventory.has(block)) {
+      throw new NoSuchFileException(block.toString());
+    }
+    return store.open(block.digest());
+  }
+
+  /** A whole tree, for a peer that is allowed to read it. */
+  final class AsSource implements Served {
+    /** The blocks that the asker has had before. */
+    final Inventory ofAsker;
+
+    private final BlockStore store;
+    private final BlobId id;
+    private final PeerId asker;
+    private final @Nullable Referrals referrals;
+    private @Nullable IoAction repair;
+
+    /**
+     * @param referrals null for a tree that is only kept
+     */
+    AsSource(
+        BlockStore store, BlobId id, PeerId asker, @Nullable Referrals referrals, IoAction repair) {
+      this.ofAsker = store.inventory(List.of(asker));
+      this.store = store;
+      this.id = id;
+      this.asker = asker;
+      this.referrals = referrals;
+      this.repair = repair;
+    }
+
+    @Override
+    public List<Node> top() {
+      return List.of(Node.tree(id));
+    }
+
+    @Override
+    public InputStream open(BlobId block) throws IOException {
+      return Served.open(store, store.inventory(), block);
+    }
+
+    @Override
+    public void recover(BlobId block) throws IOException {
+      IoAction once = repair;
+      repair = null;
+      if (once != null) {
+        once.run();
+      }
+    }
+
+    ByteString ticket() {
+      return referrals == null ? ByteString.EMPTY : referrals.ticket;
+    }
+
+    /** See {@link Referrals#holder}. */
+    @Nullable TradingPartner holder(BlobId block, ByteString record) {
+      return referrals == null ? null : referrals.holder(block.digest(), asker, record);
+    }
+  }
+
+  /**
+   * A tree that this peer has fetched or is fetching, for a peer with its ticket. Only the blocks
+   * are served that the tree's source has had. Otherwise the source could name any block of the
+   * store in a tree, and read it with the ticket that it has given out itself.
+   */
+  final class AsPartner implements Served {
+    private static final Duration WAIT_MAX = Duration.ofSeconds(5);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
+
+    private final BlockStore store;
+    private final BlobId id;
+    private final Inventory ofSource;
+    private final BooleanSupplier isFetching;
+    private final long deadline = System.nanoTime() + WAIT_MAX.toNanos();
+
+    AsPartner(BlockStore store, BlobId id, PeerId source, BooleanSupplier isFetching) {
+      this.store = store;
+      this.id = id;
+      this.ofSource = store.inventory(List.of(source));
+      this.isFetching = isFetching;
+    }
+
+    @Override
+    public List<Node> top() {
+      return List.of(Node.tree(id));
+    }
+
+    @Override
+    public InputStream open(BlobId block) throws IOException {
+      return Served.open(store, ofSource, block);
+    }
+
+    /** The source refers to this peer as soon as it has begun to send it the block. */
+    @Override
+    public void recover(BlobId block) throws IOException {
+      try {
+        while (isFetching.getAsBoolean()
+            && !ofSource.has(block)
+            && System.nanoTime() - deadline < 0) {
+          Thread.sleep(POLL_INTERVAL);
+        }
+      } catch (InterruptedException interrupted) {
+        throw Sockets.interrupted(interrupted);
+      }
+    }
+  }
+
+  /** A payload or result, for the other peer of its attempt. Safe for use by many threads. */
+  record OfContent(BlobId id, List<Node> top, Bytes bytes, PeerId reader) implements Served {
+    @Override
+    public InputStream open(BlobId block) {
+      long at = (long) top.indexOf(Node.blob(block)) * BlobId.BLOCK_SIZE;
+      return bytes.slice(at, at + block.size()).stream();
+    }
+  }
+}
