@@ -1,9 +1,11 @@
 package io.grapevine.job;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.grapevine.libp2p.openssl.Libcrypto;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
+import java.util.Arrays;
 
 /**
  * A SHA-256 digest (FIPS 180-4), with or without a key.
@@ -14,6 +16,18 @@ public record Digest(String hex) {
   /** Length of the digest in bytes. */
   public static final int SIZE_BYTES = 32;
 
+  // A project has a digest for each file. Tables have no branch that random digits would
+  // mispredict, and are several times as fast as HexFormat under C1.
+  private static final byte[] DIGITS = "0123456789abcdef".getBytes(ISO_8859_1);
+  private static final byte[] VALUES = new byte[256];
+
+  static {
+    Arrays.fill(VALUES, (byte) -1);
+    for (byte value = 0; value < DIGITS.length; value++) {
+      VALUES[DIGITS[value]] = value;
+    }
+  }
+
   /**
    * @throws IllegalArgumentException if this is not a digest
    */
@@ -23,15 +37,12 @@ public record Digest(String hex) {
     }
   }
 
-  /** Several digests are made for each job, and a pattern would take most of their time. */
   private static boolean isHex(String text) {
-    for (int i = 0; i < text.length(); i++) {
-      char digit = text.charAt(i);
-      if (!((digit >= '0' && digit <= '9') || (digit >= 'a' && digit <= 'f'))) {
-        return false;
-      }
+    int all = 0;
+    for (byte digit : text.getBytes(ISO_8859_1)) {
+      all |= VALUES[digit & 0xff];
     }
-    return true;
+    return all >= 0;
   }
 
   /** Digests the content. */
@@ -54,12 +65,22 @@ public record Digest(String hex) {
 
   /** The digest with these 32 bytes. */
   public static Digest ofDigest(byte[] digest) {
-    return new Digest(HexFormat.of().formatHex(digest));
+    byte[] digits = new byte[2 * digest.length];
+    for (int i = 0; i < digest.length; i++) {
+      digits[2 * i] = DIGITS[(digest[i] >> 4) & 0xf];
+      digits[2 * i + 1] = DIGITS[digest[i] & 0xf];
+    }
+    return new Digest(new String(digits, ISO_8859_1));
   }
 
   /** The 32 bytes. */
   public byte[] toBytes() {
-    return HexFormat.of().parseHex(hex);
+    byte[] digits = hex.getBytes(ISO_8859_1);
+    byte[] digest = new byte[SIZE_BYTES];
+    for (int i = 0; i < digest.length; i++) {
+      digest[i] = (byte) ((VALUES[digits[2 * i]] << 4) | VALUES[digits[2 * i + 1]]);
+    }
+    return digest;
   }
 
   @Override

@@ -28,6 +28,13 @@ if version=$(version); then
   [ -f "$copy" ] && jar=$copy
 fi
 
+# A run ends before C2 has paid for itself, which doubles the processor time for 20 000 files. But
+# only C2 has a fast SHA-256, so it stays where the command cannot use that of OpenSSL.
+compiler=
+for library in /usr/lib/*-linux-gnu/libcrypto.so.3 /usr/lib64/libcrypto.so.3; do
+  if [ "$1" = run ] && [ -f "$library" ]; then compiler=-XX:TieredStopAtLevel=1; fi
+done
+
 # The classes of a run serve all commands. Before the first run, those of another command do.
 archive=$cache/run.jsa
 [ "$1" = run ] || [ -f "$archive" ] || archive=$cache/other.jsa
@@ -42,5 +49,5 @@ fi
 case " $* " in *" --collect "*) set -- -Xms8m "$@" ;; esac
 terminal=false
 [ -t 2 ] && [ "${TERM:-dumb}" != dumb ] && terminal=true
-exec "$java" -XX:+UseSerialGC -XX:-UsePerfData -Xlog:disable -Dgrapevine.archive="$archive" \
+exec "$java" $compiler -XX:+UseSerialGC -XX:-UsePerfData -Xlog:disable -Dgrapevine.archive="$archive" \
   -Dgrapevine.terminal=$terminal -Dgrapevine.script="$0" "$@"

@@ -29,12 +29,12 @@ import javax.crypto.AEADBadTagException;
 @SuppressWarnings("restricted") // checked in load()
 public final class Libcrypto {
   /** For fewer bytes, the calls cost more than they save. */
-  private static final int PIECE_MIN = 4 << 10;
+  private static final int PIECE_MIN = 1 << 10;
 
   private static final int PIECE_MAX = 64 << 10;
 
   /** The JDK handles so many bytes in the time that linking takes. */
-  private static final long LINK_AFTER = 16 << 20;
+  private static final long LINK_AFTER = 8 << 20;
 
   private static final int KEY_BYTES = 32;
   private static final int NONCE_BYTES = 12;

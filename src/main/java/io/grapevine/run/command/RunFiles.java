@@ -202,7 +202,7 @@ final class RunFiles {
     for (int i = 0; i < owners.size(); i++) {
       own.put(owners.get(i), ids.get(i + 1));
     }
-    Files.write(run.file("sent"), trees.getFirst().toBytes());
+    run.saveSentTree(trees.getFirst());
     uploadWith(sources, status);
     report(sources, git, status);
   }

@@ -66,6 +66,7 @@ final class RunRecord {
 
   final int number;
   private final Path directory;
+  private volatile @Nullable Tree sentTree;
 
   /** The arguments of {@code grapevine}. */
   List<String> words = List.of();
@@ -142,7 +143,14 @@ final class RunRecord {
 
   /** The tree that was sent, which is the base of the merge. */
   Tree sentTree() throws IOException {
-    return Tree.parse(Files.readAllBytes(file("sent")));
+    Tree known = sentTree;
+    return known != null ? known : Tree.parse(Files.readAllBytes(file("sent")));
+  }
+
+  /** Stores the tree that is sent. This process keeps it too, and so need not parse it again. */
+  void saveSentTree(Tree tree) throws IOException {
+    Files.write(file("sent"), tree.toBytes());
+    sentTree = tree;
   }
 
   Arguments arguments() throws UsageException {
