@@ -594,15 +594,4 @@ public final class Tree {
       diff(inner(old), inner(now), path, changes);
     }
   }
-
-  /** The entries that are new or differ in more than their time, and their parents. */
-  public Tree changedSince(Tree base) {
-    List<Entry> changed = new ArrayList<>();
-    for (Change change : diff(base, this)) {
-      if (change.after() != null && !change.after().isLike(change.before())) {
-        changed.add(change.after());
-      }
-    }
-    return of(changed, salt);
-  }
 }

@@ -4,29 +4,18 @@ import io.grapevine.files.BlockStore;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.Disk;
 import io.grapevine.files.DiskFullException;
-import io.grapevine.files.FileNames;
 import io.grapevine.files.Progress;
 import io.grapevine.files.Tree;
-import io.grapevine.files.Tree.Entry;
-import io.grapevine.run.folder.FolderIndex.Hashed;
-import io.grapevine.run.folder.Listing.Found;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A folder on this machine, to and from a {@link Tree}. The requester of a command calls {@link
- * #list}, {@link #snapshot} and {@link #merge}; the worker calls {@link #sync} and {@link
- * #collect}.
+ * #list}, {@link #snapshot} and {@link #merge}. A worker has a {@link WorkingCopy}.
  *
  * <p>Only {@link #list} follows links. The other methods stay inside the folder, also while a
  * command changes it, provided that the command cannot replace the folder itself.
@@ -35,13 +24,6 @@ import org.jspecify.annotations.Nullable;
  * {@link java.io.InterruptedIOException}.
  */
 public final class Folder {
-  /**
-   * The created and changed files.
-   *
-   * @param leftOut as {@link Listing#leftOut}
-   */
-  public record Changes(Tree tree, Map<String, String> leftOut) {}
-
   private final Path root;
   private final @Nullable Path indexFile;
   private @Nullable FolderIndex index;
@@ -81,105 +63,6 @@ public final class Folder {
   public Snapshot snapshot(Listing listing, Blocks.Sink sink, Progress progress)
       throws IOException {
     return new Snapshot(listing, index(), sink, progress);
-  }
-
-  private static Hashed hash(
-      Found file, long sizeMax, Blocks.Sink sink, Map<String, Hashed> settled) throws IOException {
-    long startMillis = System.currentTimeMillis();
-    try (OpenFolder folder = OpenFolder.of(file.root(), FileNames.parent(file.place()))) {
-      Hashed hashed = FileBlocks.hash(folder, FileNames.name(file.place()), sizeMax, sink);
-      if (hashed == null) {
-        throw new FileChangedException(file.path());
-      }
-      if (hashed.stamp().isSettledAt(startMillis)) {
-        settled.put(file.path(), hashed);
-      }
-      return hashed;
-    }
-  }
-
-  /**
-   * Finds what was created or changed since {@link #sync}, and stores its blocks. What cannot be
-   * read, is no file, leads outside or passes a limit is left out and named.
-   *
-   * @param isLeftOut is asked for a folder before its content
-   * @param bytesMax of the files that are read; the largest are left out
-   */
-  public Changes collect(Tree base, Predicate<String> isLeftOut, long bytesMax, Blocks.Sink into)
-      throws IOException {
-    makeRootUsable();
-    Listing listing = Listing.of(root, isLeftOut);
-    Map<String, String> leftOut = new ConcurrentSkipListMap<>(listing.leftOut());
-    List<Found> bySize = new ArrayList<>(listing.files());
-    bySize.sort(Comparator.comparingLong(file -> file.stamp().size()));
-    List<Found> changed = new ArrayList<>();
-    long bytes = 0;
-    for (Found file : bySize) {
-      Hashed known = index().find(file.path(), file.stamp());
-      if (known == null || !known.entry(file.path()).isLike(base.entry(file.path()))) {
-        bytes += file.stamp().size();
-        if (bytes <= bytesMax) {
-          changed.add(file);
-        } else {
-          leftOut.put(file.path(), "is too large");
-        }
-      }
-    }
-    Map<String, Entry> entries = new ConcurrentHashMap<>();
-    Map<String, Hashed> settled = new ConcurrentHashMap<>();
-    FileBlocks.forEachFile(
-        changed,
-        file -> file.stamp().size(),
-        file -> {
-          try {
-            Hashed hashed = hash(file, file.stamp().size(), unchecked(into), settled);
-            entries.put(file.path(), hashed.entry(file.path()));
-          } catch (UncheckedIOException notStored) {
-            throw notStored.getCause();
-          } catch (IOException unreadable) {
-            Parallel.checkInterrupt();
-            boolean isBusy = unreadable instanceof FileChangedException;
-            leftOut.put(file.path(), isBusy ? "changed while it was read" : "cannot be read");
-          }
-        });
-    remember(settled);
-    listing.others().forEach(entry -> entries.put(entry.path(), entry));
-    return new Changes(Tree.of(entries.values()).changedSince(base), leftOut);
-  }
-
-  /** A loss of power can keep the stamp of a file and lose its content, unless that is synced. */
-  private void remember(Map<String, Hashed> files) throws IOException {
-    try {
-      Disk.sync(OpenFolder.resolve(root, files.keySet()));
-    } catch (IOException notSynced) {
-      // A command that still runs may have removed a file. The files are read again next time.
-      Parallel.checkInterrupt();
-      return;
-    }
-    index().add(files);
-  }
-
-  /** Keeps a failure of the store apart from the failures of one file. */
-  private static Blocks.Sink unchecked(Blocks.Sink sink) {
-    return block -> {
-      try {
-        return sink.write(block);
-      } catch (IOException failed) {
-        throw new UncheckedIOException(failed);
-      }
-    };
-  }
-
-  /**
-   * Makes the folder equal to a tree. It deletes all else, and writes only the blocks that differ.
-   *
-   * @throws DiskFullException before it writes, if the files do not fit
-   * @throws IOException if a block is missing, or this system cannot have a name
-   */
-  public void sync(Tree tree, Blocks blocks) throws IOException {
-    makeRootUsable();
-    Files.createDirectories(root);
-    new FolderSync(root, index(), tree, blocks).run();
   }
 
   /**

@@ -256,7 +256,7 @@ public final class Listing {
   }
 
   private void addLink(OpenFolder folder, String path, String name) throws IOException {
-    String target = targetInside(root, folder, name);
+    String target = targetInside(root, folder.path(), folder.target(name));
     if (target == null) {
       leftOut.put(path, LEADS_OUTSIDE);
     } else {
@@ -265,22 +265,21 @@ public final class Listing {
     }
   }
 
-  /** The target of a symlink in the form of a tree; null if it leads out of the root. */
-  static @Nullable String targetInside(Path root, OpenFolder folder, String name)
-      throws IOException {
-    Path written = folder.path().resolve(folder.target(name));
+  /** The target of a symlink in a folder as a tree has it; null if it leads out of the root. */
+  static @Nullable String targetInside(Path root, Path folder, Path text) throws IOException {
+    Path written = folder.resolve(text);
     Path target = written.normalize();
     // The text alone can mislead: "link/.." is not ".", and the root can have a second path.
     Path parent = written.getParent();
     if (parent != null
-        && (!target.startsWith(root) || climbsLate(folder.target(name)))
+        && (!target.startsWith(root) || climbsLate(text))
         && Files.isDirectory(parent)) {
       target = parent.toRealPath().resolve(written.getFileName()).normalize();
     }
     if (!target.startsWith(root)) {
       return null;
     }
-    String relative = FileNames.of(folder.path().relativize(target));
+    String relative = FileNames.of(folder.relativize(target));
     return relative.isEmpty() ? "." : relative;
   }
 

@@ -157,7 +157,8 @@ final class LocalFiles implements MergePlan.Here {
 
   private @Nullable Entry link(String path) throws IOException {
     try (OpenFolder folder = OpenFolder.of(root, FileNames.parent(path))) {
-      String target = Listing.targetInside(root, folder, FileNames.name(path));
+      String target =
+          Listing.targetInside(root, folder.path(), folder.target(FileNames.name(path)));
       return target == null ? null : Entry.link(path, target);
     }
   }

@@ -2,11 +2,12 @@ package io.grapevine.run.worker;
 
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
+import io.grapevine.files.FileNames;
 import io.grapevine.files.IoAction;
 import io.grapevine.files.Tree;
 import io.grapevine.job.JobId;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.run.folder.Folder;
+import io.grapevine.run.folder.WorkingCopy;
 import io.grapevine.work.Console;
 import io.grapevine.work.JobContext;
 import io.grapevine.work.WorkException;
@@ -101,7 +102,7 @@ final class Execution {
       Path folder, RunResources machine, PeerId requester, RunPayload payload, long bytesFetched)
       throws InterruptedException {
     List<Integer> gpus = machine.gpus().take(payload.gpus());
-    List<String> folders = machine.folders().take(requester, payload.with());
+    List<String> folders = machine.folders().take(requester, payload.project());
     String engine = payload.image().flatMap(_ -> machine.lending().containers()).orElse("");
     long mark = Processes.create().mark();
     return new Execution(
@@ -181,6 +182,7 @@ final class Execution {
         stopSaving();
       }
       long nanos = System.nanoTime() - state.startNanos() - supervisor.sinceEnd().toNanos();
+      awaitLateWriters(job);
       boolean isOrderly = endProcesses(isOutOfMemory ? Duration.ZERO : machine.times().grace());
       machine.folders().disk().probe();
       requireRoom();
@@ -193,7 +195,7 @@ final class Execution {
           || job.signal().isPresent()
           || state.starts() > payload.retries()) {
         explain(status, payload, space);
-        return result(status, Math.max(0, nanos), space, peer);
+        return result(status, Math.max(0, nanos), space, peer, job.share().isPresent());
       }
       supervisor.note(
           "exit code %d; retry %d of %d".formatted(status, state.starts(), payload.retries()));
@@ -298,6 +300,31 @@ final class Execution {
     }
   }
 
+  /**
+   * Lets the processes finish that still have the command's output open, as ssh does. The filter in
+   * {@code make > >(sort >log)} outlives its shell, and its file would otherwise come back empty.
+   */
+  private void awaitLateWriters(JobContext job) throws IOException, InterruptedException {
+    if (isEnded || isOutOfMemory) {
+      return;
+    }
+    supervisor.endInput();
+    long begun = System.nanoTime();
+    while (!supervisor.hasWholeOutput()
+        && !supervisor.hasLostOutput()
+        && processes().contains(state.process())
+        && job.signal().isEmpty()) {
+      long waited = System.nanoTime() - begun;
+      if (waited > machine.times().lateWriters().toNanos()) {
+        supervisor.note(
+            "background processes were still running after the command, and were ended."
+                + " If they write files, let the command wait for them.");
+        return;
+      }
+      TimeUnit.NANOSECONDS.sleep(Math.clamp(waited / 4, SECOND / 5000, SECOND / 20));
+    }
+  }
+
   /** The command and its requester can both stall a checkpoint, and the watch must go on. */
   private void startSaving(Runnable checkpoint) {
     saving = Thread.ofPlatform().daemon().name("grapevine-checkpoint").start(checkpoint);
@@ -322,11 +349,15 @@ final class Execution {
             ? Optional.of(OUTPUT_LOST)
             : disk.exhaustionSince(state.startNanos());
     if (shortage.isEmpty() && isShort) {
-      machine.folders().trim(true);
+      // The command goes on writing, so the reserve alone would last only for a moment.
+      machine
+          .folders()
+          .makeRoom(WorkFolders.borrowerOf(state.folders().getFirst()), RunDisk.RESERVE);
       shortage = disk.shortage();
     }
     if (shortage.isPresent()) {
       endProcesses(Duration.ZERO);
+      machine.folders().markDiskFilled(state.folders().getFirst());
       throw new DiskShortageException(shortage.get());
     }
   }
@@ -379,21 +410,17 @@ final class Execution {
     }
   }
 
-  private WorkResult result(int status, long nanos, Workspace space, RunPeer peer)
+  private WorkResult result(int status, long nanos, Workspace space, RunPeer peer, boolean isItem)
       throws IOException {
     BlockStore store = peer.files().store();
-    Folder.Changes changes = space.changes();
+    WorkingCopy.Changes changes = space.changes(isItem);
     for (Map.Entry<String, String> left :
-        changes.leftOut().entrySet().stream()
-            .filter(left -> !left.getValue().isEmpty())
-            .limit(20)
-            .toList()) {
-      supervisor.note(left.getKey() + " is left out: " + left.getValue());
+        changes.leftOut().entrySet().stream().limit(20).toList()) {
+      supervisor.note(FileNames.printable(left.getKey()) + " is left out: " + left.getValue());
     }
     List<Tree.Entry> entries = new ArrayList<>();
-    if (!changes.tree().isEmpty()) {
-      entries.addAll(changes.tree().under("files").entries());
-    }
+    // A folder would be ambiguous, since the parents of an entry are folders too.
+    changes.deleted().forEach(path -> entries.add(Tree.Entry.link("deleted/" + path, ".")));
     for (Path output : List.of(supervisor.stdout(), supervisor.stderr())) {
       if (Files.size(output) > 0) {
         Blobs.Output blob = new Blobs.Output(store);
@@ -409,8 +436,12 @@ final class Execution {
     result.put("endedAt", now.toString());
     result.put("machine", peer.name()).put("peerId", peer.id().toString());
     result.put("bytesFetched", state.bytesFetched()).put("outOfMemory", isOutOfMemory);
-    if (!entries.isEmpty()) {
-      result.put("outputs", Tree.of(entries).write(store).toString());
+    result.put("cold", space.isCold()).put("gitChanged", changes.isGitChanged());
+    result.set("caches", JsonMapper.shared().valueToTree(space.measure(changes.caches(), nanos)));
+    changes.unmatched().forEach(result.putArray("unmatched")::add);
+    Tree outputs = Tree.of(entries).plus(changes.files().under("files"));
+    if (!outputs.isEmpty()) {
+      result.put("outputs", outputs.write(store).toString());
     }
     if (stop.isForced()) {
       return WorkResult.json(result.put("timedOut", stop.isTimedOut()))

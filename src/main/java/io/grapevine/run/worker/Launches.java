@@ -1,5 +1,6 @@
 package io.grapevine.run.worker;
 
+import io.grapevine.files.FileNames;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,9 +26,6 @@ final class Launches {
     for (Path path : Programs.readable(read)) {
       sandbox.read(path);
     }
-    for (Path folder : space.sharedFolders()) {
-      sandbox.readOwn(folder);
-    }
     List<Path> written = new ArrayList<>(List.of(space.work(), space.temporary(), space.home()));
     DEVICES.forEach(name -> written.add(Path.of("/dev", name)));
     if (!gpus.isEmpty()) {
@@ -44,7 +42,11 @@ final class Launches {
     variables.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID");
     variables.put("CUDA_VISIBLE_DEVICES", joined(gpus));
     return new Supervisor.Launch(
-        payload.command(), space.work(), Programs.variables(), variables, sandbox);
+        payload.command(),
+        space.work().resolve(FileNames.toPath(payload.directory())),
+        Programs.variables(),
+        variables,
+        sandbox);
   }
 
   private static Map<String, String> variables(RunPayload payload, Workspace space) {
@@ -82,11 +84,13 @@ final class Launches {
     command.addAll(List.of("--security-opt=label=disable", "--log-driver=none"));
     command.add(
         "--user=" + (engine.isRootless() ? "0:0" : Linux.user() + ":" + Linux.call("getegid")));
-    command.addAll(List.of("--env-file=" + variableFile, "--workdir=" + space.work()));
+    command.addAll(
+        List.of(
+            "--env-file=" + variableFile,
+            "--workdir=" + space.work().resolve(payload.directory())));
     command.add("--shm-size=2g");
     Stream.of(space.work(), space.temporary(), space.home())
         .forEach(folder -> command.add("--volume=%s:%<s".formatted(folder)));
-    space.sharedFolders().forEach(folder -> command.add("--volume=%s:%<s:ro".formatted(folder)));
     if (payload.memoryMb() > 0) {
       command.add("--memory=" + payload.memoryMb() + "m");
       command.add("--memory-swap=" + payload.memoryMb() + "m");

@@ -75,6 +75,10 @@ final class RunDisk {
     }
   }
 
+  long freeBytes() {
+    return free.get().bytes();
+  }
+
   /** Whether so many bytes fit besides the reserve. */
   boolean hasRoomFor(long bytes) {
     return free.get().bytes() - bytes >= RESERVE && shortage().isEmpty();

@@ -3,6 +3,7 @@ package io.grapevine.run.worker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grapevine.files.DiskException;
+import io.grapevine.files.DiskFullException;
 import io.grapevine.files.FileExchange;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.Attributes;
@@ -43,6 +44,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
@@ -67,7 +69,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   /** A cancelled handler has five seconds to return. */
   private static final Duration CLOSE_WAIT = Duration.ofSeconds(3);
 
-  /** For the end of a run that was not cancelled, and whose room the disk needs. */
+  /** For the end of a run that was not cancelled. The next run wants the same workspace. */
   private static final Duration CLEAN_UP_WAIT = Duration.ofMinutes(1);
 
   private final Path attempts;
@@ -115,13 +117,14 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     Future<?> _ = timer.scheduleWithFixedDelay(this::measureLoad, 10, 10, TimeUnit.SECONDS);
     Future<?> _ =
         timer.scheduleWithFixedDelay(
-            this::tidy,
+            this::endUnclaimed,
             machine.times().adoption().toMillis(),
             TimeUnit.HOURS.toMillis(1),
             TimeUnit.MILLISECONDS);
     long watch = machine.times().diskCheck().toMillis();
     Future<?> _ =
         timer.scheduleWithFixedDelay(() -> watchDisk(own), watch, watch, TimeUnit.MILLISECONDS);
+    Future<?> _ = timer.scheduleWithFixedDelay(machine.folders()::tidy, 10, 10, TimeUnit.SECONDS);
     peer.complete(own);
   }
 
@@ -129,20 +132,24 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   private void watchDisk(RunPeer own) {
     if (!machine.lending().terms().to().isEmpty()
         && machine.folders().disk().shortage().isPresent()) {
-      makeRoom(own);
+      makeRoom(own, null, 0);
     }
   }
 
-  /** Removes all folders that no run uses, and old blocks. Returns whether any folder went. */
-  private boolean makeRoom(RunPeer own) {
-    boolean hasRemoved = machine.folders().trim(true);
+  /**
+   * Removes old blocks, and then as many idle folders as it takes for some bytes to fit.
+   *
+   * @param asker as for {@link WorkFolders#makeRoom}
+   * @return whether any folder went
+   */
+  private boolean makeRoom(RunPeer own, @Nullable String asker, long bytes) {
     try {
       own.files().store().makeRoom(0);
     } catch (IOException stillFull) {
-      // This machine refuses runs until there is room, and says why.
+      // If the folders do not help either, this machine refuses runs and says why.
     }
     machine.folders().disk().probe();
-    return hasRemoved;
+    return machine.folders().makeRoom(asker, bytes);
   }
 
   private void measureLoad() {
@@ -151,11 +158,10 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     }
   }
 
-  private void tidy() {
+  private void endUnclaimed() {
     for (Path folder : List.copyOf(unclaimed.keySet())) {
       Optional.ofNullable(unclaimed.remove(folder)).ifPresent(Execution::close);
     }
-    machine.folders().trim(false);
   }
 
   @Override
@@ -297,6 +303,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
     RunPeer own = peer.join();
     Object pin = new Object();
     String shortage = null;
+    long needed = 0;
     try {
       if (job.isResumed() && (execution == null || !execution.hasSurvived())) {
         throw WorkException.retryable("The command did not survive a restart of this machine.");
@@ -314,17 +321,20 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
           job, payload, own, pin, () -> fetchAgain(job, payload, own.files(), pin));
     } catch (IOException | IllegalArgumentException failed) {
       shortage = shortageBehind(failed, job);
+      needed = failed instanceof DiskFullException full ? full.neededBytes() : 0;
     } finally {
       if (execution != null) {
         running.remove(execution);
         if (!job.isSuspended()) {
-          close(execution, shortage == null ? CLOSE_WAIT : CLEAN_UP_WAIT);
+          close(execution, job.isCancelled() ? CLOSE_WAIT : CLEAN_UP_WAIT);
         }
       }
       own.files().release(pin);
     }
     // Now the folders of this run can go, too.
-    boolean mayFitNow = makeRoom(own) && (execution == null || !execution.hasStarted());
+    boolean mayFitNow =
+        makeRoom(own, WorkFolders.nameOf(job.requester()), needed)
+            && (execution == null || !execution.hasStarted());
     throw diskFailure(shortage, mayFitNow);
   }
 
@@ -425,8 +435,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
    * @param mayFitNow whether only the folders of earlier runs may have been in its way
    */
   private static WorkException diskFailure(String shortage, boolean mayFitNow) {
-    LOG.warn(
-        "A run has ended, since the disk {}. The folders of earlier runs are removed.", shortage);
+    LOG.warn("A run has ended, since the disk {}. Old workspaces are removed as needed.", shortage);
     WorkException failure =
         WorkException.unreachable(
             "The disk of this machine %s. Make room there, or let the command write less."
@@ -472,6 +481,7 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   @Override
   public void close() {
     timer.shutdownNow();
+    machine.folders().close();
     try {
       boolean _ = timer.awaitTermination(CLOSE_WAIT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException stopping) {

@@ -87,7 +87,7 @@ record RunPayload(
         texts(json.path("with")).stream().map(BlobId::parse).distinct().toList(),
         text(json, "own").map(BlobId::parse),
         env,
-        paths(json.path("out")),
+        texts(json.path("out")),
         paths(json.path("keep")),
         json.path("cpus").asInt(1),
         json.path("memoryMb").asInt(0),

@@ -16,13 +16,20 @@ record RunResources(
    * @param checkpoint between two checkpoints
    * @param adoption after which a command of an earlier process ends if its job is not resumed
    * @param diskCheck between two looks at the disk, which is cleaned up if it is full
+   * @param lateWriters how long processes may keep the output open after the command has ended
    */
-  record Times(Duration grace, Duration checkpoint, Duration adoption, Duration diskCheck) {
+  record Times(
+      Duration grace,
+      Duration checkpoint,
+      Duration adoption,
+      Duration diskCheck,
+      Duration lateWriters) {
     static final Times DEFAULT =
         new Times(
             Duration.ofSeconds(10),
             Duration.ofMinutes(5),
             Duration.ofMinutes(1),
+            Duration.ofSeconds(5),
             Duration.ofSeconds(5));
   }
 }

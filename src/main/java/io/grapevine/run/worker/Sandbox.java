@@ -98,11 +98,6 @@ final class Sandbox implements AutoCloseable {
     }
   }
 
-  /** Allows reading a folder of the run, which lies in a hidden one. */
-  void readOwn(Path folder) throws IOException {
-    allow(folder, READ);
-  }
-
   /** Allows everything below a path, also a hidden one. */
   void write(Path path) throws IOException {
     allow(path, ALL);

@@ -1,50 +1,137 @@
 package io.grapevine.run.worker;
 
-import io.grapevine.files.Blocks;
-import io.grapevine.files.Tree;
-import io.grapevine.job.BlobId;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grapevine.job.Digest;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.folder.DiskUsage;
 import io.grapevine.run.folder.Folder;
+import io.grapevine.run.folder.SharedFiles;
+import io.grapevine.run.folder.WorkingCopy;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The folders of runs, which stay for later runs of the same requester: working folders, read-only
- * trees that runs share, and a home for caches. A folder is named by its path below the root. Safe
- * for use by many threads.
+ * The folders that stay on this machine between runs. Safe for use by many threads.
+ *
+ * <pre>
+ * BORROWER/PROJECT-N/files   a workspace; N counts the siblings for runs at the same time
+ * BORROWER/PROJECT-N/tmp     the temporary files of the run in it
+ * BORROWER/home/files        the home directory of all runs of the borrower
+ * BORROWER/shared            the files of --with, to which workspaces have hard links
+ * </pre>
+ *
+ * <p>BORROWER and PROJECT are digests, so a path never changes. A workspace or a home is named by
+ * its first two parts. A command has no right to that level, which has the index. The folders go by
+ * {@link Eviction} when the disk needs room, and on request.
  */
-final class WorkFolders {
+public final class WorkFolders {
   private static final Logger LOG = LoggerFactory.getLogger(WorkFolders.class);
   private static final String HOME = "home";
-  private static final Duration IDLE_MAX = Duration.ofDays(1);
-  private static final Duration HOME_IDLE_MAX = Duration.ofDays(30);
+  private static final String REMOVED = "removed-";
+  private static final Pattern BORROWER = Pattern.compile("\\p{XDigit}{16}");
+  private static final Pattern FOLDER = Pattern.compile(HOME + "|(\\p{XDigit}+|plain)-\\d{1,9}");
+
+  /** Most idle workspaces of a borrower, so that empty ones cannot fill the memory. */
+  private static final int WORKSPACES_MAX = 1000;
+
+  /** An idle workspace keeps its index in memory, and its watches, for this long. */
+  private static final Duration LOADED_MAX = Duration.ofMinutes(10);
+
+  /** The indexes may take an eighth of the heap, at about 400 bytes for an entry. */
+  private static final long LOADED_ENTRIES_MAX = Runtime.getRuntime().maxMemory() / 8 / 400;
+
+  /**
+   * What a removal has done.
+   *
+   * @param workspaces how many were removed
+   * @param bytes that were freed
+   * @param inUse how many stay because a run has them
+   */
+  public record Freed(int workspaces, long bytes, int inUse) {}
 
   private final Path root;
   private final RunDisk disk;
-  private final ReentrantLock trimming = new ReentrantLock();
-  private final Map<String, Use> used = new HashMap<>();
+  private final ReentrantLock evicting = new ReentrantLock();
+  private final Map<String, Kept> folders = new HashMap<>();
+  private final Map<String, SharedFiles> sharedFiles = new ConcurrentHashMap<>();
 
-  private static final class Use {
-    final ReentrantLock writing = new ReentrantLock();
-    int count;
+  /** A workspace or a home. The monitor of the outer object guards its fields. */
+  private final class Kept {
+    final String name;
+    final String borrower;
+    WorkingCopy copy;
+    CacheSizes caches;
+    Instant begunAt;
+    Instant usedAt;
+    int users;
+    boolean hasFilledDisk;
+
+    /** Negative if it was not measured since the last run. */
+    volatile long bytes = -1;
+
+    Kept(String name) {
+      this.name = name;
+      this.borrower = borrowerOf(name);
+      this.copy = newCopy(name);
+      this.caches = newCaches(name);
+      this.usedAt = Instant.ofEpochMilli(root.resolve(name).toFile().lastModified());
+      this.begunAt = usedAt;
+    }
+
+    boolean isHome() {
+      return name.endsWith("/" + HOME);
+    }
   }
 
+  /** Finds the folders that earlier processes have left. */
   WorkFolders(Path root, RunDisk disk) {
     this.root = root;
     this.disk = disk;
+    for (File borrower : borrowers()) {
+      for (File folder : list(borrower.toPath())) {
+        if (FOLDER.matcher(folder.getName()).matches()) {
+          folders.computeIfAbsent(borrower.getName() + "/" + folder.getName(), Kept::new);
+        }
+      }
+    }
+  }
+
+  private List<File> borrowers() {
+    return list(root).stream().filter(it -> BORROWER.matcher(it.getName()).matches()).toList();
+  }
+
+  private WorkingCopy newCopy(String name) {
+    Path index = root.resolve(name).resolve("index");
+    return new WorkingCopy(content(name), index, sharedFiles(borrowerOf(name)), Inotify::open);
+  }
+
+  private CacheSizes newCaches(String name) {
+    return new CacheSizes(root.resolve(name).resolve("caches.json"));
+  }
+
+  private SharedFiles sharedFiles(String borrower) {
+    return sharedFiles.computeIfAbsent(
+        borrower, _ -> new SharedFiles(root.resolve(borrower).resolve("shared")));
   }
 
   /** Short, since the path of a socket in {@code TMPDIR} has at most 107 bytes. */
@@ -52,120 +139,294 @@ final class WorkFolders {
     return Digest.of(requester.toBytes()).hex().substring(0, 16);
   }
 
+  /** The borrower to which a workspace or a home belongs. */
+  static String borrowerOf(String name) {
+    return name.substring(0, name.indexOf('/'));
+  }
+
+  /** What the names of a project's workspaces begin with. */
+  private static String prefixOf(PeerId requester, Optional<String> project) {
+    String key =
+        project.map(id -> Digest.of(id.getBytes(UTF_8)).hex().substring(0, 10)).orElse("plain");
+    return nameOf(requester) + "/" + key + "-";
+  }
+
   /**
-   * Takes the folders for a run.
+   * Takes the folders for a run, which the caller must {@link #release}.
    *
-   * @return a working folder that no other run has, the home, and a folder for each tree
+   * @return the names of a workspace that no other run has, and of the home
    */
-  synchronized List<String> take(PeerId requester, List<BlobId> shared) {
-    String prefix = nameOf(requester) + "/";
-    int number = 1;
-    while (used.containsKey(prefix + number)) {
-      number++;
+  synchronized List<String> take(PeerId requester, Optional<String> project) {
+    String prefix = prefixOf(requester, project);
+    String workspace = warmest(prefix).orElse(null);
+    for (int number = 1; workspace == null; number++) {
+      Kept sibling = folders.get(prefix + number);
+      workspace = sibling == null || sibling.users == 0 ? prefix + number : null;
     }
-    List<String> names = new ArrayList<>(List.of(prefix + number, prefix + HOME));
-    shared.forEach(tree -> names.add(prefix + tree.digest().hex().substring(0, 32)));
+    List<String> names = List.of(workspace, nameOf(requester) + "/" + HOME);
     adopt(names);
     return names;
   }
 
-  /** Takes those of a command that began before this process. */
-  synchronized void adopt(List<String> names) {
-    names.forEach(name -> used.computeIfAbsent(name, _ -> new Use()).count++);
+  /**
+   * The idle sibling that is warmest; empty if none has caches. Of those whose caches have about
+   * the same size it is the one that began a run last, since its build is the most recent.
+   */
+  private Optional<String> warmest(String prefix) {
+    List<Kept> idle = select(it -> it.users == 0 && it.name.startsWith(prefix));
+    long most = idle.stream().mapToLong(it -> it.caches.total()).max().orElse(0);
+    return idle.stream()
+        .filter(it -> 2 * it.caches.total() > most)
+        .max(Comparator.comparing(it -> it.begunAt))
+        .map(it -> it.name);
   }
 
-  synchronized void release(List<String> names) {
+  private synchronized List<Kept> select(Predicate<Kept> condition) {
+    return folders.values().stream().filter(condition).toList();
+  }
+
+  private synchronized Kept get(String name) {
+    return Objects.requireNonNull(folders.get(name));
+  }
+
+  /** Takes the folders of a command that began before this process. */
+  synchronized void adopt(List<String> names) {
     for (String name : names) {
-      boolean _ = root.resolve(name).toFile().setLastModified(System.currentTimeMillis());
-      used.computeIfPresent(name, (_, use) -> --use.count == 0 ? null : use);
+      Kept folder = folders.computeIfAbsent(name, Kept::new);
+      folder.users++;
+      folder.begunAt = Instant.now();
     }
   }
 
-  /** What a command sees of a folder. It has no right to the level above, which has the index. */
+  /** Gives back the folders of a run whose processes have ended. */
+  synchronized void release(List<String> names) {
+    for (String name : names) {
+      Kept folder = get(name);
+      folder.copy.markIdle();
+      folder.users--;
+      folder.bytes = -1;
+      folder.usedAt = folder.hasFilledDisk ? Instant.EPOCH : Instant.now();
+      folder.hasFilledDisk = false;
+      boolean _ = root.resolve(name).toFile().setLastModified(folder.usedAt.toEpochMilli());
+    }
+  }
+
+  /** Makes a workspace that is taken the first to go after its release. */
+  synchronized void markDiskFilled(String name) {
+    get(name).hasFilledDisk = true;
+  }
+
+  /** What a command sees of a workspace or a home. */
   Path content(String name) {
     return root.resolve(name).resolve("files");
   }
 
-  /** The temporary files beside a working folder. */
+  /** The temporary files beside a workspace. */
   Path temporary(String name) {
     return root.resolve(name).resolve("tmp");
   }
 
-  Folder folder(String name) {
-    return new Folder(content(name), root.resolve(name).resolve("index"));
+  /** The files of a workspace that is taken. */
+  synchronized WorkingCopy copy(String name) {
+    return get(name).copy;
   }
 
-  /** Makes a folder that is taken equal to a tree. */
-  void sync(String name, Tree tree, Blocks blocks) throws IOException, InterruptedException {
-    ReentrantLock writing;
-    synchronized (this) {
-      writing = Objects.requireNonNull(used.get(name)).writing;
-    }
-    writing.lockInterruptibly();
-    try {
-      if (!disk.hasRoomFor(tree.size())) {
-        trim(true);
-      }
-      Files.createDirectories(content(name));
-      folder(name).sync(tree, blocks);
-    } finally {
-      writing.unlock();
-    }
+  /** The caches of a workspace that is taken. */
+  synchronized CacheSizes caches(String name) {
+    return get(name).caches;
   }
 
   RunDisk disk() {
     return disk;
   }
 
-  /**
-   * Removes folders that no run has used for a day, and homes after 30 days. One thread does so at
-   * a time, so that the room is free when this returns.
-   *
-   * @param isUrgent to remove all that are not in use
-   * @return whether it has removed any
-   */
-  boolean trim(boolean isUrgent) {
-    boolean hasRemoved = false;
-    trimming.lock();
-    try {
-      for (File requester :
-          list(root).stream().filter(it -> it.getName().matches("\\p{XDigit}+")).toList()) {
-        for (File folder : list(requester.toPath())) {
-          Duration idle = Duration.ofMillis(System.currentTimeMillis() - folder.lastModified());
-          Duration most = folder.getName().equals(HOME) ? HOME_IDLE_MAX : IDLE_MAX;
-          if (isUrgent || idle.compareTo(most) > 0) {
-            hasRemoved |= remove(requester.getName(), folder);
-          }
-        }
-      }
-    } finally {
-      trimming.unlock();
+  /** Empties a workspace that is taken, and in which no command runs. */
+  void empty(String name) {
+    Kept folder = get(name);
+    copy(name).unload();
+    delete(setAside(name));
+    synchronized (this) {
+      folder.copy = newCopy(name);
+      folder.caches = newCaches(name);
     }
-    return hasRemoved;
   }
 
-  /** Renames it first, so that the lock is not held while it is deleted. */
-  private boolean remove(String requester, File folder) {
-    File removed = new File(folder.getParentFile(), "removed-" + UUID.randomUUID());
-    synchronized (this) {
-      if (used.containsKey(requester + "/" + folder.getName())) {
-        return false;
+  /**
+   * Removes idle folders, only as many as needed, until some bytes fit besides the disk's reserve.
+   * One thread does so at a time, so that the room is free when this returns.
+   *
+   * @param asker the {@linkplain #nameOf name} of the borrower that needs the room; null if the
+   *     machine itself does
+   * @return whether it has freed anything
+   */
+  boolean makeRoom(@Nullable String asker, long bytes) {
+    if (disk.hasRoomFor(bytes)) {
+      return false;
+    }
+    evicting.lock();
+    try {
+      boolean hasFreed = removeLeftovers() > 0;
+      select(it -> it.users > 0).forEach(it -> it.bytes = -1);
+      for (disk.probe(); !disk.hasRoomFor(bytes); disk.probe()) {
+        Optional<Eviction.Candidate> next =
+            Eviction.next(candidates(), disk.freeBytes(), asker, bytes, Instant.now());
+        if (next.isEmpty()) {
+          break;
+        }
+        boolean exists = Files.isDirectory(root.resolve(next.get().name()));
+        if (remove(next.get().name()) && exists) {
+          LOG.info("The disk needs room, so {} was removed.", root.resolve(next.get().name()));
+          sharedFiles(next.get().borrower()).prune();
+          hasFreed = true;
+        }
       }
-      // A full disk may have no room even for the new name.
-      if (!folder.renameTo(removed)) {
-        delete(folder.toPath());
-        return !folder.exists();
+      return hasFreed;
+    } finally {
+      evicting.unlock();
+    }
+  }
+
+  /** Sizes matter only for the shares, so a single borrower's folders are not measured. */
+  private List<Eviction.Candidate> candidates() {
+    List<Kept> all = select(_ -> true);
+    if (all.stream().map(it -> it.borrower).distinct().count() > 1) {
+      for (Kept folder : all) {
+        folder.bytes = folder.bytes < 0 ? DiskUsage.of(content(folder.name)).bytes() : folder.bytes;
       }
     }
-    delete(removed.toPath());
-    return !removed.exists();
+    synchronized (this) {
+      return all.stream()
+          .map(
+              it ->
+                  new Eviction.Candidate(
+                      it.name, it.borrower, Math.max(0, it.bytes), it.usedAt, it.users > 0))
+          .toList();
+    }
+  }
+
+  /** Removes the idle workspaces of one project. */
+  Freed removeProject(PeerId requester, Optional<String> project) {
+    String prefix = prefixOf(requester, project);
+    return removeAll(it -> it.name.startsWith(prefix));
+  }
+
+  /** Removes the idle workspaces of a borrower, and its home. */
+  Freed removeBorrower(PeerId requester) {
+    String borrower = nameOf(requester);
+    return removeAll(it -> it.borrower.equals(borrower));
+  }
+
+  /** Removes all idle workspaces and homes. */
+  Freed removeAll() {
+    return removeAll(_ -> true);
+  }
+
+  private Freed removeAll(Predicate<Kept> condition) {
+    int workspaces = 0;
+    int inUse = 0;
+    long bytes = 0;
+    List<Kept> chosen = select(condition);
+    for (Kept folder : chosen) {
+      long size = DiskUsage.of(content(folder.name)).exclusiveBytes();
+      boolean isRemoved = remove(folder.name);
+      bytes += isRemoved ? size : 0;
+      workspaces += isRemoved && !folder.isHome() ? 1 : 0;
+      inUse += !isRemoved && !folder.isHome() ? 1 : 0;
+    }
+    for (String borrower : chosen.stream().map(it -> it.borrower).distinct().toList()) {
+      bytes += sharedFiles(borrower).prune();
+    }
+    return new Freed(workspaces, bytes, inUse);
+  }
+
+  /** Removes the idle siblings of a workspace that is taken, whose caches would return later. */
+  void removeSiblings(String name) {
+    String prefix = name.substring(0, name.lastIndexOf('-') + 1);
+    select(it -> it.name.startsWith(prefix)).forEach(it -> remove(it.name));
+  }
+
+  /** Returns false if a run has the folder, or it is gone already. */
+  private boolean remove(String name) {
+    Kept folder;
+    Path aside;
+    synchronized (this) {
+      folder = folders.get(name);
+      if (folder == null || folder.users > 0) {
+        return false;
+      }
+      folders.remove(name);
+      aside = setAside(name);
+    }
+    folder.copy.unload();
+    delete(aside);
+    return true;
+  }
+
+  /** Renames a folder, so that its name is free at once and a crash leaves no half of a cache. */
+  private Path setAside(String name) {
+    Path folder = root.resolve(name);
+    Path aside = folder.resolveSibling(REMOVED + UUID.randomUUID());
+    // A full disk may have no room even for the new name.
+    if (!folder.toFile().renameTo(aside.toFile())) {
+      delete(folder);
+    }
+    return aside;
+  }
+
+  /** Deletes what a crash has left of removed folders, and shared files that nothing links to. */
+  private long removeLeftovers() {
+    long bytes = 0;
+    for (File borrower : borrowers()) {
+      for (File folder : list(borrower.toPath())) {
+        if (folder.getName().startsWith(REMOVED) && isAbandoned(folder)) {
+          delete(folder.toPath());
+        }
+      }
+      bytes += sharedFiles(borrower.getName()).prune();
+    }
+    return bytes;
+  }
+
+  /** Another thread may be deleting it just now, which changes its time. */
+  private static boolean isAbandoned(File removed) {
+    return System.currentTimeMillis() - removed.lastModified() > LOADED_MAX.toMillis();
+  }
+
+  /** Keeps the memory and the number of workspaces within their limits. It may write and delete. */
+  void tidy() {
+    List<Kept> latestFirst;
+    Set<Kept> stale;
+    synchronized (this) {
+      Instant staleBefore = Instant.now().minus(LOADED_MAX);
+      stale = Set.copyOf(select(it -> it.usedAt.isBefore(staleBefore)));
+      latestFirst =
+          select(it -> it.users == 0 && !it.isHome()).stream()
+              .sorted(Comparator.comparing((Kept it) -> it.usedAt).reversed())
+              .toList();
+    }
+    Map<String, Integer> counts = new HashMap<>();
+    long entries = 0;
+    for (Kept folder : latestFirst) {
+      boolean isLatest = entries == 0;
+      entries += folder.copy.loadedEntries();
+      if (counts.merge(folder.borrower, 1, Integer::sum) > WORKSPACES_MAX) {
+        remove(folder.name);
+      } else if (stale.contains(folder) || (entries > LOADED_ENTRIES_MAX && !isLatest)) {
+        folder.copy.unload();
+      }
+    }
+  }
+
+  /** Saves the indexes and frees the watches, when the peer stops. */
+  void close() {
+    select(_ -> true).forEach(folder -> folder.copy.unload());
   }
 
   static List<File> list(Path folder) {
     return List.of(Objects.requireNonNullElse(folder.toFile().listFiles(), new File[0]));
   }
 
-  /** Deletes a folder of any depth and with any permissions. */
+  /** Deletes a folder of any depth and with any permissions. It stops at a mount point. */
   static void delete(Path folder) {
     try {
       try {

@@ -1,149 +1,236 @@
 package io.grapevine.run.worker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.Blocks;
+import io.grapevine.files.FileNames;
 import io.grapevine.files.IoAction;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
-import io.grapevine.run.folder.Folder;
-import io.grapevine.run.folder.Ignore;
+import io.grapevine.run.folder.WorkingCopy;
+import io.grapevine.run.folder.WorkingCopy.Inputs;
+import io.grapevine.work.WorkException;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** The files of one run: from the requester's trees into its folders, and back into a tree. */
+/**
+ * The workspace as one run has it: it gets the trees of the payload before the command, and gives
+ * the changes afterwards. The files of {@code with} are read-only entries of the workspace itself,
+ * so a sandbox needs only {@link #work}, {@link #home} and {@link #temporary}.
+ */
 final class Workspace {
-  private static final int IGNORE_FILE_MAX = 64 << 10;
+  private static final Logger LOG = LoggerFactory.getLogger(Workspace.class);
+  private static final Path MOUNTS = Path.of("/proc/self/mounts");
 
   private final RunPayload payload;
   private final WorkFolders folders;
-  private final List<String> names;
+  private final String name;
+  private final String homeName;
   private final BlockStore store;
-  private final Blocks inputs;
-  private final List<Tree> shared = new ArrayList<>();
-  private final Tree sent;
-  private final Ignore ignore;
-
-  /** The top entries of the shared trees, each with the folder that has it. */
-  private final Map<String, Path> links = new HashMap<>();
+  private final Inputs sent;
+  private boolean isCold;
 
   /**
    * @param names as {@link WorkFolders#take} gave them
    * @param store has the trees of the payload
    * @param fetch fetches these trees again, after the store has dropped a damaged block
+   * @throws WorkException if the trees do not fit together
    */
   Workspace(
       RunPayload payload, WorkFolders folders, List<String> names, BlockStore store, IoAction fetch)
-      throws IOException {
+      throws IOException, WorkException {
     this.payload = payload;
     this.folders = folders;
-    this.names = names;
+    this.name = names.getFirst();
+    this.homeName = names.getLast();
     this.store = store;
-    this.inputs = store.repairedBy(fetch);
-    for (BlobId id : payload.with()) {
-      Path folder = sharedFolders().get(shared.size());
-      shared.add(Tree.read(inputs, id));
-      shared.getLast().entries().forEach(entry -> links.put(top(entry.path()), folder));
+    try {
+      this.sent = inputs(payload, store.repairedBy(fetch));
+    } catch (IllegalArgumentException unfit) {
+      throw WorkException.badInput(
+              "The trees of the job have more than 250 000 entries together, or a file where"
+                  + " another has a folder. Send less, or rename it.")
+          .causedBy(unfit);
     }
-    sent = tree(payload.files()).plus(tree(payload.own())).filter(path -> !isShared(path));
-    ignore = Ignore.of(beginning(Ignore.FILE, IGNORE_FILE_MAX).lines().toList());
   }
 
-  private Tree tree(Optional<BlobId> id) throws IOException {
-    return id.isPresent() ? Tree.read(inputs, id.get()) : Tree.of(List.of());
+  private static Inputs inputs(RunPayload payload, Blocks blocks) throws IOException {
+    Tree own = read(blocks, payload.files()).plus(read(blocks, payload.own()));
+    Tree with = Tree.EMPTY;
+    for (BlobId id : payload.with()) {
+      with = with.plus(Tree.read(blocks, id));
+    }
+    Set<String> shared = new HashSet<>();
+    addShared(with, "", own, payload.directory(), shared);
+    return new Inputs(with.plus(own), shared, blocks, payload.out(), origin(payload));
   }
 
-  private static String top(String path) {
-    return path.split("/", 2)[0];
+  private static Tree read(Blocks blocks, Optional<BlobId> id) throws IOException {
+    return id.isPresent() ? Tree.read(blocks, id.get()) : Tree.EMPTY;
   }
 
-  private boolean isShared(String path) {
-    return links.containsKey(top(path));
+  /** Finds the topmost entries that only the trees of {@code with} have. */
+  private static void addShared(
+      Tree with, String folder, Tree own, String directory, Set<String> shared) {
+    for (Tree.Entry entry : with.children(folder)) {
+      if (own.entry(entry.path()) == null && !(directory + "/").startsWith(entry.path() + "/")) {
+        shared.add(entry.path());
+      } else {
+        addShared(with, entry.path(), own, directory, shared);
+      }
+    }
   }
 
-  /** The first bytes of a file as it was sent; the folder may have a hostile link in its place. */
+  private static @Nullable Path origin(RunPayload payload) {
+    try {
+      return payload.path().map(Path::of).filter(Path::isAbsolute).orElse(null);
+    } catch (InvalidPathException ofAnotherSystem) {
+      return null;
+    }
+  }
+
+  private Optional<Tree.Entry> find(String path) {
+    return sent.tree().find(FileNames.join(payload.directory(), path));
+  }
+
+  /**
+   * The first bytes of a file as it was sent; the workspace may have a hostile link in its place.
+   *
+   * @param path relative to the directory of the command
+   */
   String beginning(String path, int most) throws IOException {
-    Optional<BlobId> content = sent.find(path).map(Tree.Entry::content);
+    Optional<BlobId> content = find(path).map(Tree.Entry::content);
     return content.isEmpty()
         ? ""
-        : new String(Blobs.read(inputs, content.get()).readNBytes(most), UTF_8);
+        : new String(Blobs.read(sent.blocks(), content.get()).readNBytes(most), UTF_8);
   }
 
-  /** Whether a file was sent without the executable bit. */
+  /** Whether a file in the directory of the command was sent without the executable bit. */
   boolean isPlainFile(String path) {
-    return sent.find(path)
-        .filter(entry -> entry.content() != null && !entry.isExecutable())
-        .isPresent();
+    return find(path).filter(entry -> entry.content() != null && !entry.isExecutable()).isPresent();
   }
 
+  /** The root of the project. */
   Path work() {
-    return folders.content(names.getFirst());
+    return folders.content(name);
   }
 
   Path temporary() {
-    return folders.temporary(names.getFirst());
+    return folders.temporary(name);
   }
 
   Path home() {
-    return folders.content(names.get(1));
+    return folders.content(homeName);
   }
 
-  List<Path> sharedFolders() {
-    return names.stream().skip(2).map(folders::content).toList();
+  /** Whether {@link #prepare} has begun with an empty workspace. */
+  boolean isCold() {
+    return isCold;
   }
 
   /** Writes the files, with those of a checkpoint in place of the sent ones. */
-  void prepare(Optional<BlobId> checkpoint) throws IOException, InterruptedException {
-    Tree start = sent;
+  void prepare(Optional<BlobId> checkpoint) throws IOException {
+    Tree tree = sent.tree();
     if (checkpoint.isPresent()) {
-      Predicate<String> notKept = leftOut(payload.keep());
-      start = sent.filter(notKept).plus(tree(checkpoint).filter(notKept.negate()));
+      Tree saved = Tree.read(sent.blocks(), checkpoint.get()).filter(this::isKept);
+      tree = tree.filter(path -> !isKept(path)).plus(saved);
     }
-    folders.sync(names.getFirst(), start, inputs);
-    for (int i = 0; i < shared.size(); i++) {
-      folders.sync(names.get(i + 2), shared.get(i), inputs);
+    Inputs start = new Inputs(tree, sent.shared(), sent.blocks(), sent.out(), sent.origin());
+    if (payload.fresh()) {
+      folders.removeSiblings(name);
     }
-    for (Map.Entry<String, Path> link : links.entrySet()) {
-      Files.createSymbolicLink(
-          work().resolve(link.getKey()), link.getValue().resolve(link.getKey()));
+    // The owner may have deleted the folder by hand, so what is known of it must go too.
+    isCold = payload.fresh() || !Files.isDirectory(work()) || hasMount();
+    if (isCold) {
+      folders.empty(name);
+    } else if (tree.count() < Inotify.ENTRIES_MIN) {
+      folders.copy(name).suspectEverything();
     }
+    try {
+      sync(start);
+    } catch (FileSystemException stuck) {
+      if (isCold || stuck instanceof NoSuchFileException) {
+        throw stuck;
+      }
+      LOG.warn("An earlier command has left {} unusable, so it is emptied: {}", work(), "" + stuck);
+      folders.empty(name);
+      isCold = true;
+      sync(start);
+    }
+    createDirectory();
+    // A crash can leave the temporary files of the last run.
+    WorkFolders.delete(temporary());
     Files.createDirectories(temporary());
     Files.createDirectories(home());
   }
 
-  /** The created and changed files that go back. Their blocks are in the store afterwards. */
-  Folder.Changes changes() throws IOException {
-    return collect(sent, payload.out().isEmpty() ? List.of("") : payload.out());
-  }
-
-  /** The folders of {@code keep} as they are now. */
-  Tree checkpoint() throws IOException {
-    return collect(Tree.of(List.of()), payload.keep()).tree();
-  }
-
-  private Folder.Changes collect(Tree base, List<String> wanted) throws IOException {
-    return folders.folder(names.getFirst()).collect(base, leftOut(wanted), BlobId.SIZE_MAX, store);
-  }
-
-  /** A path that the requester names counts even if its rules leave it out. */
-  private Predicate<String> leftOut(List<String> wanted) {
-    return path -> isShared(path) || wanted.stream().noneMatch(named -> covers(named, path));
-  }
-
-  private boolean covers(String named, String path) {
-    if (named.isEmpty()) {
-      return !ignore.test(path);
+  /** The directory of the command is not sent if it lies in a cache. No symlink is followed. */
+  private void createDirectory() throws IOException {
+    Path at = work();
+    for (Path step :
+        payload.directory().isEmpty() ? List.<Path>of() : FileNames.toPath(payload.directory())) {
+      at = at.resolve(step);
+      if (Files.notExists(at, NOFOLLOW_LINKS)) {
+        Files.createDirectory(at);
+      } else if (!Files.isDirectory(at, NOFOLLOW_LINKS)) {
+        return;
+      }
     }
-    return (named + "/").startsWith(path + "/")
-        || (path.startsWith(named + "/") && (ignore.test(named) || !ignore.test(path)));
+  }
+
+  private void sync(Inputs start) throws IOException {
+    boolean keepsCaches = payload.project().isPresent();
+    folders
+        .copy(name)
+        .sync(start, keepsCaches, bytes -> folders.makeRoom(WorkFolders.borrowerOf(name), bytes));
+  }
+
+  private boolean isKept(String path) {
+    return payload.keep().stream()
+        .anyMatch(kept -> kept.isEmpty() || (path + "/").startsWith(kept + "/"));
+  }
+
+  /**
+   * Whether a command without a sandbox has left a file system mounted in the workspace. A sync
+   * would delete the files of that one.
+   */
+  private boolean hasMount() throws IOException {
+    return Files.isReadable(MOUNTS)
+        && new String(Files.readAllBytes(MOUNTS), UTF_8).contains("/" + name + "/files/");
+  }
+
+  /**
+   * What the command has changed. The blocks of the files are in the store afterwards.
+   *
+   * @param isItem whether the run is an item of a sweep, whose files go to a folder of their own
+   */
+  WorkingCopy.Changes changes(boolean isItem) throws IOException {
+    return folders.copy(name).collect(sent, !isItem, store);
+  }
+
+  /** The largest of the caches that stay for the next run, with their sizes. */
+  List<CacheSizes.Cache> measure(List<String> caches, long runNanos) throws IOException {
+    return payload.project().isEmpty()
+        ? List.of()
+        : folders.caches(name).update(work(), caches, runNanos);
+  }
+
+  /** The folders of {@code keep} as they are now. Any thread may call it while the command runs. */
+  Tree checkpoint() throws IOException {
+    return folders.copy(name).read(payload.keep(), store);
   }
 }

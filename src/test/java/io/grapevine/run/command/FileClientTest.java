@@ -19,8 +19,11 @@ import io.grapevine.job.Digest;
 import io.grapevine.job.Job;
 import io.grapevine.rest.RestTest;
 import io.grapevine.run.api.RunSlice;
+import io.grapevine.run.folder.ChangeWatch;
 import io.grapevine.run.folder.Folder;
+import io.grapevine.run.folder.SharedFiles;
 import io.grapevine.run.folder.Snapshot;
+import io.grapevine.run.folder.WorkingCopy;
 import io.grapevine.testing.FakeCoordinationService.Peers;
 import io.grapevine.testing.FakeFiles;
 import io.grapevine.testing.JobStories;
@@ -70,7 +73,12 @@ class FileClientTest extends RestTest {
     assertThat(sent).hasValueBetween(100L, 1L << 20);
     assertThat(files.store().hasTree(second)).isTrue();
     Tree tree = client.tree(second);
-    new Folder(top.resolve("back"), null).sync(tree, client.blocks(tree));
+    new WorkingCopy(
+            top.resolve("back"),
+            top.resolve("back.index"),
+            new SharedFiles(top.resolve("shared")),
+            ChangeWatch.Source.NONE)
+        .sync(WorkingCopy.Inputs.of(tree, client.blocks(tree)), false, _ -> {});
     assertThat(Files.mismatch(top.resolve("back/large"), here.resolve("large"))).isEqualTo(-1);
     assertThat(top.resolve("back/a")).hasContent("first");
   }

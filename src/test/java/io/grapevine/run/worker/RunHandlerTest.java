@@ -97,7 +97,7 @@ class RunHandlerTest {
         JSON.writeValueAsString(
             Map.of("to", List.of(LAPTOP.toString()), "read", List.of(machine.toString()))));
     lending = new Lending(data.resolve("lending.json"), false, false, Optional::empty);
-    handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG));
+    handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG, LONG));
   }
 
   @AfterEach
@@ -161,15 +161,79 @@ class RunHandlerTest {
   }
 
   @Test
-  void sharedTreeIsReadOnlyAndOutLimitsWhatReturns() throws Exception {
-    ObjectNode payload = sh("mkdir a; cat big >a/b; touch a/c d; echo x 2>/dev/null >>big");
-    payload.putArray("with").add(tree("big", "shared"));
-    payload.putArray("out").add("./a/b");
+  void sharedTreeIsARealFolderThatIsReadOnlyAndDoesNotReturn() throws Exception {
+    ObjectNode payload = sh("find data -type f ! -perm /222; cp data/big ../copy");
+    payload.put("directory", "a").putArray("with").add(tree("a/data/big", "shared"));
 
-    JsonNode result = run(payload);
+    assertThat(outputs(run(payload)))
+        .isEqualTo(Map.of("stdout", "data/big\n", "files/copy", "shared"));
+  }
 
-    assertThat(result.path("exitCode").asInt()).isNotZero();
-    assertThat(outputs(result)).isEqualTo(Map.of("files/a/b", "shared"));
+  @Test
+  void resultNamesDeletionsAndTheCachesThatTheNextRunFinds() throws Exception {
+    ObjectNode first = sh("rm old; mkdir node_modules; echo 1 >node_modules/x").put("project", "a");
+    first.put("files", tree("old", "")).putArray("out").add("*.csv");
+
+    JsonNode result = run(first);
+    run(sh("test ! -e node_modules").put("project", "b"));
+    JsonNode second = run(sh("ls").put("project", "a"));
+
+    assertThat(Tree.read(store, BlobId.parse(result.path("outputs").asString())).entries())
+        .extracting(Tree.Entry::path)
+        .containsExactly("deleted", "deleted/old");
+    assertThat(result.path("caches").toString())
+        .isEqualTo("[{\"path\":\"node_modules\",\"bytes\":2}]");
+    assertThat(result.path("unmatched").toString()).isEqualTo("[\"*.csv\"]");
+    assertThat(result.path("cold").asBoolean()).isTrue();
+    assertThat(second.path("cold").asBoolean()).isFalse();
+    assertThat(outputs(second)).isEqualTo(Map.of("stdout", "node_modules\n"));
+    assertThat(stdout(sh("ls").put("project", "a").put("fresh", true))).isEmpty();
+  }
+
+  @Test
+  void runsAtTheSameTimeGetSiblingsAndALoneRunTakesTheWarmOne() throws Exception {
+    Context first =
+        new Context(sh("touch mine; echo up; cat").put("project", "a").put("stdin", true));
+    Future<?> running = start(first);
+    lines(first, 1);
+
+    assertThat(stdout(sh("ls; mkdir .venv; echo 1 >.venv/x").put("project", "a"))).isEmpty();
+    stdin(first).close();
+    running.get();
+
+    assertThat(stdout(sh("ls -A").put("project", "a"))).isEqualTo(".venv\n");
+  }
+
+  @Test
+  void diskThatNeedsRoomLosesOnlyTheOldestWorkspace() throws Exception {
+    for (String project : List.of("old", "new")) {
+      run(sh("mkdir .venv").put("project", project));
+    }
+    Path borrower = data.resolve("runs").resolve(WorkFolders.nameOf(LAPTOP));
+    int before = WorkFolders.list(borrower).size();
+    free = () -> WorkFolders.list(borrower).size() < before ? ROOMY : FULL;
+
+    Path runs = data.resolve("runs");
+    assertThat(new WorkFolders(runs, new RunDisk(runs, free)).makeRoom(null, 0)).isTrue();
+
+    free = () -> ROOMY;
+    assertThat(stdout(sh("ls -A").put("project", "new"))).isEqualTo(".venv\n");
+    assertThat(stdout(sh("ls -A").put("project", "old"))).isEmpty();
+  }
+
+  @Test
+  void filterThatOutlivesTheCommandGetsToFinish() throws Exception {
+    // The filter begins only when the shell that started it is gone.
+    String filter = "(while kill -0 $$ 2>/dev/null; do :; done; seq 200000 | tail -1 >last) &";
+
+    assertThat(outputs(run(sh(filter)))).isEqualTo(Map.of("files/last", "200000\n"));
+  }
+
+  @Test
+  void processThatKeepsTheOutputOpenIsEndedAndNamed() throws Exception {
+    handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG, Duration.ZERO));
+
+    assertThat(outputs(run(sh("sleep 999 &"))).get("stderr")).contains("background processes");
   }
 
   @ParameterizedTest
@@ -230,7 +294,7 @@ class RunHandlerTest {
 
   @Test
   void cancelEndsEveryProcessEvenIfItHidesAndIgnoresTheSignal() throws Exception {
-    handler = handler(new RunResources.Times(Duration.ofMillis(100), LONG, LONG, LONG));
+    handler = handler(new RunResources.Times(Duration.ofMillis(100), LONG, LONG, LONG, LONG));
     Context job =
         new Context(
             sh(
@@ -252,7 +316,7 @@ class RunHandlerTest {
 
   @Test
   void commandThatIgnoresSigtermIsKilledAndItsFilesComeBack() throws Exception {
-    handler = handler(new RunResources.Times(Duration.ofMillis(100), LONG, LONG, LONG));
+    handler = handler(new RunResources.Times(Duration.ofMillis(100), LONG, LONG, LONG, LONG));
     Context job = new Context(sh("trap '' TERM; echo 1 >log; echo begun; sleep 999"));
     Future<JsonNode> run = start(job);
     lines(job, 1);
@@ -270,7 +334,9 @@ class RunHandlerTest {
   void backgroundChildEndsWithTheCommand() throws Exception {
     String child =
         stdout(
-            sh("setsid sh -c 'echo $$; touch up; exec sleep 999' & until [ -e up ]; do :; done"));
+            sh(
+                "setsid sh -c 'echo $$; exec >up 2>&1; exec sleep 999' & until [ -e up ]; do :;"
+                    + " done"));
 
     assertThat(isAlive(child.strip())).isFalse();
   }
@@ -283,7 +349,7 @@ class RunHandlerTest {
     stdin(job).write("one ".getBytes(UTF_8));
     suspend(job, first);
 
-    handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG));
+    handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG, LONG));
     job.isResumed = true;
     Future<JsonNode> second = start(job);
     lines(job, 1);
@@ -301,7 +367,7 @@ class RunHandlerTest {
     suspend(job, first);
     assertThat(isAlive(process)).isTrue();
 
-    handler = handler(new RunResources.Times(LONG, LONG, Duration.ZERO, LONG));
+    handler = handler(new RunResources.Times(LONG, LONG, Duration.ZERO, LONG, LONG));
 
     await().until(() -> !isAlive(process));
     job.isResumed = true;
@@ -318,7 +384,7 @@ class RunHandlerTest {
     Path attempt = WorkFolders.list(data.resolve("runs/attempts")).getFirst().toPath();
     await().until(() -> new Supervisor(attempt).status().isPresent());
 
-    handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG));
+    handler = handler(new RunResources.Times(LONG, LONG, LONG, LONG, LONG));
     job.isResumed = true;
 
     assertThatThrownBy(() -> handler.run(job)).hasMessageContaining("did not survive");
@@ -348,7 +414,8 @@ class RunHandlerTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void checkpointIsSavedRegularlyAndAtAStop(boolean isStop) throws Exception {
-    handler = handler(new RunResources.Times(LONG, isStop ? LONG : Duration.ZERO, LONG, LONG));
+    handler =
+        handler(new RunResources.Times(LONG, isStop ? LONG : Duration.ZERO, LONG, LONG, LONG));
     ObjectNode payload = sh("mkdir saved; touch saved/step other; echo begun; exec sleep 999");
     payload.putArray("keep").add("saved/");
     Context job = new Context(payload);
@@ -432,7 +499,7 @@ class RunHandlerTest {
     free = () -> Files.exists(home().resolve("big")) ? FULL : ROOMY;
     assertThat(obstacle(sh("true"))).contains("full disk");
 
-    handler = handler(new RunResources.Times(LONG, LONG, LONG, Duration.ofMillis(10)));
+    handler = handler(new RunResources.Times(LONG, LONG, LONG, Duration.ofMillis(10), LONG));
 
     await().atMost(Duration.ofMinutes(1)).until(() -> obstacle(sh("true")) == null);
   }
@@ -478,7 +545,7 @@ class RunHandlerTest {
 
   @Test
   void takingTheMachineBackEndsACommandWhoseCheckpointHangs() throws Exception {
-    handler = handler(new RunResources.Times(LONG, Duration.ZERO, LONG, LONG));
+    handler = handler(new RunResources.Times(LONG, Duration.ZERO, LONG, LONG, LONG));
     isNextSaveStalled.set(true);
     ObjectNode payload = sh("touch saved; exec sleep 999");
     payload.putArray("keep").add("saved");

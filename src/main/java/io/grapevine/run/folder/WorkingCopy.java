@@ -1,0 +1,299 @@
+package io.grapevine.run.folder;
+
+import io.grapevine.files.Blocks;
+import io.grapevine.files.FileNames;
+import io.grapevine.files.Tree;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A worker's copy of a project, in which one command after the other runs. {@link #sync} brings it
+ * to the tree that was sent, and {@link #collect} finds what the command has changed. Caches stay
+ * through both.
+ *
+ * <p>The cost of both follows the change and not the project. The copy remembers the tree of the
+ * last sync, and the <em>suspects</em>: the paths at or below which the disk may differ from that
+ * tree. Only the suspects and the paths of {@link Tree#diff} are looked at. With a {@link
+ * ChangeWatch}, the suspects are the caches and what the watch has reported. Without one, the root
+ * is a suspect once a command has started; {@code collect} then takes one {@code stat} for each
+ * file, and leaves the exact suspects for the next sync, which takes none.
+ *
+ * <p>For example, a command creates {@code out.csv} in a project of 20 000 files. The watch reports
+ * that path, so {@code collect} reads one file. The next tree has an edited {@code main.py} and the
+ * returned {@code out.csv}: the sync writes the first, and finds that it already has the second.
+ *
+ * <p>Whenever that knowledge is in doubt (after a restart, a failure, or {@link #unload}), the root
+ * becomes a suspect again. The {@link WorkingIndex} then still spares reading unchanged files.
+ *
+ * <p>No command may run during {@code sync} or {@code collect}. Neither follows a symlink. Safe for
+ * use by many threads. An interrupt ends a method with an {@link java.io.InterruptedIOException}.
+ */
+public final class WorkingCopy {
+  /**
+   * What a run has sent.
+   *
+   * @param tree all entries, with the shared ones
+   * @param shared the topmost paths of the read-only entries of {@code --with}
+   * @param blocks has the content of the tree's files
+   * @param out the patterns of the caches that are to come back
+   * @param origin the path of the root at the requester; symlinks may lead through it
+   */
+  public record Inputs(
+      Tree tree, Set<String> shared, Blocks blocks, List<String> out, @Nullable Path origin) {
+    /** A tree and nothing else. */
+    public static Inputs of(Tree tree, Blocks blocks) {
+      return new Inputs(tree, Set.of(), blocks, List.of(), null);
+    }
+
+    FileRules rules(Path root) {
+      return FileRules.atWorker(root, tree, blocks, out);
+    }
+  }
+
+  /**
+   * What a command has changed.
+   *
+   * @param files the new and changed entries, with their parents
+   * @param deleted the topmost sent paths that are gone
+   * @param caches the topmost paths of the caches
+   * @param unmatched the patterns of {@code out} that match nothing
+   * @param isGitChanged whether HEAD or a ref differs from those that were sent
+   * @param leftOut why a path cannot go back, such as "leads outside"
+   */
+  public record Changes(
+      Tree files,
+      List<String> deleted,
+      List<String> caches,
+      List<String> unmatched,
+      boolean isGitChanged,
+      SortedMap<String, String> leftOut) {}
+
+  /** Frees disk space. */
+  @FunctionalInterface
+  public interface Room {
+    /** Tries to make room for so many more bytes. */
+    void make(long bytes);
+  }
+
+  private static final Set<String> EVERYTHING = Set.of("");
+
+  private final Path root;
+  private final Path indexFile;
+  private final SharedFiles sharedFiles;
+  private final ChangeWatch.Source watches;
+  private final ReentrantLock lock = new ReentrantLock();
+  private volatile @Nullable WorkingIndex index;
+  private @Nullable ChangeWatch watch;
+  private Set<String> suspects = EVERYTHING;
+  private Set<String> shared = Set.of();
+
+  /** The new folders of the last result. If the next tree lacks one, the user has deleted it. */
+  private Set<String> returnedFolders = Set.of();
+
+  /** No cache has a later modification time. */
+  private volatile long idleSinceNanos = nowNanos();
+
+  /**
+   * Reads nothing yet.
+   *
+   * @param indexFile outside the root, where no command can write
+   * @param sharedFiles on the same file system as the root
+   */
+  public WorkingCopy(
+      Path root, Path indexFile, SharedFiles sharedFiles, ChangeWatch.Source watches) {
+    this.root = root.toAbsolutePath();
+    this.indexFile = indexFile;
+    this.sharedFiles = sharedFiles;
+    this.watches = watches;
+  }
+
+  static long nowNanos() {
+    Instant now = Instant.now();
+    return TimeUnit.SECONDS.toNanos(now.getEpochSecond()) + now.getNano();
+  }
+
+  private WorkingIndex index() {
+    WorkingIndex loaded = index == null ? WorkingIndex.load(indexFile) : index;
+    index = loaded;
+    return loaded;
+  }
+
+  /**
+   * Makes the folder equal to a tree. The files that it writes are durable when it returns.
+   *
+   * @param keepsCaches whether caches, and the secrets and repositories that commands have made,
+   *     stay; otherwise everything that the tree lacks is deleted
+   * @throws io.grapevine.files.DiskFullException before it writes a file, if they do not fit
+   * @throws IOException if a block is missing, or this system cannot have a name
+   */
+  public void sync(Inputs inputs, boolean keepsCaches, Room room) throws IOException {
+    lock.lock();
+    try {
+      syncLocked(inputs, keepsCaches, room);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void syncLocked(Inputs inputs, boolean keepsCaches, Room room) throws IOException {
+    Files.createDirectories(root);
+    if (watch == null) {
+      watch = watches.open(root, inputs.tree().count()).orElse(null);
+      suspects = watch == null ? suspects : EVERYTHING;
+    }
+    Set<String> paths = pathsThatMayDifferFrom(inputs.tree());
+    if (!shared.equals(inputs.shared())) {
+      paths.addAll(shared);
+      paths.addAll(inputs.shared());
+    }
+    suspects = EVERYTHING;
+    FolderSync sync = new FolderSync(root, index(), inputs, keepsCaches, returnedFolders);
+    sync.run(topmost(paths), sharedFiles, room, idleSinceNanos);
+    shared = inputs.shared();
+    returnedFolders = Set.of();
+    if (watch != null && rearm(watch, sync.visited())) {
+      suspects = sync.kept();
+    } else {
+      closeWatch();
+    }
+    index().saveIfDue();
+  }
+
+  private static boolean rearm(ChangeWatch watch, Collection<Tree.Entry> visited) {
+    // These events are those of the sync itself.
+    Set<String> _ = watch.drain();
+    return watch.add("", true)
+        && visited.stream()
+            .filter(entry -> entry.type() != Tree.Type.LINK)
+            .allMatch(entry -> watch.add(entry.path(), entry.type() == Tree.Type.FOLDER));
+  }
+
+  private Set<String> pathsThatMayDifferFrom(Tree tree) {
+    if (watch != null) {
+      Set<String> reported = new HashSet<>(watch.drain());
+      reported.addAll(suspects);
+      suspects = reported;
+    }
+    Set<String> paths = new HashSet<>(suspects);
+    if (!paths.contains("")) {
+      Tree.diff(index().tree(), tree).forEach(change -> paths.add(change.path()));
+    }
+    return paths;
+  }
+
+  /** The paths that are not below another one, sorted. */
+  private static List<String> topmost(Set<String> paths) {
+    return paths.stream().filter(path -> !isBelow(path, paths)).sorted().toList();
+  }
+
+  /** Whether one of the folders above a path is in a set. */
+  static boolean isBelow(String path, Set<String> folders) {
+    for (String above = path; !above.isEmpty() && !folders.isEmpty(); ) {
+      above = FileNames.parent(above);
+      if (folders.contains(above)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Finds what differs from the tree that was sent, and stores the blocks of the changed files.
+   * What cannot be read, is no file, leads outside or passes a limit is left out and named. It can
+   * be called again, also after an interrupt.
+   *
+   * @param isMerged whether the result goes into the requester's project itself
+   */
+  public Changes collect(Inputs inputs, boolean isMerged, Blocks.Sink into) throws IOException {
+    lock.lock();
+    try {
+      return collectLocked(inputs, isMerged, into);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private Changes collectLocked(Inputs inputs, boolean isMerged, Blocks.Sink into)
+      throws IOException {
+    Set<String> paths = pathsThatMayDifferFrom(inputs.tree());
+    FolderScan scan = new FolderScan(root, index(), inputs, true);
+    Changes changes = scan.run(topmost(paths), into);
+    if (watch == null) {
+      suspects = new HashSet<>(scan.differing());
+      // The two differ if the command has started from a checkpoint.
+      Tree.diff(index().tree(), inputs.tree()).forEach(change -> suspects.add(change.path()));
+    } else {
+      suspects.addAll(scan.differing());
+    }
+    returnedFolders = isMerged ? scan.newFolders() : Set.of();
+    return changes;
+  }
+
+  /**
+   * Returns all that is at and below some paths, caches included, and stores its blocks. Any thread
+   * may call it while a command runs; a file that changes all the time is left out.
+   */
+  public Tree read(List<String> paths, Blocks.Sink into) throws IOException {
+    List<String> all = List.of("/*");
+    Inputs nothing = new Inputs(Tree.EMPTY, Set.of(), Tree.EMPTY.blocks(), all, null);
+    return new FolderScan(root, new WorkingIndex(indexFile), nothing, false)
+        .run(topmost(Set.copyOf(paths)), into)
+        .files();
+  }
+
+  /** Makes the next sync look at each file, which also finds what others have changed. */
+  public void suspectEverything() {
+    lock.lock();
+    try {
+      suspects = EVERYTHING;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Notes that the last process of a command has ended, whether or not it was collected. */
+  public void markIdle() {
+    idleSinceNanos = nowNanos();
+  }
+
+  /** The number of entries that it has in memory. */
+  public int loadedEntries() {
+    WorkingIndex loaded = index;
+    return loaded == null ? 0 : loaded.tree().count() + 1;
+  }
+
+  /**
+   * Saves the index, and frees its memory and the watch. The next call looks at each file once. It
+   * does nothing while another thread syncs or collects.
+   */
+  public void unload() {
+    if (lock.tryLock()) {
+      try {
+        Optional.ofNullable(index).ifPresent(WorkingIndex::save);
+        closeWatch();
+        index = null;
+        suspects = EVERYTHING;
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  private void closeWatch() {
+    if (watch != null) {
+      watch.close();
+      watch = null;
+    }
+  }
+}
