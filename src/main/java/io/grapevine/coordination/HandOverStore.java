@@ -91,6 +91,9 @@ public interface HandOverStore {
   /** The unfinished jobs and batches of this requester, the oldest first. */
   List<SizedJob> unfinished();
 
+  /** How many unfinished jobs and batches a member that is no replica has handed over. */
+  int unfinishedFrom(PeerId sender);
+
   /** The jobs and batches that finished last, the latest first. */
   List<SizedJob> finished(Instant since, int most);
 

@@ -21,6 +21,11 @@ public interface JournalReader {
     return false;
   }
 
+  /** The bytes of a client's payloads and results that retention may not delete yet. */
+  default long bytesHeldBy(String client) {
+    return 0;
+  }
+
   /** The history, the oldest entry first; empty if there is no such job. */
   List<JobEvent> history(JobId id);
 

@@ -89,9 +89,11 @@ public interface OtherRequesters {
      * Why the peer cannot continue these jobs of another one now; empty if it can. Fetches their
      * files, and waits a few seconds for them.
      *
+     * @param ofSender the unfinished jobs of the sender here, with these; 0 for a replica
      * @throws FilesArrivingException if the files need longer
      */
-    Optional<String> refusal(List<JobSpec> jobs, PeerId sender) throws FilesArrivingException;
+    Optional<String> refusal(List<JobSpec> jobs, PeerId sender, int ofSender)
+        throws FilesArrivingException;
 
     /** Whether the result of this job may name files, which only members can fetch. */
     boolean hasFiles(JobId job);

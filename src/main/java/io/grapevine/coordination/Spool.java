@@ -77,12 +77,19 @@ public final class Spool {
   private final LongSupplier freeBytes;
   private final Set<Entry> entries = ConcurrentHashMap.newKeySet();
   private final List<Predicate<JobId>> peers = new CopyOnWriteArrayList<>();
+
+  /** For each client, the bytes of its requests that are under way. */
+  private final Map<String, Long> arriving = new ConcurrentHashMap<>();
+
   private final AtomicBoolean isSweepScheduled = new AtomicBoolean();
 
   /** The disk does not take the bytes. The message is for clients. */
   public static final class FullException extends IOException {
     FullException(long size, @Nullable IOException cause) {
-      super("The disk of this peer has no room for %d bytes or more.".formatted(size), cause);
+      super(
+          "The disk of this peer, or your share of it, has no room for %d bytes or more."
+              .formatted(size),
+          cause);
     }
   }
 
@@ -100,12 +107,23 @@ public final class Spool {
 
   /** Opens a scope whose files live until it is closed. */
   public Scope open() {
-    return new Scope(null);
+    return new Scope(null, null);
+  }
+
+  /**
+   * Opens a scope for one request of a client. A client may have no more of the disk than stays
+   * free, so that it cannot take the room of all others.
+   *
+   * @param stored the bytes that the client has in the store and that cannot be deleted yet; asked
+   *     once, and only if the request is large
+   */
+  public Scope openFor(String client, LongSupplier stored) {
+    return new Scope(null, new Share(client, stored));
   }
 
   /** A scope whose files live as long as a peer has the job. It needs no closing. */
   public Scope of(JobId job) {
-    return new Scope(job);
+    return new Scope(job, null);
   }
 
   /**
@@ -116,17 +134,6 @@ public final class Spool {
   public void addPeer(Predicate<JobId> hasJob) {
     peers.add(hasJob);
     scheduleSweep();
-  }
-
-  /**
-   * Refuses bytes before they arrive.
-   *
-   * @throws FullException if they do not fit now, together with their copy in the store
-   */
-  public void requireRoom(long size) throws FullException {
-    if (size > Bytes.PIECE_MAX && (freeBytes.getAsLong() - RESERVE) / 2 < size) {
-      throw new FullException(size, null);
-    }
   }
 
   /**
@@ -185,9 +192,27 @@ public final class Spool {
   public final class Scope implements AutoCloseable {
     private volatile @Nullable JobId job;
     private volatile boolean hasFiles;
+    private final @Nullable Share share;
 
-    private Scope(@Nullable JobId job) {
+    private Scope(@Nullable JobId job, @Nullable Share share) {
       this.job = job;
+      this.share = share;
+    }
+
+    /**
+     * Refuses bytes before they arrive.
+     *
+     * @throws FullException if they do not fit now, together with their copy in the store
+     */
+    public void requireRoom(long size) throws FullException {
+      if (size > Bytes.PIECE_MAX && room() / 2 < size) {
+        throw new FullException(size, null);
+      }
+    }
+
+    /** The free bytes, without those that have to stay free. */
+    private long room() {
+      return freeBytes.getAsLong() - RESERVE - (share == null ? 0 : share.heldElsewhere());
     }
 
     /**
@@ -243,8 +268,39 @@ public final class Spool {
     /** Deletes the files, unless a job owns them. */
     @Override
     public void close() {
+      if (share != null) {
+        share.add(-share.own);
+      }
       if (hasFiles && job == null) {
         entries.stream().filter(entry -> entry.scope.equals(this)).forEach(Entry::delete);
+      }
+    }
+  }
+
+  /** What one request counts on the share of its client. For the thread of that request. */
+  private final class Share {
+    private final String client;
+    private final LongSupplier stored;
+    private long storedBytes = -1;
+    private long own;
+
+    Share(String client, LongSupplier stored) {
+      this.client = client;
+      this.stored = stored;
+    }
+
+    /** The bytes of the client in the store and in its other requests. */
+    long heldElsewhere() {
+      if (storedBytes < 0) {
+        storedBytes = stored.getAsLong();
+      }
+      return storedBytes + arriving.getOrDefault(client, 0L) - own;
+    }
+
+    void add(long bytes) {
+      if (bytes != 0) {
+        own += bytes;
+        arriving.merge(client, bytes, (all, more) -> all + more == 0 ? null : all + more);
       }
     }
   }
@@ -353,8 +409,11 @@ public final class Spool {
 
     private FileChannel drain() throws FullException {
       // The store needs room for a copy.
-      if (freeBytes.getAsLong() < RESERVE + size) {
+      if (scope.room() < size) {
         throw new FullException(size, null);
+      }
+      if (scope.share != null) {
+        scope.share.add(buffer.size());
       }
       try {
         if (file == null) {

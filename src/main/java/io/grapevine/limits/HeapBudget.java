@@ -13,17 +13,9 @@ public final class HeapBudget {
   /** A quarter of the heap, for texts that are parsed. */
   public static final HeapBudget PARSING = ofHeap(4);
 
-  /**
-   * A sixteenth of the heap, for the bodies of requests and responses. Clients send and read them
-   * at their own pace, so they must not hold the memory of jobs.
-   */
-  public static final HeapBudget CLIENTS = ofHeap(16);
-
-  /** So many bytes of a body are not counted: probes and small jobs pass slow clients. */
+  /** So many bytes of a body are not counted, so that small ones always pass. */
   private static final int FREE = 8 << 10;
 
-  private static final String BUSY =
-      "This peer is short of memory. Retry later or use another peer.";
   private static final int UNIT = 1_024;
 
   private final int units;
@@ -37,6 +29,12 @@ public final class HeapBudget {
     NoMemoryException(String message, boolean isTemporary) {
       super(message);
       this.isTemporary = isTemporary;
+    }
+
+    /** Others have the memory now. */
+    public static NoMemoryException busy() {
+      return new NoMemoryException(
+          "This peer is short of memory. Retry later or use another peer.", true);
     }
 
     /** Whether others have the memory; otherwise the heap is too small. */
@@ -92,20 +90,7 @@ public final class HeapBudget {
     } catch (InterruptedException _) {
       // The caller stops, and gets the same answer.
     }
-    throw new NoMemoryException(BUSY, true);
-  }
-
-  /**
-   * Reserves as {@link #reserveAtMost} does, for as long as a client takes. More than 1 MiB leaves
-   * a quarter to the others.
-   */
-  public Reserved reserveForClient(long bytes) {
-    int spare = spare(bytes);
-    int wanted = Math.clamp(bytes / UNIT, 0, units - spare);
-    Reserved memory = reserveAtMost((long) (wanted + spare) * UNIT);
-    memory.held = wanted;
-    free.release(spare);
-    return memory;
+    throw NoMemoryException.busy();
   }
 
   private int spare(long bytes) {
@@ -138,7 +123,7 @@ public final class HeapBudget {
      */
     public Reserved growTo(long bytes) {
       if (!tryGrowTo(bytes)) {
-        throw new NoMemoryException(BUSY, true);
+        throw NoMemoryException.busy();
       }
       return this;
     }

@@ -66,6 +66,25 @@ class SpoolTest {
   }
 
   @Test
+  void clientGetsNoMoreOfTheDiskThanStaysFreeForTheOthers() throws IOException {
+    Spool spool = new Spool(folder, () -> (128L << 20) + 5L * PIECE);
+    assertThatThrownBy(() -> spool.openFor("mallory", () -> 2L * PIECE).requireRoom(2 * PIECE))
+        .isInstanceOf(Spool.FullException.class);
+
+    try (Spool.Scope first = spool.openFor("mallory", () -> 0);
+        Spool.Scope second = spool.openFor("mallory", () -> 0);
+        Spool.Scope third = spool.openFor("mallory", () -> 0);
+        Spool.Scope other = spool.openFor("ann", () -> 0)) {
+      large(first);
+      large(second);
+      assertThatThrownBy(() -> large(third)).isInstanceOf(Spool.FullException.class);
+      large(other);
+    }
+
+    spool.openFor("mallory", () -> 0).requireRoom(2 * PIECE);
+  }
+
+  @Test
   void closingAScopeUnmapsItsFilesAtOnceAndNoOthers() throws IOException {
     Spool spool = new Spool(folder);
     Bytes other = large(spool.open());

@@ -52,17 +52,6 @@ class HeapBudgetTest {
   }
 
   @Test
-  void slowDownloadsLeaveRoomForSmallerBodies() {
-    try (var _ = budget.reserveForClient(Long.MAX_VALUE)) {
-      assertThatExceptionOfType(NoMemoryException.class)
-          .isThrownBy(() -> budget.reserveForClient(2 * MB));
-      budget.reserve(0).growTo(MB).close();
-      budget.reserveForClient(MB).close();
-    }
-    budget.reserve(10 * MB).close();
-  }
-
-  @Test
   void moreThanTheBudgetIsRefusedForGoodUnlessItMayRunAlone() {
     assertThatExceptionOfType(NoMemoryException.class)
         .isThrownBy(() -> budget.reserve(11 * MB))

@@ -121,6 +121,11 @@ public final class LiveJobJournal implements JobJournal {
   }
 
   @Override
+  public long bytesHeldBy(String client) {
+    return lasting.bytesHeldBy(client);
+  }
+
+  @Override
   public Optional<CallbackStatus> callbackStatus(Job job) {
     return lasting.callbackStatus(job);
   }

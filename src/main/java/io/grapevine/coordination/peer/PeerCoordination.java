@@ -466,12 +466,12 @@ public final class PeerCoordination implements CoordinationService, AutoCloseabl
     }
 
     @Override
-    public Optional<String> refusal(List<JobSpec> jobs, PeerId sender)
+    public Optional<String> refusal(List<JobSpec> jobs, PeerId sender, int ofSender)
         throws FilesArrivingException {
       if (isStopping) {
         return Optional.of("It is about to stop.");
       }
-      Optional<String> refusal = admission.refusalOfOthers(jobs, scheduler.load().unfinished());
+      var refusal = admission.refusalOfOthers(jobs, scheduler.load().unfinished(), ofSender);
       return refusal.isPresent() ? refusal : components.files().fetchForHandOver(jobs, sender);
     }
 

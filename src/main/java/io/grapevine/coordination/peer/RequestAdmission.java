@@ -92,10 +92,16 @@ final class RequestAdmission {
    * Why this peer cannot continue unfinished jobs of another one; empty if it can.
    *
    * @param unfinished the jobs that it has already
+   * @param ofSender the jobs that it would have of this sender; 0 for a replica
    */
-  Optional<String> refusalOfOthers(List<JobSpec> jobs, int unfinished) {
+  Optional<String> refusalOfOthers(List<JobSpec> jobs, int unfinished, int ofSender) {
+    long jobsMax = (long) config.queue().activeMax() + config.queue().queueMax();
+    if (ofSender > jobsMax / 2) {
+      return Optional.of(
+          "It keeps %d unfinished jobs of one member at most.".formatted(jobsMax / 2));
+    }
     // Twice its own limits, so that a busy replica can still accept a hand-over.
-    if (unfinished + jobs.size() > 2L * (config.queue().activeMax() + config.queue().queueMax())) {
+    if (unfinished + jobs.size() > 2 * jobsMax) {
       return Optional.of("Its queue is full.");
     }
     for (JobSpec job : jobs) {

@@ -15,6 +15,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.JobOptions;
 import io.grapevine.models.worker.InferenceHandler;
 import io.grapevine.models.worker.ModelCall;
+import io.grapevine.rest.access.Access;
 import io.grapevine.rest.jobs.LiveResponses;
 import io.grapevine.rest.jobs.Submissions;
 import io.grapevine.rest.problem.ProblemException;
@@ -104,7 +105,8 @@ final class InferenceController {
   }
 
   void answer(HttpServletRequest request, HttpServletResponse response) throws IOException {
-    try (Spool.Scope files = spool.open()) {
+    // A call is a live job, so the store has nothing of it.
+    try (Spool.Scope files = spool.openFor(Access.shareOf(request), () -> 0)) {
       answer(request, response, files);
     }
   }

@@ -17,30 +17,30 @@ import io.grapevine.network.wire.RequesterCodec;
 import io.grapevine.network.wire.WireFields;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives the transfers of other requesters, one at a time. A replica has the same clients as this
- * peer. Any other sender is not believed: its clients become {@code name@sender}, so its jobs get
- * no right that it lacks itself.
+ * Receives the transfers of other requesters, and stores them one at a time. A replica has the same
+ * clients as this peer. Any other sender is not believed: its clients become {@code name@sender},
+ * so its jobs get no right that it lacks itself.
  */
 final class HandOverReceiver {
   private static final Logger LOG = LoggerFactory.getLogger(HandOverReceiver.class);
 
   /** Largest transfer: a batch and its open shares. */
   static final int BYTES_MAX = 80 << 20;
-
-  /** Bytes that all peers but replicas can have stored here in a day. */
-  private static final long DAILY_BYTES_MAX = 256L << 20;
 
   /** What a call or a job counts at least, since each is a row in the store. */
   private static final int ROW_BYTES = 8 << 10;
@@ -51,34 +51,52 @@ final class HandOverReceiver {
   private final RequestersContext context;
   private final HandOverStore store;
   private final ReentrantLock lock = new ReentrantLock(true);
+  private final HandOverRoom room;
 
-  // Guarded by the lock.
-  private long usedBytes;
-  private Instant dayEnd = Instant.MIN;
+  /** A sender has one transfer under way, so that the others never wait behind many of its own. */
+  private final Map<PeerId, Lock> turns = new ConcurrentHashMap<>();
+
+  /** Limits the transfers on the heap. There are two, so that a slow sender holds up no other. */
+  private final Semaphore transfers = new Semaphore(2, true);
 
   HandOverReceiver(RequestersContext context) {
     this.context = context;
     this.store = context.store();
+    this.room = new HandOverRoom(context.clock());
   }
 
   /** Reads a transfer, and accepts it if possible. Returns why not; empty if it is accepted. */
   String receive(UUID transfer, Stream stream) throws IOException, FilesArrivingException {
     PeerId sender = stream.remotePeer();
+    Lock turn = turns.computeIfAbsent(sender, _ -> new ReentrantLock(true));
+    turn.lock();
+    transfers.acquireUninterruptibly();
+    try {
+      return readAndAccept(sender, transfer, stream);
+    } finally {
+      transfers.release();
+      turn.unlock();
+    }
+  }
+
+  private String readAndAccept(PeerId sender, UUID transfer, Stream stream)
+      throws IOException, FilesArrivingException {
     boolean isReplica = context.contacts().of(sender).isReplica;
+    int most = isReplica ? BYTES_MAX : Math.clamp(room.of(sender), 0, BYTES_MAX);
+    long deadline = System.nanoTime() + READ_LIMIT.toNanos();
+    byte[] bytes =
+        LengthPrefixed.read(new DeadlineInput(stream.input(), deadline, stream::readTimeout), most);
+    HandOverJobs message = WireFields.parse(HandOverJobs.parser(), bytes);
+    if (!isReplica) {
+      room.use(sender, bytes.length + (1L + message.getJobsCount()) * ROW_BYTES);
+    }
+    if (!context.local().isRequester() || (!isReplica && room.of(sender) < 0)) {
+      return "It accepts no jobs of other machines now.";
+    }
+    List<WholeJob> jobs = RequesterCodec.decode(message, isReplica ? null : sender);
     lock.lock();
     try {
-      int room = isReplica ? BYTES_MAX : Math.clamp(dailyRoom(), 0, BYTES_MAX);
-      long deadline = System.nanoTime() + READ_LIMIT.toNanos();
-      byte[] bytes =
-          LengthPrefixed.read(
-              new DeadlineInput(stream.input(), deadline, stream::readTimeout), room);
-      HandOverJobs message = WireFields.parse(HandOverJobs.parser(), bytes);
-      usedBytes += isReplica ? 0 : bytes.length + (1L + message.getJobsCount()) * ROW_BYTES;
-      if (!context.local().isRequester() || (!isReplica && dailyRoom() < 0)) {
-        return "It accepts no jobs of other machines now.";
-      }
-      return accept(
-          sender, transfer, RequesterCodec.decode(message, isReplica ? null : sender), isReplica);
+      return accept(sender, transfer, jobs, isReplica);
     } finally {
       lock.unlock();
     }
@@ -93,15 +111,6 @@ final class HandOverReceiver {
     } catch (InterruptedException hurried) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  private long dailyRoom() {
-    Instant now = context.clock().instant();
-    if (now.isAfter(dayEnd)) {
-      dayEnd = now.plus(Duration.ofDays(1));
-      usedBytes = 0;
-    }
-    return DAILY_BYTES_MAX - usedBytes;
   }
 
   private String accept(PeerId sender, UUID transfer, List<WholeJob> sent, boolean isReplica)
@@ -135,11 +144,9 @@ final class HandOverReceiver {
       }
       jobs.add(isReplica ? job : renamed(job, client));
     }
-    Optional<String> refusal =
-        context
-            .local()
-            .refusal(
-                jobs.stream().filter(job -> !job.isOver()).map(WholeJob::spec).toList(), sender);
+    List<JobSpec> open = jobs.stream().filter(job -> !job.isOver()).map(WholeJob::spec).toList();
+    int ofSender = isReplica || open.isEmpty() ? 0 : store.unfinishedFrom(sender) + open.size();
+    Optional<String> refusal = context.local().refusal(open, sender, ofSender);
     if (refusal.isPresent()) {
       return refusal.get();
     }
@@ -185,10 +192,10 @@ final class HandOverReceiver {
     try {
       if (!context.contacts().of(sender).isReplica) {
         // Further than transfers, so that a sender whose transfer was too much learns its verdict.
-        if (dailyRoom() < -DAILY_BYTES_MAX) {
+        if (room.of(sender) < -HandOverRoom.DAILY_BYTES_MAX) {
           throw new IOException("too many hand-overs today");
         }
-        usedBytes += ROW_BYTES;
+        room.use(sender, ROW_BYTES);
       }
       return verdict(sender, transfer);
     } finally {

@@ -38,6 +38,9 @@ public final class Access {
   /** The name of the key that the peer makes. */
   static final String OWN_NAME = "admin";
 
+  /** The attribute of a request with the name of its client, for filters outside of security. */
+  static final String CLIENT = Access.class.getName() + ".client";
+
   /** 32 characters, so each has 5 bits; no letters that look like digits. */
   private static final String ALPHABET = "0123456789abcdefghjkmnpqrstvwxyz";
 
@@ -96,6 +99,19 @@ public final class Access {
    */
   public static boolean isForwarded(ServletRequest request) {
     return request.getLocalPort() == 0;
+  }
+
+  /**
+   * On whose share of memory and disk a request counts: that of its authenticated client, of the
+   * member that forwarded it, or else of its address. The client cannot choose this name.
+   */
+  public static String shareOf(HttpServletRequest request) {
+    if (isForwarded(request)) {
+      return "peer " + request.getHeader(PeerHttp.CALLER);
+    }
+    return request.getAttribute(CLIENT) instanceof String name && !name.equals(EVERYONE)
+        ? "client " + name
+        : "address " + request.getRemoteAddr();
   }
 
   /** Whether another peer asks for this peer's part of a list, on behalf of its client. */

@@ -105,6 +105,7 @@ final class KeyFilter extends OncePerRequestFilter {
       guesses.accept(request.getRemoteAddr(), Tokens.digest(key));
     }
     if (client != null) {
+      request.setAttribute(Access.CLIENT, client.getName());
       SecurityContextHolder.setContext(new SecurityContextImpl(client));
     }
     chain.doFilter(request, response);

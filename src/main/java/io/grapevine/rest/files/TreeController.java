@@ -12,8 +12,9 @@ import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.libp2p.peer.PeerId;
-import io.grapevine.limits.HeapBudget;
+import io.grapevine.rest.ClientMemory;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.Access;
 import io.grapevine.rest.jobs.ContentResource;
 import io.grapevine.rest.jobs.ResponseHeaders;
 import io.grapevine.rest.model.PageView;
@@ -82,7 +83,7 @@ final class TreeController {
       @RequestParam(defaultValue = "false") boolean executable,
       HttpServletRequest request)
       throws IOException {
-    try (var _ = reserve()) {
+    try (var _ = reserve(request)) {
       Tree before = base == null ? Tree.of(List.of()) : tree(base);
       String name = Tree.Entry.folder(Objects.requireNonNullElse(path, "")).path();
       BlockStore charged = store.chargedTo(String.valueOf(request.getRemoteUser()));
@@ -148,7 +149,7 @@ final class TreeController {
     }
     attach(response, APPLICATION_OCTET_STREAM_VALUE, name.substring(name.lastIndexOf('/') + 1));
     var answer = ResponseEntity.ok().contentType(MediaType.APPLICATION_OCTET_STREAM);
-    return new ContentResource(trees.bytes(BlobId.parse(id), file)).send(answer, request);
+    return new ContentResource(trees.bytes(BlobId.parse(id), file), request).send(answer);
   }
 
   @GetMapping("/{id}/archive")
@@ -158,7 +159,7 @@ final class TreeController {
       HttpServletRequest request,
       HttpServletResponse response)
       throws IOException {
-    try (var _ = reserve()) {
+    try (var _ = reserve(request)) {
       Tree tree = tree(id);
       if (path != null) {
         if (tree.find(path).filter(entry -> entry.type() == Tree.Type.FOLDER).isEmpty()) {
@@ -193,8 +194,8 @@ final class TreeController {
   }
 
   /** For the calls that keep a few chunks on the heap while their client is slow. */
-  private static HeapBudget.Reserved reserve() {
-    return HeapBudget.CLIENTS.reserveForClient(2L * BlobId.BLOCK_SIZE);
+  private static ClientMemory.Body reserve(HttpServletRequest request) {
+    return ClientMemory.OF_PROCESS.await(Access.shareOf(request), 2L * BlobId.BLOCK_SIZE);
   }
 
   private static ProblemException noEntry(String what) {

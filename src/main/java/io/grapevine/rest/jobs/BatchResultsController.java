@@ -7,9 +7,10 @@ import io.grapevine.coordination.BatchService;
 import io.grapevine.job.BatchItem;
 import io.grapevine.job.JobId;
 import io.grapevine.job.ShareFormat;
-import io.grapevine.limits.HeapBudget;
+import io.grapevine.rest.ClientMemory;
 import io.grapevine.rest.Parameters;
 import io.grapevine.rest.RestProperties;
+import io.grapevine.rest.access.Access;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
 import jakarta.servlet.http.HttpServletRequest;
@@ -81,16 +82,17 @@ public final class BatchResultsController {
         ResponseHeaders.disableBuffering(response);
         response.flushBuffer();
       }
-      write(results, failed, follows, response.getOutputStream());
+      write(results, failed, follows, response.getOutputStream(), Access.shareOf(request));
     } finally {
       streams.release();
     }
   }
 
-  private void write(BatchResults results, boolean failed, boolean follow, OutputStream out)
+  private void write(
+      BatchResults results, boolean failed, boolean follow, OutputStream out, String share)
       throws IOException, InterruptedException {
     results.await(follow ? pause : Duration.ZERO);
-    Optional<Integer> written = writeNext(results, failed, out);
+    Optional<Integer> written = writeNext(results, failed, out, share);
     while (written.isPresent() && (follow || written.get() > 0 || !results.isCaughtUp())) {
       if (results.isCaughtUp()) {
         if (written.get() == 0) {
@@ -99,20 +101,21 @@ public final class BatchResultsController {
         out.flush();
       }
       results.await(follow ? pause : Duration.ZERO);
-      written = writeNext(results, failed, out);
+      written = writeNext(results, failed, out, share);
     }
     out.flush();
   }
 
   /** Writes the next lines, if there are any now. Returns their size; empty at the end. */
-  private Optional<Integer> writeNext(BatchResults results, boolean failed, OutputStream out)
+  private Optional<Integer> writeNext(
+      BatchResults results, boolean failed, OutputStream out, String share)
       throws IOException, InterruptedException {
     Optional<byte[]> lines;
-    HeapBudget.Reserved memory;
+    ClientMemory.Body memory;
     reads.acquire();
     try {
       lines = results.next().map(all -> failed ? failures(all) : all);
-      memory = HeapBudget.CLIENTS.reserveForClient(lines.map(bytes -> bytes.length).orElse(0));
+      memory = ClientMemory.OF_PROCESS.await(share, lines.map(bytes -> bytes.length).orElse(0));
     } finally {
       reads.release();
     }

@@ -1,7 +1,8 @@
 package io.grapevine.rest.jobs;
 
 import io.grapevine.job.Bytes;
-import io.grapevine.limits.HeapBudget;
+import io.grapevine.rest.ClientMemory;
+import io.grapevine.rest.access.Access;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.FilterInputStream;
 import java.io.InputStream;
@@ -18,14 +19,15 @@ import org.springframework.http.ResponseEntity;
  */
 public final class ContentResource extends AbstractResource {
   private final Bytes bytes;
+  private final HttpServletRequest request;
 
-  public ContentResource(Bytes bytes) {
+  public ContentResource(Bytes bytes, HttpServletRequest request) {
+    this.request = request;
     this.bytes = bytes;
   }
 
   /** The response with these bytes, or with the ranges that the request names. */
-  public ResponseEntity<Resource> send(
-      ResponseEntity.BodyBuilder answer, HttpServletRequest request) {
+  public ResponseEntity<Resource> send(ResponseEntity.BodyBuilder answer) {
     String range = request.getHeader(HttpHeaders.RANGE);
     try {
       if (range == null
@@ -52,7 +54,9 @@ public final class ContentResource extends AbstractResource {
 
   @Override
   public InputStream getInputStream() {
-    var memory = HeapBudget.CLIENTS.reserveForClient(Math.min(bytes.size(), Bytes.PIECE_MAX));
+    var memory =
+        ClientMemory.OF_PROCESS.await(
+            Access.shareOf(request), Math.min(bytes.size(), Bytes.PIECE_MAX));
     return new FilterInputStream(bytes.stream()) {
       @Override
       public void close() {

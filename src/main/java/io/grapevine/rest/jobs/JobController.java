@@ -69,7 +69,7 @@ final class JobController {
     String client = submissions.client(request);
     String key = Parameters.idempotencyKey(request);
     // The store has its own copy of a large payload by the time the job is accepted.
-    try (Spool.Scope files = reader.openFiles()) {
+    try (Spool.Scope files = reader.openFiles(request, client)) {
       JobRequest job = reader.job(reader.body(request, files), client, key);
       return submissions.submit(
           job, request, this::view, accepted -> JobView.summary(accepted, service.names()));

@@ -79,7 +79,7 @@ final class JobResultController {
           HttpHeaders.CONTENT_DISPOSITION,
           ContentDisposition.attachment().filename("result-" + id).build().toString());
     }
-    return new ContentResource(content.bytes()).send(answer, request);
+    return new ContentResource(content.bytes(), request).send(answer);
   }
 
   /**

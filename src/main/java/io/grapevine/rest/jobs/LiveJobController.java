@@ -25,7 +25,7 @@ final class LiveJobController {
   @PostMapping(path = JobController.PATH + "/live", consumes = MediaType.APPLICATION_JSON_VALUE)
   void run(HttpServletRequest request, HttpServletResponse response) throws IOException {
     JobId job;
-    try (Spool.Scope files = reader.openFiles()) {
+    try (Spool.Scope files = reader.openFiles(request, submissions.client(request))) {
       job =
           submissions
               .accept(reader.liveJob(reader.body(request, files), submissions.client(request)))

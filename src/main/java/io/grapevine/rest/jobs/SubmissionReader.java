@@ -15,6 +15,7 @@ import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.Contract;
 import io.grapevine.rest.JsonBody;
 import io.grapevine.rest.Parameters;
+import io.grapevine.rest.access.Access;
 import io.grapevine.rest.model.JobView;
 import io.grapevine.rest.model.OptionsView;
 import io.grapevine.rest.problem.ProblemException;
@@ -72,8 +73,8 @@ final class SubmissionReader {
   }
 
   /** Opens the scope for the {@link #body} of one request. */
-  Spool.Scope openFiles() {
-    return spool.open();
+  Spool.Scope openFiles(HttpServletRequest request, String client) {
+    return spool.openFor(Access.shareOf(request), () -> service.journal().bytesHeldBy(client));
   }
 
   /**
@@ -84,7 +85,7 @@ final class SubmissionReader {
   Bytes body(HttpServletRequest request, Spool.Scope files) throws Spool.FullException {
     try {
       long declared = request.getContentLengthLong();
-      spool.requireRoom(declared);
+      files.requireRoom(declared);
       return files.read(request.getInputStream(), declared < 0 ? Long.MAX_VALUE : declared);
     } catch (Spool.FullException full) {
       throw full;

@@ -1,7 +1,8 @@
 package io.grapevine.rest.server;
 
 import io.grapevine.job.Bytes;
-import io.grapevine.limits.HeapBudget;
+import io.grapevine.rest.ClientMemory;
+import io.grapevine.rest.access.Access;
 import io.grapevine.rest.problem.CompatibleApis;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemType;
@@ -17,21 +18,22 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpHeaders;
 import org.springframework.web.filter.OncePerRequestFilter;
 
 /**
  * Refuses bodies over a limit: by their declared length before anything is read, and chunked ones
- * when they pass the limit. All bodies together have a budget, since many clients could otherwise
- * do what one may not. Compressed bodies can hide any size and are refused. The body of a job or of
- * a drop-in call may have any size, since only its beginning stays on the heap.
+ * when they pass the limit. All bodies together have a budget, of which each client gets a share.
+ * Compressed bodies can hide any size and are refused. The body of a job or of a drop-in call may
+ * have any size, since only its beginning stays on the heap.
  */
 final class BodyLimitFilter extends OncePerRequestFilter {
   private static final Set<String> SPOOLED = Set.of("/api/v1/jobs", "/api/v1/jobs/live");
 
-  private final HeapBudget budget;
+  private final ClientMemory budget;
 
-  BodyLimitFilter(HeapBudget budget) {
+  BodyLimitFilter(ClientMemory budget) {
     this.budget = budget;
   }
 
@@ -62,8 +64,8 @@ final class BodyLimitFilter extends OncePerRequestFilter {
               "The body has a Content-Encoding. Send it uncompressed, without that header."));
       return;
     }
-    try (HeapBudget.Reserved memory = budget.reserve(0)) {
-      chain.doFilter(new LimitedRequest(request, isSpooled, memory), response);
+    try (LimitedRequest limited = new LimitedRequest(request, isSpooled)) {
+      chain.doFilter(limited, response);
     }
   }
 
@@ -86,14 +88,16 @@ final class BodyLimitFilter extends OncePerRequestFilter {
   }
 
   /** A request whose body ends with a problem when it passes a limit. */
-  private static final class LimitedRequest extends HttpServletRequestWrapper {
+  private final class LimitedRequest extends HttpServletRequestWrapper implements AutoCloseable {
     private final boolean isSpooled;
-    private final HeapBudget.Reserved memory;
+
+    /** Opened at the first byte, since the client is not authenticated before. */
+    private ClientMemory.@Nullable Body memory;
+
     private long read;
 
-    LimitedRequest(HttpServletRequest request, boolean isSpooled, HeapBudget.Reserved memory) {
+    LimitedRequest(HttpServletRequest request, boolean isSpooled) {
       super(request);
-      this.memory = memory;
       this.isSpooled = isSpooled;
     }
 
@@ -102,7 +106,17 @@ final class BodyLimitFilter extends OncePerRequestFilter {
       if (!isSpooled && read > Bytes.ARRAY_MAX) {
         throw tooLarge();
       }
+      if (memory == null) {
+        memory = budget.open(Access.shareOf(this));
+      }
       memory.growTo(isSpooled ? Math.min(read, Bytes.PIECE_MAX) : read);
+    }
+
+    @Override
+    public void close() {
+      if (memory != null) {
+        memory.close();
+      }
     }
 
     @Override

@@ -1,6 +1,8 @@
 package io.grapevine.rest.server;
 
 import io.grapevine.limits.HeapBudget;
+import io.grapevine.rest.ClientMemory;
+import io.grapevine.rest.access.Access;
 import io.grapevine.rest.problem.ProblemException;
 import io.grapevine.rest.problem.ProblemWriter;
 import jakarta.servlet.FilterChain;
@@ -22,9 +24,9 @@ import org.springframework.web.filter.OncePerRequestFilter;
  */
 final class ResponseLimitFilter extends OncePerRequestFilter {
 
-  private final HeapBudget budget;
+  private final ClientMemory budget;
 
-  ResponseLimitFilter(HeapBudget budget) {
+  ResponseLimitFilter(ClientMemory budget) {
     this.budget = budget;
   }
 
@@ -38,7 +40,7 @@ final class ResponseLimitFilter extends OncePerRequestFilter {
     if (size == 0) {
       return;
     }
-    try (var _ = budget.reserve(0).growTo(size)) {
+    try (var _ = budget.open(Access.shareOf(request)).growTo(size)) {
       response.setContentLength(size);
       answer.content.writeTo(response.getOutputStream());
     } catch (HeapBudget.NoMemoryException none) {

@@ -1,7 +1,7 @@
 package io.grapevine.rest.server;
 
-import io.grapevine.limits.HeapBudget;
 import io.grapevine.rest.ClientConnection;
+import io.grapevine.rest.ClientMemory;
 import io.grapevine.rest.RestProperties;
 import io.grapevine.rest.problem.CompatibleApis;
 import io.grapevine.rest.problem.ProblemErrorReportValve;
@@ -74,12 +74,12 @@ class ServerConfiguration {
   /** Outside of the limit for bodies, which are not needed any more when the response is sent. */
   @Bean
   FilterRegistrationBean<ResponseLimitFilter> responseLimitFilter() {
-    return inOrder(7, new ResponseLimitFilter(HeapBudget.CLIENTS));
+    return inOrder(7, new ResponseLimitFilter(ClientMemory.OF_PROCESS));
   }
 
   @Bean
   FilterRegistrationBean<BodyLimitFilter> bodyLimitFilter() {
-    return inOrder(10, new BodyLimitFilter(HeapBudget.CLIENTS));
+    return inOrder(10, new BodyLimitFilter(ClientMemory.OF_PROCESS));
   }
 
   private static <F extends Filter> FilterRegistrationBean<F> inOrder(int place, F filter) {

@@ -1,6 +1,7 @@
 package io.grapevine.storage.jobs;
 
 import io.grapevine.job.Bytes;
+import io.grapevine.job.Client;
 import io.grapevine.job.JobId;
 import io.grapevine.storage.sql.Columns;
 import io.grapevine.storage.sql.Database;
@@ -8,12 +9,18 @@ import io.grapevine.storage.sql.Dialect;
 import io.grapevine.storage.sql.Write;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.dao.DataAccessException;
@@ -23,6 +30,8 @@ import org.springframework.jdbc.core.simple.JdbcClient;
  * Deletes finished jobs that are too old or too many, a few in each transaction, so that other
  * writes do not wait long. The shares of a batch count as jobs, but are deleted only with their
  * batch, since its results are read from them. A job stays as long as its callback is pending.
+ * Above a limit, the oldest jobs of the client that has the most go first, so that one client
+ * cannot push out the results of the others. All clients of one other member count as one.
  * Requesters that share a database each apply their own limits to all jobs.
  */
 final class Retention implements AutoCloseable {
@@ -94,7 +103,7 @@ final class Retention implements AutoCloseable {
     long oldest = Columns.nanos(clock.instant().minus(config.keptFor()));
     Size deleted;
     do {
-      deleted = delete(oldest, Long.MAX_VALUE, JOBS_PER_WRITE);
+      deleted = deleteWhole(oldest("finished_at < ?", Long.MAX_VALUE, oldest, JOBS_PER_WRITE));
     } while (deleted.jobs() > 0 && !thread.isShutdown());
     // A hand-over sends shares before their batch. If it broke off, they are orphans.
     delete(
@@ -103,41 +112,95 @@ final class Retention implements AutoCloseable {
                 + " AND NOT EXISTS (SELECT 1 FROM jobs whole WHERE whole.id = jobs.batch) LIMIT ?",
             oldest,
             JOBS_PER_WRITE));
-    long spared = Columns.nanos(clock.instant().minus(LARGE_KEPT_MIN));
-    Size kept =
-        reads
-            .sql(
-                "SELECT count(*), coalesce(sum(content_size), 0) FROM jobs"
-                    + " WHERE "
-                    + NOT_SPARED
-                    + " AND outcome IS NOT NULL AND (batch IS NULL OR batch IN"
-                    + " (SELECT id FROM jobs WHERE outcome IS NOT NULL))")
-            .param(spared)
-            .query((row, number) -> new Size(row.getLong(1), row.getLong(2)))
-            .single();
-    while ((kept.jobs() > config.keptMax() || kept.bytes() > config.keptBytesMax())
-        && !thread.isShutdown()) {
-      long surplus = Math.clamp(kept.jobs() - config.keptMax(), 1, JOBS_PER_WRITE);
-      deleted = delete(Long.MAX_VALUE, spared, surplus);
-      if (deleted.jobs() == 0) {
-        break;
-      }
-      kept = new Size(kept.jobs() - deleted.jobs(), kept.bytes() - deleted.bytes());
-    }
+    deleteSurplus();
     database.contents().deleteUnused(() -> !thread.isShutdown());
     shrinkFile();
   }
 
-  /** Deletes the jobs and batches that finished first. */
-  private Size delete(long finishedBefore, long spared, long most) {
-    List<Finished> oldest =
-        finished(
-            NOT_SPARED
-                + " AND finished_at < ? AND (batch IS NULL OR batch = id) ORDER BY finished_at"
-                + " LIMIT ?",
-            spared,
-            finishedBefore,
-            most);
+  /** The bytes of a client's unfinished jobs, and of the large ones that have just finished. */
+  long bytesHeldBy(String client) {
+    String sum = "(SELECT coalesce(sum(content_size), 0) FROM jobs WHERE client = ? AND ";
+    return reads
+        .sql(
+            "SELECT "
+                + sum
+                + "outcome IS NULL) + "
+                + sum
+                + "outcome IS NOT NULL AND finished_at >= ? AND content_size > ?)")
+        .params(client, client, sparedSince(), Bytes.ARRAY_MAX)
+        .query((row, number) -> row.getLong(1))
+        .single();
+  }
+
+  private long sparedSince() {
+    return Columns.nanos(clock.instant().minus(LARGE_KEPT_MIN));
+  }
+
+  private void deleteSurplus() {
+    long spared = sparedSince();
+    List<Account> accounts = accounts(spared);
+    Size kept = accounts.stream().map(account -> account.size).reduce(new Size(0, 0), Size::plus);
+    while ((kept.jobs() > config.keptMax() || kept.bytes() > config.keptBytesMax())
+        && !accounts.isEmpty()
+        && !thread.isShutdown()) {
+      Account account =
+          largest(accounts, kept.jobs() > config.keptMax() ? Size::jobs : Size::bytes);
+      long most = Math.clamp(kept.jobs() - config.keptMax(), 1, JOBS_PER_WRITE);
+      List<Finished> jobs =
+          oldest("client = ? AND finished_at >= ?", spared, account.client, account.oldest, most);
+      if (jobs.isEmpty()) {
+        accounts.remove(account);
+      } else {
+        Size deleted = deleteWhole(jobs);
+        account.oldest = jobs.getLast().at();
+        account.size = account.size.minus(deleted);
+        kept = kept.minus(deleted);
+      }
+    }
+  }
+
+  /** The jobs of each client that count towards the limits. */
+  private List<Account> accounts(long spared) {
+    return new ArrayList<>(
+        reads
+            .sql(
+                "SELECT client, count(*), coalesce(sum(content_size), 0) FROM jobs WHERE "
+                    + NOT_SPARED
+                    + " AND outcome IS NOT NULL AND (batch IS NULL OR batch IN"
+                    + " (SELECT id FROM jobs WHERE outcome IS NOT NULL)) GROUP BY client")
+            .param(spared)
+            .query(
+                (row, number) ->
+                    new Account(row.getString(1), new Size(row.getLong(2), row.getLong(3))))
+            .list());
+  }
+
+  /** The largest account of the largest holder. */
+  private static Account largest(List<Account> accounts, ToLongFunction<Size> measure) {
+    Map<String, Long> ofHolders = new HashMap<>();
+    accounts.forEach(one -> ofHolders.merge(one.holder, measure.applyAsLong(one.size), Long::sum));
+    return Collections.max(
+        accounts,
+        Comparator.<Account>comparingLong(one -> ofHolders.getOrDefault(one.holder, 0L))
+            .thenComparingLong(one -> measure.applyAsLong(one.size)));
+  }
+
+  /**
+   * The jobs and batches that finished first among those that meet a condition.
+   *
+   * @param values the time since which large jobs are spared, those of the condition, and the limit
+   */
+  private List<Finished> oldest(String condition, Object... values) {
+    return finished(
+        NOT_SPARED
+            + " AND "
+            + condition
+            + " AND (batch IS NULL OR batch = id) ORDER BY finished_at LIMIT ?",
+        values);
+  }
+
+  /** Deletes jobs, and batches with their shares. */
+  private Size deleteWhole(List<Finished> oldest) {
     Size deleted = new Size(0, 0);
     for (Finished job : oldest) {
       if (job.isBatch()) {
@@ -161,11 +224,17 @@ final class Retention implements AutoCloseable {
 
   private List<Finished> finished(String condition, Object... values) {
     return reads
-        .sql("SELECT id, content_size, batch FROM jobs WHERE outcome IS NOT NULL AND " + condition)
+        .sql(
+            "SELECT id, content_size, batch, finished_at FROM jobs WHERE outcome IS NOT NULL AND "
+                + condition)
         .params(values)
         .query(
             (row, number) ->
-                new Finished(Columns.job(row.getBytes(1)), row.getLong(2), row.getBytes(3) != null))
+                new Finished(
+                    Columns.job(row.getBytes(1)),
+                    row.getLong(2),
+                    row.getBytes(3) != null,
+                    row.getLong(4)))
         .list();
   }
 
@@ -224,11 +293,36 @@ final class Retention implements AutoCloseable {
   /**
    * @param isBatch whether it is a batch or a share of one
    */
-  private record Finished(JobId id, long bytes, boolean isBatch) {}
+  private record Finished(JobId id, long bytes, boolean isBatch, long at) {}
+
+  /** The finished jobs of one client. */
+  private static final class Account {
+    final String client;
+
+    /**
+     * The client, or the member that has handed its jobs over, since that one chooses the names.
+     */
+    final String holder;
+
+    Size size;
+
+    /** Earlier jobs are deleted, so the next query need not pass those of other clients again. */
+    long oldest = Long.MIN_VALUE;
+
+    Account(String client, Size size) {
+      this.client = client;
+      this.holder = Client.handedOverBy(client).map(other -> "@" + other.peer()).orElse(client);
+      this.size = size;
+    }
+  }
 
   private record Size(long jobs, long bytes) {
     Size plus(Size other) {
       return new Size(jobs + other.jobs, bytes + other.bytes);
+    }
+
+    Size minus(Size other) {
+      return new Size(jobs - other.jobs, bytes - other.bytes);
     }
   }
 }

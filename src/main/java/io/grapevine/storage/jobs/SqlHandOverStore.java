@@ -237,6 +237,12 @@ final class SqlHandOverStore implements HandOverStore {
   }
 
   @Override
+  public int unfinishedFrom(PeerId sender) {
+    String condition = "owner = ? AND outcome IS NULL AND client LIKE ? AND " + WHOLE;
+    return sized(condition, self.toString(), "%@" + sender).size();
+  }
+
+  @Override
   public List<SizedJob> finished(Instant since, int most) {
     return sized(
         "outcome IS NOT NULL AND finished_at > ? AND "

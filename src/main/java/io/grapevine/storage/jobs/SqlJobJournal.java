@@ -380,6 +380,11 @@ public final class SqlJobJournal implements JobJournal {
   }
 
   @Override
+  public long bytesHeldBy(String client) {
+    return read(() -> retention.bytesHeldBy(client));
+  }
+
+  @Override
   public List<JobEvent> history(JobId id) {
     return stored(id).map(UnfinishedJob::history).orElseGet(() -> read(() -> tables.history(id)));
   }

@@ -96,6 +96,17 @@ class RequestAdmissionTest {
   }
 
   @Test
+  void handOversOfOneMemberGetHalfOfTheQueue() {
+    int half = (CONFIG.queue().activeMax() + CONFIG.queue().queueMax()) / 2;
+
+    assertThat(admission.refusalOfOthers(List.of(), half, half)).isEmpty();
+    assertThat(admission.refusalOfOthers(List.of(), half, half + 1))
+        .get()
+        .asString()
+        .contains("of one member");
+  }
+
+  @Test
   void modelInPayloadIsRequiredOfTheWorker() {
     String item = ITEM.formatted("tiny");
     assertThat(hard(submit(Content.JSON, item))).containsExactly(TINY);

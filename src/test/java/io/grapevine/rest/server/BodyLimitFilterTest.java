@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.job.Bytes;
 import io.grapevine.limits.HeapBudget;
+import io.grapevine.rest.ClientMemory;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
 import java.io.IOException;
@@ -20,17 +21,17 @@ class BodyLimitFilterTest {
       (request, _) -> request.getInputStream().readAllBytes();
 
   private final BodyLimitFilter filter =
-      new BodyLimitFilter(new HeapBudget(15 * UNIT, Duration.ZERO));
+      new BodyLimitFilter(new ClientMemory(15 * UNIT, Duration.ZERO));
 
   @Test
-  void bodiesTogetherHaveALimit() throws Exception {
+  void slowBodiesOfOneClientLeaveRoomForAnother() throws Exception {
     send(
-        10,
+        5,
         (request, _) -> {
           request.getInputStream().readAllBytes();
-          assertThatThrownBy(() -> send(6, READ_ALL))
+          assertThatThrownBy(() -> send(5, READ_ALL))
               .isInstanceOf(HeapBudget.NoMemoryException.class);
-          send(5, READ_ALL);
+          send("192.0.2.2", 7, READ_ALL);
         });
   }
 
@@ -71,7 +72,13 @@ class BodyLimitFilterTest {
   }
 
   private void send(int size, FilterChain chain) throws IOException, ServletException {
+    send("192.0.2.1", size, chain);
+  }
+
+  private void send(String address, int size, FilterChain chain)
+      throws IOException, ServletException {
     MockHttpServletRequest request = new MockHttpServletRequest();
+    request.setRemoteAddr(address);
     request.setContent(new byte[size * UNIT]);
     filter.doFilter(request, new MockHttpServletResponse(), chain);
   }

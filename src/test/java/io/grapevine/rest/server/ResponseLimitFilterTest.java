@@ -2,7 +2,7 @@ package io.grapevine.rest.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.limits.HeapBudget;
+import io.grapevine.rest.ClientMemory;
 import jakarta.servlet.FilterChain;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
@@ -14,7 +14,7 @@ class ResponseLimitFilterTest {
   private static final int UNIT = 100_000;
 
   private final ResponseLimitFilter filter =
-      new ResponseLimitFilter(new HeapBudget(15 * UNIT, Duration.ZERO));
+      new ResponseLimitFilter(new ClientMemory(15 * UNIT, Duration.ZERO));
 
   @Test
   void jsonIsSentWhenItIsComplete() throws Exception {

@@ -4,13 +4,16 @@ import static io.grapevine.storage.jobs.StoredJobs.refused;
 import static io.grapevine.storage.jobs.StoredJobs.submitted;
 import static io.grapevine.testing.JobSamples.START;
 import static io.grapevine.testing.JobSamples.job;
+import static io.grapevine.testing.JobSamples.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.CallbackOutbox;
 import io.grapevine.coordination.JobJournal;
 import io.grapevine.coordination.JobQuery;
 import io.grapevine.job.Digest;
+import io.grapevine.job.JobEvent;
 import io.grapevine.job.JobId;
+import io.grapevine.job.JobSpec;
 import io.grapevine.storage.sql.Database;
 import io.grapevine.storage.sql.DatabaseConfig;
 import java.nio.file.Path;
@@ -93,6 +96,42 @@ class RetentionTest {
 
     assertThat(apply(oneJob, muchLater)).containsExactlyInAnyOrder(job(1), job(2));
     assertThat(count("callbacks")).isZero();
+  }
+
+  @Test
+  void floodOfOneClientOrMemberPushesOutOnlyItsOwnJobs() {
+    for (int i = 1; i <= 10; i++) {
+      submit(i, i <= 2 ? "ann" : i <= 6 ? "mallory" : "name" + i + "@" + peer(9));
+      journal.append(refused(i), null).join();
+    }
+    long each = submitted(1).spec().payload().size();
+
+    assertThat(apply(new JournalConfig(LONG, 8, 1 << 20, LEASE))).hasSize(2);
+    assertThat(apply(new JournalConfig(LONG, 8, 6 * each + 3, LEASE))).hasSize(2);
+
+    assertThat(journal.find(job(1))).isPresent();
+    assertThat(journal.find(job(6))).isPresent();
+  }
+
+  @Test
+  void shareOfAClientCountsWhatCannotBeDeleted() {
+    submit(1, "ann");
+    submit(2, "ann");
+    submit(3, "bob@" + peer(9));
+    journal.append(refused(1), null).join();
+
+    assertThat(journal.bytesHeldBy("ann")).isEqualTo(submitted(2).spec().payload().size());
+    assertThat(journal.handOvers().unfinishedFrom(peer(9))).isOne();
+    assertThat(journal.handOvers().unfinishedFrom(peer(8))).isZero();
+  }
+
+  private void submit(int number, String client) {
+    JobEvent.Submitted plain = submitted(number);
+    JobSpec spec = plain.spec();
+    var own = new JobSpec(spec.id(), spec.type(), spec.payload(), spec.options(), null, client);
+    journal
+        .admit(new JobEvent.Submitted(own.id(), START, own, StoredJobs.SELF), null, false)
+        .join();
   }
 
   @Test

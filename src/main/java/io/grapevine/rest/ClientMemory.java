@@ -1,0 +1,125 @@
+package io.grapevine.rest;
+
+import io.grapevine.limits.HeapBudget.NoMemoryException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Limits the memory for the bodies of requests and responses, and gives each client a share of it.
+ * Clients send and read at their own pace, so they must hold neither the memory of jobs nor that of
+ * each other.
+ *
+ * <p>The share is a dynamic threshold (Choudhury and Hahne, 1998): a client may hold no more than
+ * what stays free. So one client gets half of the memory, and two busy ones a third each. A
+ * client's only body may use whatever is free, and counts as half of the memory at most. Safe for
+ * use by many threads.
+ */
+public final class ClientMemory {
+  /** A sixteenth of the heap, for all peers of this process. */
+  public static final ClientMemory OF_PROCESS =
+      new ClientMemory(Runtime.getRuntime().maxMemory() / 16, Duration.ofSeconds(20));
+
+  /** So many bytes of a body are not counted: probes and small jobs pass slow clients. */
+  private static final int UNCOUNTED = 8 << 10;
+
+  private final long bodyMax;
+  private final Duration waitMax;
+  private final Map<String, Long> held = new HashMap<>();
+  private long free;
+
+  /**
+   * @param waitMax longest wait of {@link #await}
+   */
+  public ClientMemory(long bytes, Duration waitMax) {
+    this.free = bytes;
+    this.bodyMax = bytes / 2;
+    this.waitMax = waitMax;
+  }
+
+  /** An empty reservation for one body of a client. */
+  public Body open(String client) {
+    return new Body(client);
+  }
+
+  /**
+   * Reserves memory for a body of known size, and waits for it if necessary.
+   *
+   * @throws NoMemoryException if the wait is too long, or the thread is interrupted
+   */
+  public synchronized Body await(String client, long bytes) {
+    Body body = new Body(client);
+    long deadline = System.nanoTime() + waitMax.toNanos();
+    try {
+      while (!body.tryGrowTo(bytes)) {
+        long left = deadline - System.nanoTime();
+        if (left <= 0) {
+          throw NoMemoryException.busy();
+        }
+        TimeUnit.NANOSECONDS.timedWait(this, left);
+      }
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+      throw NoMemoryException.busy();
+    }
+    return body;
+  }
+
+  /** The memory of one body. It does not grow after it is closed. */
+  public final class Body implements AutoCloseable {
+    private final String client;
+    private long size;
+    private boolean isClosed;
+
+    private Body(String client) {
+      this.client = client;
+    }
+
+    /**
+     * Grows to a size in bytes. It does not wait, since bodies would wait for each other.
+     *
+     * @throws NoMemoryException if the client has its share, or others have the memory
+     */
+    public Body growTo(long bytes) {
+      if (!tryGrowTo(bytes)) {
+        throw NoMemoryException.busy();
+      }
+      return this;
+    }
+
+    private boolean tryGrowTo(long bytes) {
+      if (bytes <= UNCOUNTED) {
+        return true;
+      }
+      synchronized (ClientMemory.this) {
+        long more = Math.min(bytes - UNCOUNTED, bodyMax) - size;
+        if (more <= 0) {
+          return true;
+        }
+        long ofClient = held.getOrDefault(client, 0L);
+        long mustStayFree = ofClient == size ? 0 : ofClient + more;
+        if (isClosed || free - more < mustStayFree) {
+          return false;
+        }
+        held.put(client, ofClient + more);
+        free -= more;
+        size += more;
+        return true;
+      }
+    }
+
+    @Override
+    public void close() {
+      synchronized (ClientMemory.this) {
+        isClosed = true;
+        if (size > 0) {
+          held.computeIfPresent(client, (_, all) -> all == size ? null : all - size);
+          free += size;
+          size = 0;
+          ClientMemory.this.notifyAll();
+        }
+      }
+    }
+  }
+}
