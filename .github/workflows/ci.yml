@@ -1,4 +1,5 @@
-# Runs what .ci/run runs on any other machine.
+# Runs what .ci/run runs on any other machine, and looks for known weaknesses in the dependencies.
+# Actions are pinned by commit, since their owners can move a tag.
 name: ci
 
 on:
@@ -14,19 +15,26 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-java@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with:
           distribution: temurin
           java-version: 25
           cache: maven
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version-file: src/test/system/interop/go/go.mod
           cache-dependency-path: src/test/system/interop/go/go.sum
       - run: .ci/run
+      # Go checks this version of the scanner against its checksum database.
+      - name: Scan the SBOM
+        run: >-
+          go run github.com/google/osv-scanner/v2/cmd/osv-scanner@v2.5.0
+          scan source -L target/classes/META-INF/sbom/application.cdx.json
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
           name: test-reports
           path: |
