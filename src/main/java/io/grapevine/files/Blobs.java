@@ -26,8 +26,8 @@ public final class Blobs {
   /** Largest blob that is not cut, in bytes. */
   public static final int UNCUT_MAX = 1 << 20;
 
-  /** An encoded id: the digest, the size and the size of the index. */
-  static final int ID_SIZE = Digest.SIZE_BYTES + Long.BYTES + Integer.BYTES;
+  /** Bytes of an encoded id: the digest, the size and the size of the index. */
+  public static final int ID_SIZE = Digest.SIZE_BYTES + Long.BYTES + Integer.BYTES;
 
   private static final int PARTS_MAX = 1024;
   private static final int LEVELS_MAX = 4;
@@ -101,6 +101,27 @@ public final class Blobs {
   /** The place of the first byte in this range that is not zero; {@code to} if there is none. */
   public static int zerosEnd(byte[] bytes, int from, int to) {
     return Chunker.zerosEnd(bytes, from, to);
+  }
+
+  /** An id in the form that it has in an index. */
+  public static byte[] encode(BlobId id) {
+    ByteBuffer out = ByteBuffer.allocate(ID_SIZE);
+    putId(out, id);
+    return out.array();
+  }
+
+  /**
+   * Reads what {@link #encode} gave.
+   *
+   * @throws IOException unless it is the id of a blob of this size
+   */
+  public static BlobId decode(byte[] encoded, long size) throws IOException {
+    List<Extent> parts = parts(encoded, 0, size);
+    BlobId id = parts.size() == 1 ? parts.getFirst().block() : null;
+    if (id == null) {
+      throw malformed();
+    }
+    return id;
   }
 
   static void putId(ByteBuffer out, BlobId id) {
@@ -212,6 +233,7 @@ public final class Blobs {
     }
 
     private final Blocks.Sink sink;
+    private final Blocks.Sink indexes;
     private final List<Level> levels = new ArrayList<>();
     private byte[] buffer = new byte[0];
     private int filled;
@@ -221,7 +243,13 @@ public final class Blobs {
     private long hole;
 
     public Output(Blocks.Sink sink) {
-      this.sink = sink;
+      this(sink, sink);
+    }
+
+    /** Gives the chunks to one sink and the indexes to another. */
+    public Output(Blocks.Sink chunks, Blocks.Sink indexes) {
+      this.sink = chunks;
+      this.indexes = indexes;
     }
 
     @Override
@@ -300,7 +328,7 @@ public final class Blobs {
 
     private BlobId writeIndex(Level level) throws IOException {
       byte[] index = Arrays.copyOf(level.index.array(), level.index.position());
-      BlobId id = new BlobId(sink.write(index), level.size, index.length);
+      BlobId id = new BlobId(indexes.write(index), level.size, index.length);
       level.index.clear();
       level.size = 0;
       return id;

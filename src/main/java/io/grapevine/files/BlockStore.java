@@ -224,18 +224,7 @@ public final class BlockStore implements Blocks, Blocks.Sink {
    */
   public Bytes bytes(BlobId blob, Runnable repair) {
     Blobs.Extents extents = new Blobs.Extents(repairedBy(repair::run), blob);
-    return Bytes.of(new StoredBytes(this, extents::at, repair), blob.size());
-  }
-
-  /** Does {@link #bytes(BlobId, Runnable)} for blocks that are all full but for the last. */
-  public Bytes bytes(List<BlobId> blocks) {
-    StoredBytes.Layout layout =
-        at -> {
-          BlobId block = blocks.get((int) (at / BlobId.BLOCK_SIZE));
-          return new Blobs.Extent(at - at % BlobId.BLOCK_SIZE, block.size(), block);
-        };
-    long size = blocks.stream().mapToLong(BlobId::size).sum();
-    return Bytes.of(new StoredBytes(this, layout, () -> {}), size);
+    return Bytes.of(new StoredBytes(this, extents, repair), blob.size());
   }
 
   @Override

@@ -86,7 +86,7 @@ public interface FileExchange {
   /**
    * Serves a payload or result to one peer, without a copy.
    *
-   * @return its index: the digests of its blocks
+   * @return the {@linkplain Blobs#encode encoded id} of its blob
    */
   Bytes shareContent(Object owner, Content content, PeerId reader, Listener listener)
       throws IOException;
@@ -104,7 +104,8 @@ public interface FileExchange {
    *
    * @throws DiskFullException if it does not fit together with a copy of it
    */
-  Fetched fetchContent(Bytes index, long size, PeerId source, boolean isPayload, Listener listener)
+  Fetched fetchContent(
+      Bytes reference, long size, PeerId source, boolean isPayload, Listener listener)
       throws IOException, InterruptedException;
 
   /** Ends the shares and pins of an owner. It does not block. */

@@ -8,14 +8,8 @@ import java.nio.file.NoSuchFileException;
 
 /** Reads stored blocks as one run of bytes, fastest in order. Safe for use by many threads. */
 final class StoredBytes implements Bytes.Source {
-  /** Finds the block or the hole with the byte at an offset. */
-  @FunctionalInterface
-  interface Layout {
-    Blobs.Extent at(long offset) throws IOException;
-  }
-
   private final BlockStore store;
-  private final Layout layout;
+  private final Blobs.Extents extents;
   private final Runnable repair;
 
   /** The rest of the current block, which begins at {@link #next}; -1 if there is none. */
@@ -23,15 +17,15 @@ final class StoredBytes implements Bytes.Source {
 
   private long next = -1;
 
-  StoredBytes(BlockStore store, Layout layout, Runnable repair) {
+  StoredBytes(BlockStore store, Blobs.Extents extents, Runnable repair) {
     this.store = store;
-    this.layout = layout;
+    this.extents = extents;
     this.repair = repair;
   }
 
   @Override
   public synchronized byte[] read(long at) throws IOException {
-    Blobs.Extent extent = layout.at(at);
+    Blobs.Extent extent = extents.at(at);
     byte[] piece = new byte[(int) Math.min(extent.end() - at, Bytes.PIECE_MAX)];
     BlobId block = extent.block();
     if (block != null) {

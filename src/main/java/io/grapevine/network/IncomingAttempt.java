@@ -216,11 +216,11 @@ final class IncomingAttempt {
                 || !payload.mediaType().equals(ShareFormat.MEDIA_TYPE),
             "the share is too large");
         if (payload.inBlocks()) {
-          Bytes index = context.readIndex(channel, payload.size(), takesBlocks, spool());
+          Bytes reference = context.readReference(channel, payload.size(), takesBlocks, spool());
           if (needsPayload) {
             // This thread reads on, so that a cancel or a break ends the fetch.
             fetcher =
-                Thread.ofVirtual().name("grapevine-payload").start(() -> fetch(payload, index));
+                Thread.ofVirtual().name("grapevine-payload").start(() -> fetch(payload, reference));
           }
         } else {
           received(payload, channel.readContent(payload.size(), spool(), this::payloadArriving));
@@ -252,11 +252,11 @@ final class IncomingAttempt {
     return context.config().spool().of(assignment.attempt().job());
   }
 
-  private void fetch(WorkMessage.Payload payload, Bytes index) {
+  private void fetch(WorkMessage.Payload payload, Bytes reference) {
     var listener = until(this::isOver, this::payloadArriving);
     try {
       FileExchange.Fetched fetched =
-          files.fetchContent(index, payload.size(), requester, true, listener);
+          files.fetchContent(reference, payload.size(), requester, true, listener);
       received(payload, spool().adopt(fetched.bytes(), fetched.release()));
     } catch (DiskException failed) {
       String detail = "the worker cannot store the payload. " + failed.getMessage();
@@ -445,11 +445,11 @@ final class IncomingAttempt {
     try {
       Runnable heartbeat = () -> renewLease(() -> sendHeartbeat(null));
       digest.add(result.bytes(), heartbeat);
-      Bytes index =
+      Bytes reference =
           takesBlocks && award.takesBlocks() && NetworkContext.fitsBlocks(result.size())
               ? files.shareContent(this, result, requester, until(this::isOver, heartbeat))
               : null;
-      channel.send(withReceipt(result, done, index));
+      channel.send(withReceipt(result, done, reference));
     } catch (IOException unreadable) {
       String detail = "the worker cannot read the result: " + unreadable.getMessage();
       sendFailure(Failure.transientFailure(FailureCode.WORK_FAILED, detail), true, done.slotFor());
@@ -457,7 +457,7 @@ final class IncomingAttempt {
   }
 
   private WorkChannel.Outbound withReceipt(
-      Content result, WorkerEffect.SendResult done, @Nullable Bytes index) {
+      Content result, WorkerEffect.SendResult done, @Nullable Bytes reference) {
     Receipt receipt = sign(digest.finish(), done.usage());
     return new WorkChannel.Outbound(
         new WorkMessage.Result(
@@ -465,9 +465,9 @@ final class IncomingAttempt {
             result.size(),
             receipt.envelope(),
             done.slotFor(),
-            index != null,
+            reference != null,
             done.failure()),
-        index == null ? result.bytes() : index,
+        reference == null ? result.bytes() : reference,
         false);
   }
 

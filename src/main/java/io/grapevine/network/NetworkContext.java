@@ -3,9 +3,9 @@ package io.grapevine.network;
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.NetworkEvents;
 import io.grapevine.coordination.Spool;
+import io.grapevine.files.Blobs;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Bytes;
-import io.grapevine.job.Digest;
 import io.grapevine.job.WorkType;
 import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.peer.PeerId;
@@ -32,11 +32,10 @@ record NetworkContext(
     return !isLive && !other.equals(host().peerId()) && !config.hasSecrets().test(type);
   }
 
-  /** Reads the index that follows a message, if the content may come in blocks. */
-  Bytes readIndex(WorkChannel channel, long size, boolean isAllowed, Spool.Scope spool)
+  /** Reads the reference to a blob that follows a message, if the content may come in blocks. */
+  Bytes readReference(WorkChannel channel, long size, boolean isAllowed, Spool.Scope spool)
       throws IOException {
     WireFields.require(isAllowed && fitsBlocks(size), "blocks are not allowed here");
-    long count = Math.ceilDiv(size, BlobId.BLOCK_SIZE);
-    return channel.readContent(count * Digest.SIZE_BYTES, spool, () -> {});
+    return channel.readContent(Blobs.ID_SIZE, spool, () -> {});
   }
 }

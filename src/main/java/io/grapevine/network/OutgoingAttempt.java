@@ -174,16 +174,16 @@ final class OutgoingAttempt {
   }
 
   /**
-   * Offers a large payload as blocks until the attempt is over. Hashing it for the index may take
+   * Offers a large payload as blocks until the attempt is over. Cutting and hashing it may take
    * longer than a lease, so the worker gets heartbeats meanwhile.
    */
   private void share(Content content, @Nullable TraceParent trace) {
     try {
-      Bytes index =
+      Bytes reference =
           files.shareContent(
               this, content, award.worker(), until(this::isOver, this::sendHeartbeat));
       var message = new WorkMessage.Payload(content.mediaType(), content.size(), trace, true);
-      send(new WorkChannel.Outbound(message, index, false));
+      send(new WorkChannel.Outbound(message, reference, false));
       over.await();
     } catch (IOException | InterruptedException failed) {
       fail(new IOException("the payload cannot be read: " + failed.getMessage(), failed));
@@ -409,10 +409,10 @@ final class OutgoingAttempt {
     if (!result.inBlocks()) {
       return open.readContent(result.size(), spool(), onProgress);
     }
-    Bytes index = context.readIndex(open, result.size(), takesBlocks, spool());
+    Bytes reference = context.readReference(open, result.size(), takesBlocks, spool());
     FileExchange.Fetched fetched =
         files.fetchContent(
-            index, result.size(), award.worker(), false, until(this::isOver, onProgress));
+            reference, result.size(), award.worker(), false, until(this::isOver, onProgress));
     return spool().adopt(fetched.bytes(), fetched.release());
   }
 

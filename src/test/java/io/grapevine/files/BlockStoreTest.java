@@ -121,7 +121,7 @@ class BlockStoreTest {
     BlobId block = new BlobId(store.write(bytes(100, 1)), 100);
     Damage.flip(folder, bytes(100, 1));
 
-    assertThatThrownBy(() -> store.bytes(List.of(block)).stream().read())
+    assertThatThrownBy(() -> store.bytes(block, () -> {}).stream().read())
         .hasMessageContaining("damaged");
   }
 

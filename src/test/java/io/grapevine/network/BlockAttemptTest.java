@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.coordination.JobTracing;
 import io.grapevine.coordination.Spool;
+import io.grapevine.files.Blobs;
 import io.grapevine.files.FileExchange.Listener;
 import io.grapevine.job.AttemptEnd;
 import io.grapevine.job.AttemptId;
@@ -42,7 +43,7 @@ class BlockAttemptTest extends NoFiles {
   private static final PeerId OTHER = Peers.numbered(1);
   private static final AttemptId ATTEMPT = OutgoingFixture.attempt(1);
   private static final Assignment ASSIGNMENT = new Assignment(OTHER, ATTEMPT, NEVER_BID);
-  private static final Bytes INDEX = Bytes.wrap(new byte[3 * Digest.SIZE_BYTES]);
+  private static final Bytes REFERENCE = Bytes.wrap(new byte[Blobs.ID_SIZE]);
   private static final Content LARGE =
       new Content(
           "text/plain",
@@ -67,7 +68,7 @@ class BlockAttemptTest extends NoFiles {
   private final CompletableFuture<Object> released = new CompletableFuture<>();
 
   private final CompletableFuture<Thread> reader = new CompletableFuture<>();
-  private volatile Bytes fetched = INDEX;
+  private volatile Bytes fetched = REFERENCE;
   private volatile boolean isTestOver;
 
   BlockAttemptTest() throws IOException {}
@@ -107,7 +108,7 @@ class BlockAttemptTest extends NoFiles {
     var _ = serve(attempt);
 
     requester.send(new WorkMessage.Heartbeat(null));
-    requester.send(new WorkChannel.Outbound(IN_BLOCKS, INDEX, false));
+    requester.send(new WorkChannel.Outbound(IN_BLOCKS, REFERENCE, false));
     assertThat(events.nextOfWorker()).isEqualTo(new WorkerEvent.PayloadArriving(ASSIGNMENT));
     assertThat(events.nextOfWorker()).isEqualTo(new WorkerEvent.PayloadArriving(ASSIGNMENT));
 
@@ -135,7 +136,7 @@ class BlockAttemptTest extends NoFiles {
   void payloadOfALiveJobMustNotComeInBlocks() throws Exception {
     FutureTask<?> served = serve(incoming(true));
 
-    requester.send(new WorkChannel.Outbound(IN_BLOCKS, INDEX, false));
+    requester.send(new WorkChannel.Outbound(IN_BLOCKS, REFERENCE, false));
 
     assertThat(served)
         .failsWithin(LIMIT)
@@ -147,7 +148,7 @@ class BlockAttemptTest extends NoFiles {
   void digestOfAHugePayloadEndsWithItsAttempt() throws Exception {
     fetchesRepeatedBlocks();
     var _ = serve(incoming(false));
-    requester.send(new WorkChannel.Outbound(IN_BLOCKS, INDEX, false));
+    requester.send(new WorkChannel.Outbound(IN_BLOCKS, REFERENCE, false));
     Thread digesting = reader.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
 
     requester.send(new WorkMessage.Cancel(""));
@@ -159,8 +160,8 @@ class BlockAttemptTest extends NoFiles {
   void digestOfAHugeResultEndsWithItsAttempt() throws Exception {
     OutgoingAttempt attempt = confirmedBy(new WorkMessage.Confirmation(false));
     fetchesRepeatedBlocks();
-    var result = new WorkMessage.Result("text/plain", LARGE.size(), INDEX, Duration.ZERO, true);
-    worker.send(new WorkChannel.Outbound(result, INDEX, false));
+    var result = new WorkMessage.Result("text/plain", LARGE.size(), REFERENCE, Duration.ZERO, true);
+    worker.send(new WorkChannel.Outbound(result, REFERENCE, false));
     WorkMessage message = requester.read(LIMIT);
     FutureTask<?> received =
         new FutureTask<>(
@@ -242,7 +243,7 @@ class BlockAttemptTest extends NoFiles {
   public Bytes shareContent(Object owner, Content content, PeerId reader, Listener listener)
       throws IOException {
     try {
-      return fetchContent(INDEX, 0, reader, false, listener).bytes();
+      return fetchContent(REFERENCE, 0, reader, false, listener).bytes();
     } catch (InterruptedException stopping) {
       throw new IOException(stopping);
     }

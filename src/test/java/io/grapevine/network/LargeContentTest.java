@@ -17,6 +17,7 @@ import io.grapevine.testing.Settings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -118,7 +119,10 @@ class LargeContentTest {
         && blocksSent.incrementAndGet() == breakAtBlock) {
       throw new IOException("the test breaks the stream");
     }
-    return ByteBuffer.allocate(Bytes.PIECE_MAX).putLong(position).array();
+    // Zeros would be holes. Bytes this uniform are cut only at the largest size of a chunk.
+    byte[] piece = new byte[Bytes.PIECE_MAX];
+    Arrays.fill(piece, (byte) 1);
+    return ByteBuffer.wrap(piece).putLong(position).array();
   }
 
   private JobId submit(Content payload) {

@@ -2,6 +2,7 @@ package io.grapevine.network.blocks;
 
 import com.google.protobuf.ByteString;
 import io.grapevine.coordination.Spool;
+import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
 import io.grapevine.files.FileExchange;
 import io.grapevine.files.Inventory;
@@ -12,16 +13,17 @@ import io.grapevine.job.Content;
 import io.grapevine.job.Digest;
 import io.grapevine.libp2p.host.Swarm;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.libp2p.transport.Sockets;
 import io.grapevine.limits.BoundedMap;
 import io.grapevine.network.NetworkObserver;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,6 +65,10 @@ public final class BlockExchange implements FileExchange {
   private final BlockStore payloads;
   private final BlockStore results;
   private final Map<Object, Served.OfContent> contents = new ConcurrentHashMap<>();
+
+  /** Cutting a content takes 6 MiB of the heap, so only two are cut at a time. */
+  private final Semaphore cutters = new Semaphore(2, true);
+
   private final Map<BlobId, Thread> repairs = new ConcurrentHashMap<>();
 
   /** Each latch opens when its fetch ends. */
@@ -251,59 +257,52 @@ public final class BlockExchange implements FileExchange {
   @Override
   public Bytes shareContent(Object owner, Content content, PeerId reader, Listener listener)
       throws IOException {
-    ByteArrayOutputStream index = new ByteArrayOutputStream();
-    for (long at = 0; at < content.size(); at += BlobId.BLOCK_SIZE) {
-      listener.progressed(at, content.size());
-      Bytes block = content.bytes().slice(at, at + BlobId.BLOCK_SIZE);
-      index.writeBytes(Content.of(content.mediaType(), block, () -> {}).digest().toBytes());
+    try {
+      await(cutters, content.size(), listener);
+    } catch (InterruptedException interrupted) {
+      throw Sockets.interrupted(interrupted);
     }
-    byte[] digests = index.toByteArray();
-    BlobId id = new BlobId(Digest.of(digests), content.size(), digests.length);
-    List<Node> blocks = blocks(digests, id.size()).stream().map(Node::blob).toList();
-    contents.put(owner, new Served.OfContent(id, blocks, content.bytes(), reader));
-    return Bytes.wrap(digests);
+    try {
+      Served.OfContent served = new Served.OfContent(content.bytes(), reader, listener);
+      contents.put(owner, served);
+      return Bytes.wrap(Blobs.encode(served.id));
+    } finally {
+      cutters.release();
+    }
   }
 
-  /** The blocks of a payload or result, from their digests. */
-  private static List<BlobId> blocks(byte[] digests, long size) {
-    List<BlobId> blocks = new ArrayList<>();
-    for (int at = 0; at < digests.length; at += Digest.SIZE_BYTES) {
-      long rest = size - (long) blocks.size() * BlobId.BLOCK_SIZE;
-      Digest digest = Digest.ofDigest(Arrays.copyOfRange(digests, at, at + Digest.SIZE_BYTES));
-      blocks.add(new BlobId(digest, Math.min(BlobId.BLOCK_SIZE, rest)));
+  /** Takes a permit, and reports meanwhile, so that the attempt keeps its lease. */
+  private static void await(Semaphore permits, long size, Listener listener)
+      throws IOException, InterruptedException {
+    while (!permits.tryAcquire(250, TimeUnit.MILLISECONDS)) {
+      listener.progressed(0, size);
     }
-    return blocks;
   }
 
   @Override
   public Fetched fetchContent(
-      Bytes index, long size, PeerId source, boolean isPayload, Listener listener)
+      Bytes reference, long size, PeerId source, boolean isPayload, Listener listener)
       throws IOException, InterruptedException {
     BlockStore cache = (isPayload ? payloads : results).chargedTo(source.toString());
-    // A size that no disk takes is refused before its digests are on the heap.
-    cache.makeRoom(index.isLarge() ? size : 0);
-    BlobId id = new BlobId(Digest.of(index.array()), size, (int) index.size());
-    List<BlobId> blocks = blocks(index.array(), size);
+    BlobId id = Blobs.decode(reference.array(), size);
     Inventory inventory = cache.inventory(List.of(source));
-    Runnable pin = () -> blocks.forEach(inventory::has);
+    Runnable pin = () -> storedBlocks(cache, inventory, id);
     cache.pinBlocks(pin);
     // One turn lasts for the whole content, since a stream that waits would time out.
     Semaphore turn = turns(List.of(source));
     try {
-      while (!turn.tryAcquire(250, TimeUnit.MILLISECONDS)) {
-        listener.progressed(0, size);
-      }
+      await(turn, size, listener);
       try {
         long present = 0;
-        for (BlobId block : blocks.stream().distinct().filter(inventory::has).toList()) {
+        for (BlobId block : storedBlocks(cache, inventory, id)) {
           // A block that the disk has damaged would spoil each job with this content.
           present += cache.isIntact(block) ? block.size() : 0;
-          listener.progressed(present, size);
+          listener.progressed(Math.min(present, size), size);
           Spool.takeTurn();
         }
-        cache.makeRoom(2 * size - present);
+        cache.makeRoom(2 * size - Math.min(present, size));
         WantList wants = new WantList(cache, inventory, false);
-        wants.begin(blocks.stream().map(Node::blob).toList());
+        wants.begin(List.of(Node.blob(id)));
         var context = new Download.Context(host, cache, _ -> new Semaphore(1), Duration.ZERO, null);
         new Download(context, id, wants).run(withoutTickets(List.of(source)), listener);
       } finally {
@@ -312,10 +311,26 @@ public final class BlockExchange implements FileExchange {
       }
     } catch (IOException | InterruptedException | RuntimeException failed) {
       cache.unpinBlocks(pin);
-      cache.keepForBreak(blocks, source);
+      cache.keepForBreak(storedBlocks(cache, inventory, id), source);
       throw failed;
     }
-    return new Fetched(cache.bytes(blocks), () -> cache.unpinBlocks(pin));
+    return new Fetched(cache.bytes(id, () -> {}), () -> cache.unpinBlocks(pin));
+  }
+
+  /** The blocks of a blob that are here, as far as its indexes are. This counts as their use. */
+  private static List<BlobId> storedBlocks(BlockStore cache, Inventory inventory, BlobId id) {
+    Set<Node> found = new LinkedHashSet<>();
+    Deque<Node> open = new ArrayDeque<>(List.of(Node.blob(id)));
+    for (Node node; (node = open.poll()) != null; ) {
+      try {
+        if (inventory.has(node.block()) && found.add(node)) {
+          node.children(cache).forEach(open::push);
+        }
+      } catch (IOException _) {
+        // The download fetches a damaged index again, and refuses a malformed one.
+      }
+    }
+    return found.stream().map(Node::block).toList();
   }
 
   @Override
@@ -334,7 +349,7 @@ public final class BlockExchange implements FileExchange {
   /** The id of a tree is no permission: a command on a worker can learn those of other jobs. */
   private Optional<Served> find(BlobId id, PeerId asker, ByteString ticket) {
     for (Served.OfContent content : contents.values()) {
-      if (content.id().equals(id) && content.reader().equals(asker)) {
+      if (content.id.equals(id) && content.reader.equals(asker)) {
         return Optional.of(content);
       }
     }

@@ -1,20 +1,28 @@
 package io.grapevine.network.blocks;
 
 import com.google.protobuf.ByteString;
+import io.grapevine.coordination.Spool;
+import io.grapevine.files.Blobs;
 import io.grapevine.files.BlockStore;
+import io.grapevine.files.FileExchange;
 import io.grapevine.files.Inventory;
 import io.grapevine.files.IoAction;
 import io.grapevine.files.Node;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Bytes;
+import io.grapevine.job.Digest;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.libp2p.transport.Sockets;
 import io.grapevine.network.wire.TradingPartner;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -142,12 +150,55 @@ sealed interface Served {
     }
   }
 
-  /** A payload or result, for the other peer of its attempt. Safe for use by many threads. */
-  record OfContent(BlobId id, List<Node> top, Bytes bytes, PeerId reader) implements Served {
+  /**
+   * A payload or result, for the other peer of its attempt. Only its indexes are on the heap, and
+   * its chunks are read where they are. Safe for use by many threads.
+   */
+  final class OfContent implements Served {
+    final BlobId id;
+    final PeerId reader;
+    private final Bytes bytes;
+    private final Map<Digest, byte[]> indexes = new HashMap<>();
+    private final Map<BlobId, Long> offsets = new HashMap<>();
+
+    /** Reads all bytes, to cut and hash them. */
+    OfContent(Bytes bytes, PeerId reader, FileExchange.Listener listener) throws IOException {
+      this.bytes = bytes;
+      this.reader = reader;
+      Blobs.Output blob = new Blobs.Output(Digest::of, this::keepIndex);
+      for (long at = 0; at < bytes.size(); at += BlobId.BLOCK_SIZE) {
+        listener.progressed(at, bytes.size());
+        bytes.slice(at, at + BlobId.BLOCK_SIZE).stream().transferTo(blob);
+        Spool.takeTurn();
+      }
+      id = blob.finish();
+      var extents = new Blobs.Extents(digest -> Objects.requireNonNull(indexes.get(digest)), id);
+      for (long at = 0; at < id.size(); ) {
+        Blobs.Extent extent = extents.at(at);
+        if (extent.block() != null) {
+          offsets.put(extent.block(), at);
+        }
+        at = extent.end();
+      }
+    }
+
+    private Digest keepIndex(byte[] index) {
+      Digest digest = Digest.of(index);
+      indexes.put(digest, index);
+      return digest;
+    }
+
+    @Override
+    public List<Node> top() {
+      return List.of(Node.blob(id));
+    }
+
     @Override
     public InputStream open(BlobId block) {
-      long at = (long) top.indexOf(Node.blob(block)) * BlobId.BLOCK_SIZE;
-      return bytes.slice(at, at + block.size()).stream();
+      Long at = offsets.get(block);
+      return at == null
+          ? new ByteArrayInputStream(Objects.requireNonNull(indexes.get(block.digest())))
+          : bytes.slice(at, at + block.size()).stream();
     }
   }
 }

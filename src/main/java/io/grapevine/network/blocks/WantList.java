@@ -64,7 +64,7 @@ final class WantList {
     this.checks = checks;
   }
 
-  /** Walks down from the root of a tree, or from the blocks of a content. Call it once. */
+  /** Walks down from the root of a tree, or of a content. Call it once. */
   void begin(List<Node> top) throws IOException {
     addTotal(top);
     for (int number = 0; number < top.size(); number++) {

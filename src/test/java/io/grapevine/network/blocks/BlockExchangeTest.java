@@ -445,7 +445,7 @@ class BlockExchangeTest {
     assertThat(reader.fetch(index, source, true).array()).isEqualTo(content.bytes().array());
 
     source.files.release(JOB);
-    BlobId id = new BlobId(Digest.of(index.array()), content.size(), (int) index.size());
+    BlobId id = Blobs.decode(index.array(), content.size());
     assertThat(ask(reader.host, source.host, root(id)).getUnknown()).isTrue();
   }
 
@@ -462,7 +462,7 @@ class BlockExchangeTest {
         .isInstanceOf(IOException.class);
 
     assertThat(asked.get().getWanted(0).getChildrenList()).contains(0);
-    BlobId id = new BlobId(Digest.of(index.array()), BLOCK_SIZE + 10, (int) index.size());
+    BlobId id = Blobs.decode(index.array(), BLOCK_SIZE + 10);
     assertThat(ask(thief, worker.host, root(id)).getUnknown()).isTrue();
   }
 
@@ -513,7 +513,7 @@ class BlockExchangeTest {
   }
 
   private WeakReference<PeerId> breakFetch(Peer worker, PeerId source) {
-    Bytes index = Bytes.wrap(bytes(2 * Digest.SIZE_BYTES));
+    Bytes index = Bytes.wrap(Blobs.encode(new BlobId(Digest.of(bytes(1)), BLOCK_SIZE + 10, 88)));
     Listener over = Listener.until(() -> true, () -> {});
     assertThatThrownBy(() -> worker.files.fetchContent(index, BLOCK_SIZE + 10, source, true, over))
         .hasMessageContaining("over");
