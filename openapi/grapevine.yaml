@@ -1567,6 +1567,33 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /api/v1/lending/workspaces:
+    x-feature: run
+    delete:
+      operationId: removeWorkspaces
+      tags: [lending]
+      summary: Remove what borrowers have on this machine
+      description: Removes the workspaces and home directories of all borrowers, except those that a run has now.
+      security: [{key: [admin]}]
+      responses:
+        "200":
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  workspaces: {type: integer, format: int32, description: Number of workspaces that were removed.}
+                  bytes: {type: integer, format: int64, description: Bytes that were freed.}
+                  inUse: {type: integer, format: int32, description: Number of workspaces that stay since a run has them.}
+                required: [bytes, inUse, workspaces]
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /api/v1/lenders:
     x-feature: run
     get:

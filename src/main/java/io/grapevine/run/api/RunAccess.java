@@ -8,7 +8,7 @@ import java.util.Optional;
 final class RunAccess implements AccessRule {
   @Override
   public Optional<Right> neededFor(String method, String path) {
-    if (path.equals("/api/v1/lending")) {
+    if (path.equals("/api/v1/lending") || path.equals(WorkspaceController.PATH)) {
       return Optional.of(Right.ADMIN); // The terms name paths of the owner.
     }
     boolean isInput = method.equals("POST") && path.matches("/api/v1/jobs/[^/]+/stdin");

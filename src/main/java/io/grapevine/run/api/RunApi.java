@@ -15,6 +15,7 @@ import org.springframework.context.annotation.Import;
   ConsoleController.class,
   FileRulesController.class,
   LendingController.class,
+  WorkspaceController.class,
   RunAccess.class,
   RunPolicy.class
 })

@@ -94,16 +94,16 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
               + (outcome.changes().isEmpty() ? "" : ", and its files are in " + run.name() + "/"));
     }
     MergeReport report = new MergeReport(outcome, run.project);
-    CacheReport caches =
-        new CacheReport(result, run.project, new RunFiles(terminal, peer, run).cacheMemory());
-    lines.addAll(run.arguments().has(RunOption.FRESH) ? List.of() : caches.warnings());
+    KnownWorkspaces workspaces = new KnownWorkspaces(terminal, run.project);
+    boolean isFresh = run.arguments().has(RunOption.FRESH);
+    lines.addAll(isFresh ? List.of() : workspaces.missedBy(result, !run.isDetached));
     lines.addAll(report.warnings());
     lines.addAll(unmatched());
     lines.add(
         (exitCode(result) == 0 ? "" : "exit code " + exitCode(result) + " after ")
             + Words.time(result.path("seconds").asDouble(0))
             + report.summary()
-            + caches.summary());
+            + workspaces.learn(result, sent.size() + run.withSize, isFresh));
     if (!outcome.failures().isEmpty()) {
       throw new CommandException(report.failures() + "\n" + String.join("\n", lines));
     }

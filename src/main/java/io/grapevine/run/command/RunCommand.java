@@ -42,6 +42,12 @@ enum RunCommand implements Command {
   CANCEL("RUN ...", "Ends runs"),
   RETRY("[RUN]", "Runs again what has failed, with the files as they are now", RunOption.DETACH),
   UNDO("RUN", "Restores what a run has overwritten or deleted, and removes what it has added"),
+  CLEAN(
+      "",
+      "Removes this project's workspaces and their caches from the machines",
+      RunOption.ALL_PROJECTS,
+      RunOption.ON,
+      RunOption.LENT),
   LEND(
       "",
       "Lets other machines run commands here, or shows which may",
@@ -96,6 +102,7 @@ enum RunCommand implements Command {
       case CANCEL -> status = runs.cancel(arguments);
       case RETRY -> status = runs.retry(arguments);
       case UNDO -> status = new UndoCommand(terminal, peer).run(arguments);
+      case CLEAN -> status = new CleanCommand(terminal, peer).run(arguments);
       case LEND -> new LendCommand(terminal, peer).run(arguments);
       case TRUST -> new TrustCommand(terminal, peer).run(arguments);
       case COLLECT -> new Collector(terminal, peer).run();

@@ -9,7 +9,6 @@ import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.Words;
 import io.grapevine.coordination.PrivateFiles;
-import io.grapevine.files.Disk;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Progress;
 import io.grapevine.files.Tree;
@@ -31,7 +30,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.UUID;
 
 /** The files that go along with a run: its project, those of {@code --with}, those of its items. */
 final class RunFiles {
@@ -81,12 +79,12 @@ final class RunFiles {
     return new Folder(project.root(), cached("index", project.root()));
   }
 
-  /** The file that remembers which caches of the project each machine has. */
-  Path cacheMemory() throws IOException {
-    return cached("caches", project.root());
+  private Path cached(String kind, Path path) throws IOException {
+    return cached(terminal, kind, path);
   }
 
-  private Path cached(String kind, Path path) throws IOException {
+  /** The file in which the command remembers one kind of thing about a path. */
+  static Path cached(Terminal terminal, String kind, Path path) throws IOException {
     Path folders = terminal.cache().resolve("folders");
     if (!Files.isDirectory(folders)) {
       PrivateFiles.createDirectories(folders);
@@ -273,14 +271,5 @@ final class RunFiles {
       members.put("own", own.get(item));
     }
     return members;
-  }
-
-  /** A word that runs with the same files share, and that tells others nothing about them. */
-  String affinity() throws IOException {
-    Path file = cached("word", with.isEmpty() ? project.root() : with.getFirst().path());
-    if (Files.notExists(file)) {
-      Disk.replace(file, UUID.randomUUID().toString().getBytes(UTF_8));
-    }
-    return Files.readString(file);
   }
 }

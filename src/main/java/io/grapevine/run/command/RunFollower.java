@@ -4,7 +4,6 @@ import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
-import io.grapevine.cli.client.UsageException;
 import io.grapevine.job.StopSignal;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -114,7 +113,7 @@ final class RunFollower {
   }
 
   /** Names the machine before the first output, and again when another one takes over. */
-  private void showAttempt(JsonNode job) throws UsageException {
+  private void showAttempt(JsonNode job) throws IOException {
     for (JsonNode one : job.path("attempts")) {
       int number = one.path("number").asInt(0);
       if (number <= attempt || !one.hasNonNull("startedAt")) {
@@ -128,6 +127,10 @@ final class RunFollower {
         JsonNode before = job.path("attempts").path(attempt - 1);
         String why = before.path("detail").asString("");
         status.say(run + " starts again on " + machine + (why.isEmpty() ? "" : ": " + why));
+      }
+      if (role == Role.OWNER && !run.arguments().has(RunOption.FRESH)) {
+        String worker = one.path("worker").asString("");
+        new KnownWorkspaces(terminal, run.project).missingAt(worker, machine).forEach(status::say);
       }
       attempt = number;
     }

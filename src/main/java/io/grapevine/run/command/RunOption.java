@@ -28,6 +28,8 @@ enum RunOption implements Option {
   YES("-y --yes", "", "Sends a large folder without asking, and accepts paths outside it"),
   FOLLOW("-f --follow", "", "Follows the output until the run ends"),
   ALL("-a --all", "", "Lists all runs, not only the open and the latest ones"),
+  ALL_PROJECTS("-a --all", "", "Removes those of all your projects, and your home directory there"),
+  LENT("--lent", "", "Removes what all borrowers have on this machine instead"),
   TO("--to", "MACHINE", "Lends to this machine, too"),
   READ("--read", "PATH", "Lets commands read this file or folder, too"),
   OFF("--off", "", "Takes back what is named; with lend and no name, all that is lent");

@@ -12,7 +12,6 @@ import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.MemberCommands;
 import io.grapevine.job.StopSignal;
-import io.grapevine.run.folder.Listing;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,9 +24,6 @@ import tools.jackson.databind.JsonNode;
 record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
   /** Held while a request is stored, so that Ctrl+C either prevents that or sees it. */
   static final Object SUBMITTING = new Object();
-
-  /** Fewer bytes arrive too soon to be worth waiting for the machine that has them. */
-  private static final long BYTES_FOR_AFFINITY = 50_000_000;
 
   /**
    * Starts the pending items. The caller has the run's lock. After an exception, {@link
@@ -56,17 +52,17 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     }
     Map<String, Object> options = new HashMap<>();
     arguments.value(RunOption.TIMEOUT).ifPresent(time -> options.put("timeout", time));
-    Map<String, Object> requirements = new HashMap<>();
-    if (sources.project().listing().size() + run.withSize > BYTES_FOR_AFFINITY) {
-      // No worker meets it, but the last one that had the same soft requirement is preferred.
-      requirements.put("soft", requirement("files", "EQUALS", files.affinity()));
+    Map<String, String> headStarts =
+        new KnownWorkspaces(terminal, run.project)
+            .headStarts(
+                sources.project().listing().size() + run.withSize, arguments.has(RunOption.FRESH));
+    if (!headStarts.isEmpty()) {
+      options.put("headStarts", headStarts);
     }
     if (!homes.isEmpty()) {
       // It must not start before the home has it, since the home would start it again.
-      requirements.put("hard", requirement("requester", "DIFFERS", self));
-    }
-    if (!requirements.isEmpty()) {
-      options.put("requirements", requirements);
+      Object other = Map.of("attribute", "requester", "is", "DIFFERS", "value", self);
+      options.put("requirements", Map.of("hard", List.of(other)));
     }
     synchronized (SUBMITTING) {
       if (run.isCancelRequested()) {
@@ -78,10 +74,6 @@ record RunStarter(Terminal terminal, PeerClient peer, StatusLine status) {
     }
     send(run, true);
     handOver(run);
-  }
-
-  private static Object requirement(String attribute, String comparison, String value) {
-    return List.of(Map.of("attribute", attribute, "is", comparison, "value", value));
   }
 
   private List<String> machines(List<String> names) throws IOException {

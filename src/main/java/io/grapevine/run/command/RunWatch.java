@@ -283,6 +283,11 @@ final class RunWatch {
         sweep = new SweepResults(peer, run);
       }
       sweep.collect(job, isFinal());
+      for (JsonNode result : sweep.takeFirstResults()) {
+        long bytes = run.sentTree().size() + run.withSize;
+        new KnownWorkspaces(terminal, run.project)
+            .learn(result, bytes, run.arguments().has(RunOption.FRESH));
+      }
       describe();
     }
     if (isFinal()) {

@@ -33,8 +33,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -82,6 +85,11 @@ final class SweepResults {
   /** Bytes of the record's lines that are in {@link #rows}. */
   private long rowBytes;
 
+  /** The peer ids of the machines that have sent a result. */
+  private final Set<String> workers = ConcurrentHashMap.newKeySet();
+
+  private final Queue<JsonNode> firstResults = new ConcurrentLinkedQueue<>();
+
   /** The number in the batch of the last result that was read; 0 before the first. */
   private int last;
 
@@ -115,6 +123,13 @@ final class SweepResults {
         }
       }
     }
+  }
+
+  /** Removes and returns the first result of each machine, which has the cost of its cold start. */
+  List<JsonNode> takeFirstResults() {
+    List<JsonNode> results = List.copyOf(firstResults);
+    firstResults.clear();
+    return results;
   }
 
   /** Brings back the items that have ended since the last call. The caller has the run's lock. */
@@ -309,6 +324,9 @@ final class SweepResults {
     String error = writeLog(outputs, blocks, folder, "stderr");
     if (outputs.entry("files") != null) {
       fill(folder, JobResult.changes(result, outputs, blocks));
+    }
+    if (workers.add(result.path("peerId").asString(""))) {
+      firstResults.add(result);
     }
     int code = JobResult.exitCode(result);
     return List.of(

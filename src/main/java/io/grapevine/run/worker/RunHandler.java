@@ -48,6 +48,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -223,7 +224,10 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   @Override
   public Requirements requirements(Content payload) {
     try {
-      return RunPayload.of(JsonMapper.shared().readTree(payload.bytes().array())).requirements();
+      JsonNode json = JsonMapper.shared().readTree(payload.bytes().array());
+      return Cleanup.of(json).isPresent()
+          ? Cleanup.REQUIREMENTS
+          : RunPayload.of(json).requirements();
     } catch (IllegalArgumentException | NoSuchElementException | JacksonException unfit) {
       return Requirements.NONE;
     }
@@ -240,6 +244,9 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
   public Readiness readiness(Requirements wanted, PeerId requester) {
     if (!machine.lending().isLentTo(requester)) {
       return Lack.NOT_LENT.readiness();
+    }
+    if (valueOf(Cleanup.ATTRIBUTE, wanted).isPresent()) {
+      return new Readiness(null, Attributes.of(Map.of(Cleanup.ATTRIBUTE, "true")));
     }
     return lack(wanted)
         .or(this::obstacle)
@@ -295,7 +302,22 @@ public final class RunHandler implements WorkHandler, AutoCloseable {
 
   @Override
   public WorkResult run(JobContext job) throws WorkException, InterruptedException {
-    RunPayload payload = read(job);
+    Optional<Cleanup> cleanup = Cleanup.of(job.payloadTree());
+    if (cleanup.isEmpty()) {
+      return runCommand(job, read(job));
+    }
+    // It can remove only what belongs to the requester, so it needs no further consent.
+    return WorkResult.json(
+        JsonMapper.shared().valueToTree(cleanup.get().run(machine.folders(), job.requester())));
+  }
+
+  /** Removes the idle workspaces and homes of all borrowers, for the owner of this machine. */
+  public WorkFolders.Freed removeWorkspaces() {
+    return machine.folders().removeAll();
+  }
+
+  private WorkResult runCommand(JobContext job, RunPayload payload)
+      throws WorkException, InterruptedException {
     AttemptId attempt = job.attempt();
     String name =
         WorkFolders.nameOf(job.requester()) + "-" + attempt.job() + "-" + attempt.number();

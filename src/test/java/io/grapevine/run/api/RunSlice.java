@@ -6,9 +6,11 @@ import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.access.AccessProperties;
 import io.grapevine.run.consent.Consent;
 import io.grapevine.run.worker.Lending;
+import io.grapevine.run.worker.RunHandler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 
@@ -24,6 +26,11 @@ public class RunSlice {
   @Bean
   Lending lending(IdentityProperties identity, AccessProperties access) throws IOException {
     return new Lending(identity.keyFile().resolveSibling("lending.json"), access.open());
+  }
+
+  @Bean
+  RunHandler handler(IdentityProperties identity, Lending lending) {
+    return new RunHandler(lending, identity.keyFile().resolveSibling("runs"), List.of(), false);
   }
 
   @Bean

@@ -3,7 +3,6 @@ package io.grapevine.run.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grapevine.cli.client.Json;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Change;
 import io.grapevine.files.Tree.Entry;
@@ -19,7 +18,6 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** The last lines of a run whose user stands in the directory "api". */
 class MergeReportTest {
@@ -56,22 +54,6 @@ class MergeReportTest {
         .asString()
         .contains("../.VSCode/tasks.json", " .envrc", "new/.husky/h0", "new/.husky/h8")
         .doesNotContain("plain", " more");
-  }
-
-  @Test
-  void cacheIsNamedWhenItAppearsAndWhenANewWorkspaceLacksIt(@TempDir Path folder) {
-    String warm = "{'machine':'box','caches':[{'path':'api/node_modules','bytes':310000000}]}";
-
-    assertThat(caches(warm, folder).summary()).isEqualTo("; stays on box: node_modules (310 MB)");
-    assertThat(caches(warm, folder).summary()).isEmpty();
-    assertThat(caches("{'machine':'nas','cold':true}", folder).warnings())
-        .containsExactly(
-            "the workspace on nas is new, and lacks what earlier runs had: node_modules");
-  }
-
-  private static CacheReport caches(String result, Path folder) {
-    byte[] json = result.replace('\'', '"').getBytes(UTF_8);
-    return new CacheReport(Json.read(json), PROJECT, folder.resolve("memory"));
   }
 
   private static MergeReport report(

@@ -19,6 +19,7 @@ import io.grapevine.job.JobId;
 import io.grapevine.job.Requirements;
 import io.grapevine.job.StopSignal;
 import io.grapevine.libp2p.peer.PeerId;
+import io.grapevine.run.worker.WorkFolders.Freed;
 import io.grapevine.testing.NoFiles;
 import io.grapevine.work.Console;
 import io.grapevine.work.JobContext;
@@ -219,6 +220,22 @@ class RunHandlerTest {
     free = () -> ROOMY;
     assertThat(stdout(sh("ls -A").put("project", "new"))).isEqualTo(".venv\n");
     assertThat(stdout(sh("ls -A").put("project", "old"))).isEmpty();
+  }
+
+  @Test
+  void cleanRemovesOneProjectOrAllAndSaysWhatItFreed() throws Exception {
+    for (String project : List.of("a", "b")) {
+      run(sh("mkdir .venv; echo 1 >.venv/x; echo 123 >~/cache").put("project", project));
+    }
+    ObjectNode clean = JSON.createObjectNode().put("clean", "project").put("project", "a");
+    Context stranger = new Context(JSON.createObjectNode().put("clean", "all"));
+    stranger.requester = STRANGER;
+
+    assertThat(start(stranger).get().path("workspaces").asInt()).isZero();
+    assertThat(JSON.treeToValue(run(clean), Freed.class)).isEqualTo(new Freed(1, 2, 0));
+    assertThat(handler.removeWorkspaces()).isEqualTo(new Freed(1, 6, 0));
+    free = () -> FULL;
+    assertThat(obstacle(clean)).isNull();
   }
 
   @Test

@@ -76,7 +76,10 @@ export function runResult(id, signal, may) {
   };
 }
 
-function exitNote({ exitCode, seconds, machine, outOfMemory }) {
+function exitNote({ exitCode, seconds, machine, outOfMemory, workspaces, bytes: freed }) {
+  if (workspaces !== undefined) {
+    return h('p', { class: 'note good' }, `Removed ${plural(workspaces, 'workspace')}, and freed ${bytes(freed)}.`);
+  }
   return h('p', { class: exitCode === 0 ? 'note good' : 'note bad' },
     h('strong', null, `Exit code ${exitCode}`), ` after ${span(seconds * 1000)} on ${machine}.`,
     outOfMemory && ' The command ran out of memory. Ask for more under Needs.');
@@ -158,7 +161,10 @@ function deletedList(entries, hasMore) {
 
 /** The payload for people. Of variables it has only the names. */
 export function runInput(payload) {
-  const { command, env, cpus = 1, memoryMb, gpus, image } = JSON.parse(payload);
+  const { command, clean, env, cpus = 1, memoryMb, gpus, image } = JSON.parse(payload);
+  if (clean) {
+    return facts([['Removes', clean === 'all' ? 'all workspaces of this machine' : 'the workspaces of one project']]);
+  }
   return facts([
     ['Command', h('code', null, lineOf(command))],
     ['Needs', [plural(cpus, 'processor'), memoryMb && `${memoryMb} MiB`, gpus && plural(gpus, 'GPU')].filter(Boolean).join(', ')],
