@@ -329,6 +329,22 @@ class RunCommandIT {
   }
 
   @Test
+  void deletionsComeBackAndUndoRestoresTheFolder() throws Exception {
+    Files.writeString(folder.resolve("a"), "first");
+    Files.writeString(folder.resolve("old"), "second");
+
+    Ended ended = run("run", "--out", "*.csv", "sh", "-c", "echo new >a; rm old; touch .envrc");
+
+    assertThat(ended.errors())
+        .contains("unasked: .envrc", "--out *.csv matched nothing", "changed: a; deleted: old");
+    assertThat(folder.resolve("old")).doesNotExist();
+    Ended undone = run("undo", ended.errors().replaceAll("(?s).*run (\\d+) on .*", "$1"));
+    assertThat(undone.exitCode()).as(undone.errors()).isZero();
+    assertThat(folder.toFile().list()).containsExactlyInAnyOrder("a", "old");
+    assertThat(folder.resolve("a")).hasContent("first");
+  }
+
+  @Test
   void leaveRefusesWhileTheFilesOfARunAreStillToCome() throws Exception {
     String number = run("run", "-d", "sleep", "600").out().strip();
 

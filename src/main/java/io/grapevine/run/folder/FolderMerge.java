@@ -168,7 +168,7 @@ public final class FolderMerge {
    *
    * @return the changes are those of the undo
    */
-  public Outcome undo(Tree sent) throws IOException {
+  public Outcome undo() throws IOException {
     Path directory = Objects.requireNonNull(undo);
     UndoLog log = new UndoLog(directory);
     List<Change> back = UndoLog.inverse(recover());
@@ -177,7 +177,7 @@ public final class FolderMerge {
         execute(
             new LocalFiles(root, index, traits),
             traits,
-            here -> new MergePlan(sent, back, Map.of(), here, null),
+            here -> new MergePlan(Tree.EMPTY, back, Map.of(), here, null),
             writer ->
                 writer.run((folder, name, it) -> restore(log, folder, name, it), null, List.of()),
             List.of());
@@ -253,9 +253,9 @@ public final class FolderMerge {
         traits,
         here -> new MergePlan(sent, screened.changes(), screened.barred(), here, suffix),
         writer -> {
-          boolean isLogged = log != null && !writer.steps().isEmpty();
-          Pass pass = new Pass(run.id(), ceiling, writer.steps(), writer.drafts());
-          writer.run(source, log, log != null && isLogged ? log.append(pass) : List.of());
+          Pass pass = new Pass(run.id(), ceiling, writer.stepsToLog(), writer.drafts());
+          writer.run(
+              source, log, log == null || pass.steps().isEmpty() ? List.of() : log.append(pass));
         },
         screened.refused());
   }

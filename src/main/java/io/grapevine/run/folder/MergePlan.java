@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -150,6 +151,23 @@ final class MergePlan {
     return List.copyOf(steps.values());
   }
 
+  /**
+   * The steps, and an empty change for each file of the same database that they leave alone. An
+   * undo needs those to tell whether the database has changed since.
+   */
+  List<Change> stepsWithContext() {
+    Map<String, Change> all = new TreeMap<>(steps);
+    for (Change step : steps.values()) {
+      for (String member : replacesFile(step) ? relativesOf(step.path()) : List.<String>of()) {
+        Entry entry = local(member).entry();
+        if (entry != null) {
+          all.putIfAbsent(member, new Change(member, entry, entry));
+        }
+      }
+    }
+    return List.copyOf(all.values());
+  }
+
   /** The incoming changes that hold here after the steps, those of an earlier try included. */
   List<Change> accepted() {
     return changes.values().stream()
@@ -249,29 +267,36 @@ final class MergePlan {
 
   /** A sidecar counts also if the run has not changed it: a new log here undoes a new database. */
   private void linkSidecars(Change change) {
-    String database = databaseOf(change.path());
-    boolean isNewFile = change.before() == null && database.equals(change.path());
-    if (isNewFile || isMetadataOnly(change) || isFolder(change.before())) {
+    if (!replacesFile(change)) {
       return;
     }
-    List<String> family = new ArrayList<>(List.of(database));
-    SIDECARS.forEach(sidecar -> family.add(database + sidecar));
-    family.remove(change.path());
-    for (String member : family) {
+    for (String member : relativesOf(change.path())) {
       Change other = changes.get(member);
-      if (other != null && (isFolder(other.before()) || isFolder(other.after()))) {
-        continue;
-      }
       link(member, change.path());
-      boolean isUntouched = other == null || isMetadataOnly(other);
-      if (!isUntouched) {
-        link(change.path(), member);
-      } else if (!local(change.path()).holds(change.after())
-          && !isFolder(local(member).entry())
-          && !local(member).holds(sent.entry(member))) {
-        held.put(member, Reason.CHANGED);
+      if (other == null || isMetadataOnly(other)) {
+        Local local = local(member);
+        Entry base = other == null ? sent.entry(member) : other.before();
+        boolean isNoFile = local.isPresent() ? isFolder(local.entry()) : isFolder(base);
+        if (!isNoFile && !local.holds(base) && !local(change.path()).holds(change.after())) {
+          held.put(member, Reason.CHANGED);
+        }
       }
     }
+  }
+
+  /** Whether a file or a symlink appears, disappears or gets other content. */
+  private static boolean replacesFile(Change change) {
+    return !isMetadataOnly(change)
+        && Stream.of(change.before(), change.after()).anyMatch(it -> it != null && !isFolder(it));
+  }
+
+  /** The other paths that would be part of the same database. */
+  private static List<String> relativesOf(String path) {
+    String database = databaseOf(path);
+    List<String> family = new ArrayList<>(List.of(database));
+    SIDECARS.forEach(sidecar -> family.add(database + sidecar));
+    family.remove(path);
+    return family;
   }
 
   private static String databaseOf(String path) {

@@ -108,8 +108,9 @@ final class MergeWriter {
     }
   }
 
-  List<Change> steps() {
-    return steps;
+  /** What the log must know before {@link #run}; empty if there is nothing to do. */
+  List<Change> stepsToLog() {
+    return plan.stepsWithContext();
   }
 
   List<String> drafts() {

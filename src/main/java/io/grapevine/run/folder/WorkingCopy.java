@@ -77,7 +77,16 @@ public final class WorkingCopy {
       List<String> caches,
       List<String> unmatched,
       boolean isGitChanged,
-      SortedMap<String, String> leftOut) {}
+      SortedMap<String, String> leftOut) {
+
+    /** The part of a result's tree that {@link RunChanges} reads. */
+    public Tree asOutputs() {
+      // A folder would be ambiguous as a mark, since the parents of an entry are folders too.
+      Tree marks =
+          Tree.of(deleted.stream().map(path -> Tree.Entry.link("deleted/" + path, ".")).toList());
+      return files.isEmpty() ? marks : marks.plus(files.under("files"));
+    }
+  }
 
   /** Frees disk space. */
   @FunctionalInterface

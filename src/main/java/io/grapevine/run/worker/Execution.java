@@ -419,8 +419,6 @@ final class Execution {
       supervisor.note(FileNames.printable(left.getKey()) + " is left out: " + left.getValue());
     }
     List<Tree.Entry> entries = new ArrayList<>();
-    // A folder would be ambiguous, since the parents of an entry are folders too.
-    changes.deleted().forEach(path -> entries.add(Tree.Entry.link("deleted/" + path, ".")));
     for (Path output : List.of(supervisor.stdout(), supervisor.stderr())) {
       if (Files.size(output) > 0) {
         Blobs.Output blob = new Blobs.Output(store);
@@ -439,7 +437,7 @@ final class Execution {
     result.put("cold", space.isCold()).put("gitChanged", changes.isGitChanged());
     result.set("caches", JsonMapper.shared().valueToTree(space.measure(changes.caches(), nanos)));
     changes.unmatched().forEach(result.putArray("unmatched")::add);
-    Tree outputs = Tree.of(entries).plus(changes.files().under("files"));
+    Tree outputs = Tree.of(entries).plus(changes.asOutputs());
     if (!outputs.isEmpty()) {
       result.put("outputs", outputs.write(store).toString());
     }

@@ -85,7 +85,7 @@ class FolderMergeTest {
     assertThat(scan("here").entries()).isEqualTo(scan("there").entries());
     assertThat(outcome.renames()).isEqualTo(Map.of("moved", "src/a"));
     assertThat(merge().changes()).as("a repeated merge").isEqualTo(outcome.changes());
-    assertThat(merger().undo(sent).conflicts()).isEmpty();
+    assertThat(merger().undo().conflicts()).isEmpty();
     assertThat(scan("here").entries()).isEqualTo(before.entries());
     assertThat(top.resolve("undo")).doesNotExist();
   }
@@ -100,7 +100,7 @@ class FolderMergeTest {
         assertThat(merge().conflicts()).as("step %d", step).isEmpty();
         assertThat(scan("here").entries()).as("step %d", step).isEqualTo(scan("there").entries());
       }
-      assertThat(merger().undo(sent).conflicts()).as("step %d", step).isEmpty();
+      assertThat(merger().undo().conflicts()).as("step %d", step).isEmpty();
       assertThat(scan("here").entries()).as("step %d", step).isEqualTo(before.entries());
     }
   }
@@ -293,14 +293,28 @@ class FolderMergeTest {
     merge();
     sh("echo me > here/a; echo me > here/d/mine; echo changed > other");
 
-    assertThat(merger().undo(sent).conflicts())
-        .extracting(Conflict::path)
-        .containsExactly("a", "d");
+    assertThat(merger().undo().conflicts()).extracting(Conflict::path).containsExactly("a", "d");
 
     assertThat(sh("cd here; cat a b c d/* | xargs")).isEqualTo("me old linked me");
     sh("echo new > here/a; rm here/d/mine");
-    assertThat(merger().undo(sent).conflicts()).isEmpty();
+    assertThat(merger().undo().conflicts()).isEmpty();
     assertThat(sh("cd here; ls -A | xargs; cat a")).isEqualTo("a b c\nold");
+  }
+
+  @Test
+  void undoLeavesADatabaseAloneThatHasGotANewLog() throws IOException {
+    send("echo old > s.db; echo same > s.db-shm");
+    run("echo new > s.db");
+    merge();
+    sh("echo rows > here/s.db-wal");
+
+    assertThat(merger().undo().conflicts())
+        .extracting(Conflict::path)
+        .containsExactly("s.db", "s.db-wal");
+
+    sh("grep new here/s.db; rm here/s.db-wal");
+    assertThat(merger().undo().conflicts()).isEmpty();
+    assertThat(top.resolve("here/s.db")).hasContent("old");
   }
 
   @ParameterizedTest

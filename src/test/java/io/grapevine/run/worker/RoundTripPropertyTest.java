@@ -1,0 +1,268 @@
+package io.grapevine.run.worker;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grapevine.files.Blocks;
+import io.grapevine.files.Progress;
+import io.grapevine.files.Tree;
+import io.grapevine.job.Digest;
+import io.grapevine.run.folder.ChangeWatch;
+import io.grapevine.run.folder.FileRules;
+import io.grapevine.run.folder.Folder;
+import io.grapevine.run.folder.FolderMerge.Outcome;
+import io.grapevine.run.folder.RunChanges;
+import io.grapevine.run.folder.SharedFiles;
+import io.grapevine.run.folder.WorkingCopy;
+import io.grapevine.testing.Randomised;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.random.RandomGenerator;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * "A command runs as if it had run here", for random projects and commands. Each seed makes several
+ * runs in one workspace, through the real snapshot, sync, collect, merge and undo. {@code
+ * -Dgrapevine.round-trips=1000} tries more seeds, and {@code -Dgrapevine.seed=7} replays one.
+ */
+@Tag("slow")
+@EnabledOnOs(OS.LINUX)
+class RoundTripPropertyTest {
+  private static final int SEEDS = Integer.getInteger("grapevine.round-trips", 25);
+  private static final int RUNS = 5;
+
+  @TempDir private Path top;
+
+  static LongStream seeds() {
+    Long replayed = Long.getLong(Randomised.SEED_PROPERTY);
+    return replayed == null ? LongStream.range(0, SEEDS) : LongStream.of(replayed);
+  }
+
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("seeds")
+  void commandThatRunsThereLeavesTheSameDirectoryAsHere(long seed) throws IOException {
+    new Session(Randomised.ofSeed(seed)).run(false);
+  }
+
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("seeds")
+  void editsHereDuringARunAreNeverLost(long seed) throws IOException {
+    new Session(Randomised.ofSeed(seed)).run(true);
+  }
+
+  /**
+   * A path on the disk, as read without Grapevine's code.
+   *
+   * @param content the type, and a digest or the target
+   */
+  private record State(String content, int mode, long nanos) {
+    boolean isFolder() {
+      return content.equals("folder");
+    }
+
+    /** A time that a clock gave differs between two executions; one that a command set does not. */
+    State withoutClock() {
+      return new State(content, mode, nanos > RandomCommand.SET_TIME_MAX ? -1 : nanos);
+    }
+  }
+
+  /** One project and its workspace. */
+  private final class Session {
+    private final RandomGenerator random;
+    private final Path base = Files.createTempDirectory(top, "session").toRealPath();
+    private final Path here = Files.createDirectory(base.resolve("here"));
+    private final Path there = base.resolve("there");
+    private final Map<Digest, byte[]> stored = new ConcurrentHashMap<>();
+    private final StringBuilder story = new StringBuilder();
+    private final WorkingCopy workspace;
+
+    Session(RandomGenerator random) throws IOException {
+      this.random = random;
+      ChangeWatch.Source watches =
+          random.nextBoolean() ? ChangeWatch.Source.NONE : (root, _) -> Inotify.open(root, 1000);
+      SharedFiles shared = new SharedFiles(base.resolve("shared"));
+      workspace = new WorkingCopy(there, base.resolve("there.index"), shared, watches);
+    }
+
+    void run(boolean editsMeanwhile) throws IOException {
+      try {
+        command("here", 25).runIn(here);
+        for (int number = 1; number <= RUNS; number++) {
+          roundTrip("run-" + number, editsMeanwhile);
+          command("here", random.nextInt(4)).runIn(here);
+          if (random.nextInt(5) == 0) {
+            story.append("\nthe worker restarts");
+            workspace.unload();
+          }
+        }
+      } catch (AssertionError failed) {
+        throw new AssertionError(failed.getMessage() + "\nafter:" + story, failed);
+      } finally {
+        workspace.unload();
+        new Folder(base, null).delete();
+      }
+    }
+
+    private RandomCommand command(String where, int length) {
+      RandomCommand any = RandomCommand.of(random, length);
+      RandomCommand command = where.startsWith("run") ? any : any.withoutHardLinks();
+      story.append('\n').append(where).append(": ").append(command);
+      return command;
+    }
+
+    private void roundTrip(String name, boolean editsMeanwhile) throws IOException {
+      Map<String, State> atSending = read(here);
+      Path twin = copy(here, base.resolve(name));
+      Tree sent = project().snapshot(project().list(_ -> false), this::store, Progress.NONE).tree();
+      RandomCommand command = command(name, 1 + random.nextInt(12));
+      RunChanges changes = runThere(sent, command);
+      command.runIn(twin);
+      if (editsMeanwhile) {
+        command("meanwhile", 1 + random.nextInt(6)).runIn(here);
+      }
+      Map<String, State> beforeMerge = read(here);
+
+      Path undo = base.resolve(name + ".undo");
+      FileRules rules = FileRules.atRequester(here, sent, List.of(), List.of());
+      Outcome outcome = project().merge(name, undo).merge(sent, 0, changes, rules);
+
+      assertThat(outcome.failures()).isEmpty();
+      if (editsMeanwhile) {
+        assertNothingIsLost(atSending, beforeMerge, read(twin), read(here));
+      } else {
+        assertThat(outcome.conflicts()).isEmpty();
+        assertThat(withoutClock(read(here))).isEqualTo(withoutClock(read(twin)));
+      }
+      if (Files.exists(undo) && random.nextInt(3) == 0) {
+        story.append("\nundo");
+        project().merge(name, undo).undo();
+        assertThat(read(here)).isEqualTo(beforeMerge);
+      }
+    }
+
+    private RunChanges runThere(Tree sent, RandomCommand command) throws IOException {
+      Blocks blocks = this::load;
+      WorkingCopy.Inputs inputs = WorkingCopy.Inputs.of(sent, blocks);
+      workspace.sync(inputs, true, _ -> {});
+      long started = Instant.EPOCH.until(Instant.now(), ChronoUnit.NANOS);
+      command.runIn(there);
+      workspace.markIdle();
+      WorkingCopy.Changes changes = workspace.collect(inputs, true, this::store);
+      assertThat(changes.leftOut()).isEmpty();
+      long ended = Instant.EPOCH.until(Instant.now(), ChronoUnit.NANOS);
+      return new RunChanges("result", changes.asOutputs(), blocks, started, ended);
+    }
+
+    /** A new object each time, as in a new process, so that the index comes from its file. */
+    private Folder project() {
+      return new Folder(here, base.resolve("here.index"));
+    }
+
+    private Digest store(byte[] block) {
+      Digest digest = Digest.of(block);
+      stored.put(digest, block.clone());
+      return digest;
+    }
+
+    private byte[] load(Digest digest) throws NoSuchFileException {
+      byte[] block = stored.get(digest);
+      if (block == null) {
+        throw new NoSuchFileException(digest.hex());
+      }
+      return block;
+    }
+  }
+
+  private static void assertNothingIsLost(
+      Map<String, State> sent,
+      Map<String, State> mine,
+      Map<String, State> theirs,
+      Map<String, State> merged) {
+    mine.forEach(
+        (path, edit) -> {
+          State base = sent.get(path);
+          State now = merged.get(path);
+          if (base == null || !base.content().equals(edit.content())) {
+            assertThat(now)
+                .as(path)
+                .isNotNull()
+                .extracting(State::content)
+                .isEqualTo(edit.content());
+          } else if (base.mode() != edit.mode() && !edit.isFolder()) {
+            assertThat(now).as(path).isNotNull().extracting(State::mode).isEqualTo(edit.mode());
+          }
+        });
+    sent.forEach(
+        (path, base) -> {
+          State now = merged.get(path);
+          if (!mine.containsKey(path) && now != null && !base.isFolder()) {
+            assertThat(now.isFolder()).as("%s, which was deleted here, is back", path).isTrue();
+          }
+        });
+    Set<String> contents = new HashSet<>(merged.values().stream().map(State::content).toList());
+    theirs.forEach(
+        (path, result) -> {
+          State base = sent.get(path);
+          if (base == null || !base.content().equals(result.content())) {
+            assertThat(contents).as("the run's version of %s", path).contains(result.content());
+          }
+        });
+  }
+
+  private static Map<String, State> withoutClock(Map<String, State> states) {
+    states.replaceAll((_, state) -> state.withoutClock());
+    return states;
+  }
+
+  private static Map<String, State> read(Path root) throws IOException {
+    Map<String, State> states = new TreeMap<>();
+    for (Path place : below(root)) {
+      int mode = (int) Files.getAttribute(place, "unix:mode", NOFOLLOW_LINKS) & 07777;
+      State state;
+      if (Files.isSymbolicLink(place)) {
+        state = new State("link to " + Files.readSymbolicLink(place), 0, 0);
+      } else if (Files.isDirectory(place)) {
+        state = new State("folder", mode, 0);
+      } else {
+        String digest = Digest.of(Files.readAllBytes(place)).hex().substring(0, 12);
+        state = new State("file " + digest, mode, Files.getLastModifiedTime(place).to(NANOSECONDS));
+      }
+      states.put(root.relativize(place).toString(), state);
+    }
+    return states;
+  }
+
+  private static Path copy(Path from, Path to) throws IOException {
+    Files.createDirectory(to);
+    for (Path place : below(from)) {
+      Path copy = to.resolve(from.relativize(place));
+      Files.copy(place, copy, NOFOLLOW_LINKS, StandardCopyOption.COPY_ATTRIBUTES);
+    }
+    return to;
+  }
+
+  private static List<Path> below(Path root) throws IOException {
+    try (Stream<Path> all = Files.walk(root)) {
+      return all.skip(1).toList();
+    }
+  }
+}
