@@ -155,8 +155,8 @@ final class Execution {
    */
   WorkResult run(JobContext job, RunPayload payload, RunPeer peer, Object pin, IoAction fetch)
       throws IOException, InterruptedException, WorkException {
-    Workspace space =
-        new Workspace(payload, machine.folders(), state.folders(), peer.files().store(), fetch);
+    BlockStore store = peer.files().store().chargedTo(job.requester().toString());
+    Workspace space = new Workspace(payload, machine.folders(), state.folders(), store, fetch);
     JobId awarded = job.share().orElse(job.attempt().job());
     if (state.starts() == 0) {
       space.prepare(
@@ -389,7 +389,7 @@ final class Execution {
     try {
       Tree tree = payload.keep().isEmpty() ? null : space.checkpoint();
       if (tree != null && !tree.entries().equals(checkpointed)) {
-        peer.checkpoints().save(requester, job, tree.write(peer.files().store()));
+        peer.checkpoints().save(requester, job, tree.write(space.store()));
         checkpointed = tree.entries();
       }
     } catch (IOException | IllegalArgumentException failed) {
@@ -412,7 +412,7 @@ final class Execution {
 
   private WorkResult result(int status, long nanos, Workspace space, RunPeer peer, boolean isItem)
       throws IOException {
-    BlockStore store = peer.files().store();
+    BlockStore store = space.store();
     WorkingCopy.Changes changes = space.changes(isItem);
     for (Map.Entry<String, String> left :
         changes.leftOut().entrySet().stream().limit(20).toList()) {

@@ -124,6 +124,11 @@ final class Workspace {
     return find(path).filter(entry -> entry.content() != null && !entry.isExecutable()).isPresent();
   }
 
+  /** The block store, which charges what is written to the requester's share. */
+  BlockStore store() {
+    return store;
+  }
+
   /** The root of the project. */
   Path work() {
     return folders.content(name);
