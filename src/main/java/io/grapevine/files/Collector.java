@@ -170,6 +170,7 @@ final class Collector {
       return;
     }
     collected = now;
+    credits.clear();
     long excess = needsEntries ? Long.MAX_VALUE : excess(bytes);
     long usedBefore = now.minus(limits.grace()).getEpochSecond();
     if (excess <= 0 || evictable(usedBefore).isEmpty()) {

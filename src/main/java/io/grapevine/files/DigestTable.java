@@ -1,7 +1,6 @@
 package io.grapevine.files;
 
 import io.grapevine.job.Digest;
-import java.util.HexFormat;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntConsumer;
 
@@ -25,9 +24,17 @@ final class DigestTable {
     }
 
     static DigestKey of(Digest digest) {
-      return new DigestKey(
-          HexFormat.fromHexDigitsToLong(digest.hex(), 0, 16),
-          HexFormat.fromHexDigitsToLong(digest.hex(), 16, 32));
+      return new DigestKey(half(digest.hex(), 0), half(digest.hex(), 16));
+    }
+
+    /** A digest has valid lower-case digits, so this needs none of the checks of HexFormat. */
+    private static long half(String hex, int from) {
+      long value = 0;
+      for (int at = from; at < from + 16; at++) {
+        char digit = hex.charAt(at);
+        value = value << 4 | ((digit & 0xf) + 9 * (digit >> 6));
+      }
+      return value;
     }
   }
 

@@ -2,6 +2,7 @@ package io.grapevine.files;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -12,8 +13,10 @@ import java.lang.invoke.MethodHandle;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -53,13 +56,20 @@ final class Syncfs {
         || !Syncfs.class.getModule().isNativeAccessEnabled()) {
       return List.of();
     }
-    Map<Object, Path> byDevice = new HashMap<>();
+    Set<Path> directories = new HashSet<>();
     for (Path path : paths) {
       if (!path.getFileSystem().equals(FileSystems.getDefault())) {
         return List.of();
       }
       // On overlayfs, only directories have the device of the mount.
-      Path directory = Files.isDirectory(path) ? path : Disk.parent(path.toRealPath());
+      BasicFileAttributes own =
+          Files.readAttributes(path, BasicFileAttributes.class, NOFOLLOW_LINKS);
+      Path real = own.isSymbolicLink() ? path.toRealPath() : path;
+      boolean isDirectory = own.isSymbolicLink() ? Files.isDirectory(real) : own.isDirectory();
+      directories.add(isDirectory ? real : Disk.parent(real));
+    }
+    Map<Object, Path> byDevice = new HashMap<>();
+    for (Path directory : directories) {
       byDevice.merge(Files.getAttribute(directory, "unix:dev"), directory, Syncfs::shorter);
     }
     return byDevice.values().stream().allMatch(Syncfs::fits)

@@ -1,8 +1,6 @@
 package io.grapevine.job;
 
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * The name of a blob: bytes of any size, stored in blocks that are named by their content. A small
@@ -22,9 +20,6 @@ public record BlobId(Digest digest, long size, int indexSize) {
 
   /** Largest blob, 512 GiB. */
   public static final long SIZE_MAX = 512L << 30;
-
-  private static final Pattern TEXT =
-      Pattern.compile("([0-9a-f]{64})-(0|[1-9][0-9]{0,11})(?:-([1-9][0-9]{0,6}))?");
 
   /**
    * @throws IllegalArgumentException if a size is out of range
@@ -58,15 +53,38 @@ public record BlobId(Digest digest, long size, int indexSize) {
 
   /** The id with this text; empty if it is malformed. */
   public static Optional<BlobId> ofText(String text) {
-    Matcher parts = TEXT.matcher(text);
-    if (!parts.matches()) {
+    // An upload has an id for each file, and a pattern took a fifth of the peer's time for it.
+    int first = 2 * Digest.SIZE_BYTES;
+    if (text.length() <= first || text.charAt(first) != '-') {
       return Optional.empty();
     }
-    long size = Long.parseLong(parts.group(2));
-    int indexSize = parts.group(3) == null ? 0 : Integer.parseInt(parts.group(3));
-    return isInRange(size, indexSize)
-        ? Optional.of(new BlobId(new Digest(parts.group(1)), size, indexSize))
-        : Optional.empty();
+    int second = text.indexOf('-', first + 1);
+    long size = number(text, first + 1, second < 0 ? text.length() : second);
+    long indexSize = second < 0 ? 0 : number(text, second + 1, text.length());
+    if (second >= 0 && (indexSize <= 0 || indexSize > BLOCK_SIZE)) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(new BlobId(new Digest(text.substring(0, first)), size, (int) indexSize));
+    } catch (IllegalArgumentException malformed) {
+      return Optional.empty();
+    }
+  }
+
+  /** Up to twelve decimal digits without a leading zero; -1 for any other text. */
+  private static long number(String text, int from, int to) {
+    if (from == to || to - from > 12 || (text.charAt(from) == '0' && to - from > 1)) {
+      return -1;
+    }
+    long value = 0;
+    for (int at = from; at < to; at++) {
+      char digit = text.charAt(at);
+      if (digit < '0' || digit > '9') {
+        return -1;
+      }
+      value = 10 * value + (digit - '0');
+    }
+    return value;
   }
 
   /** Whether the digest names an index. */
