@@ -7,6 +7,7 @@ import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.commands.Arguments;
 import io.grapevine.cli.commands.Command;
+import io.grapevine.cli.commands.CommandSet;
 import io.grapevine.cli.commands.CommandTable;
 import io.grapevine.cli.commands.Completion;
 import io.grapevine.cli.commands.ServiceCommand;
@@ -45,6 +46,10 @@ public final class CommandLine {
     if (command.isPresent() && !command.get().ignoredSignals().isEmpty()) {
       Signals.ignore(command.get().ignoredSignals().toArray(new String[0]));
     }
+    if (command.equals(Optional.of(ServiceCommand.JOIN))) {
+      // It asks a question although its invitation comes through a pipe.
+      terminal = terminal.withStderrChecked();
+    }
     int status = new CommandLine(terminal).run(words);
     if (status != Command.START_PEER) {
       ClassArchive.update(status == Command.DONE && PeerClient.hasCalled());
@@ -52,7 +57,9 @@ public final class CommandLine {
     }
     List<String> settings = Arguments.settingsAmong(words);
     if (Installer.jar().isPresent()) {
-      CommandTable.sets().forEach(set -> set.beforePeerStarts(settings, terminal));
+      for (CommandSet set : CommandTable.sets()) {
+        set.beforePeerStarts(settings, terminal);
+      }
     }
     return settings.toArray(String[]::new);
   }

@@ -5,6 +5,7 @@ import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -42,6 +43,21 @@ public record Terminal(
         System.getProperty("grapevine.terminal") == null
             ? Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent()
             : Boolean.getBoolean("grapevine.terminal"));
+  }
+
+  /**
+   * The same, but interactive whenever stderr is a terminal. Java has a console only if neither
+   * stdin nor stdout is a pipe, so this asks the shell, which takes some milliseconds.
+   */
+  public Terminal withStderrChecked() {
+    try {
+      Process test =
+          new ProcessBuilder("/bin/sh", "-c", "test -t 2").redirectError(Redirect.INHERIT).start();
+      return new Terminal(
+          environment, folder, in, out, errors, test.onExit().join().exitValue() == 0);
+    } catch (IOException noShell) {
+      return this;
+    }
   }
 
   /** Prints a line of Grapevine itself. */

@@ -43,10 +43,10 @@ final class Joining {
     if (new PeerClient(settings).isRunning()) {
       throw new CommandException("A peer runs in this directory. Stop it first, and join again.");
     }
-    if (terminal.isInteractive()) {
-      terminal.out().println("Paste the line that invite printed:");
-    }
     try {
+      if (terminal.isInteractive() && terminal.in().available() == 0) {
+        terminal.out().println("Paste the line that invite printed:");
+      }
       String line =
           new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8))
               .readLine();

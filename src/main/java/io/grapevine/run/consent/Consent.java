@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,6 +53,7 @@ public final class Consent {
   private final Lending lending;
   private final NetworkMembers members;
   private final PeerNames names;
+  private @Nullable List<PeerId> logged;
 
   private Consent(ConsentFile state, Lending lending, NetworkMembers members, PeerNames names) {
     this.state = state;
@@ -221,8 +223,12 @@ public final class Consent {
     }
   }
 
-  private void logLending() {
+  private synchronized void logLending() {
     List<PeerId> to = lending.terms().to();
+    if (to.equals(logged)) {
+      return;
+    }
+    logged = to;
     if (to.isEmpty()) {
       LOG.info("No machine may run commands here");
     } else {
