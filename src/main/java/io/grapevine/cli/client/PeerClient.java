@@ -236,11 +236,12 @@ public final class PeerClient {
     InputStream body = call.getErrorStream();
     JsonNode problem = json(body == null ? InputStream.nullInputStream() : body);
     String detail = problem.path("detail").asString(problem.path("title").asString(""));
+    boolean isAboutTrust = problem.path("type").asString("").endsWith("/not-trusted");
     return new PeerException(
         status,
         problem.path("type").asString(""),
         Objects.requireNonNullElse(call.getHeaderField("Location"), ""),
-        REFUSALS.contains(status) && !detail.isEmpty()
+        (REFUSALS.contains(status) || isAboutTrust) && !detail.isEmpty()
             ? detail
             : "The peer at %s answered with status %d. %s".formatted(service, status, detail));
   }

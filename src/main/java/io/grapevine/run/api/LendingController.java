@@ -1,9 +1,7 @@
 package io.grapevine.run.api;
 
 import io.grapevine.coordination.CoordinationService;
-import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PayloadError;
-import io.grapevine.job.Announcement;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.NetworkMembers;
 import io.grapevine.rest.Contract;
@@ -19,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.HttpStatus;
@@ -102,16 +99,9 @@ final class LendingController {
 
   @GetMapping("/lenders")
   LendersView lenders() {
-    Set<PeerId> present = members.members();
     return new LendersView(
         consent.trusted().stream().map(PeerId::toString).toList(),
-        service.workers().stream()
-            .map(KnownPeer::announcement)
-            .filter(said -> said.workTypes().contains(Lending.TYPE))
-            .map(Announcement::peer)
-            .filter(peer -> present.contains(peer) && consent.isUndecided(peer))
-            .map(PeerId::toString)
-            .toList());
+        consent.undecidedAmong(service.workers()).stream().map(PeerId::toString).toList());
   }
 
   @RequestMapping(

@@ -35,6 +35,10 @@ record RunPolicy(CoordinationService service, Access access, Consent consent)
           "A command needs the right run. Use another key, or give this one the right.");
     }
     request.options().workers().forEach(this::requireTrusted);
+    if (request.options().workers().isEmpty() && !consent.hasMachine()) {
+      // The job would wait in vain, since it keeps the machines that are trusted now.
+      consent.undecidedAmong(service.workers()).forEach(this::requireTrusted);
+    }
     // The workers are part of the job, so they also bind a peer to which it is handed over.
     return request.withDefault(consent.workers());
   }

@@ -1,6 +1,8 @@
 package io.grapevine.run.consent;
 
+import io.grapevine.coordination.KnownPeer;
 import io.grapevine.coordination.PeerNames;
+import io.grapevine.job.Announcement;
 import io.grapevine.job.JobOptions;
 import io.grapevine.libp2p.peer.PeerId;
 import io.grapevine.membership.NetworkMembers;
@@ -102,6 +104,24 @@ public final class Consent {
     Set<PeerId> workers = new HashSet<>(state.trusted);
     workers.add(names.self());
     return workers;
+  }
+
+  /**
+   * Whether a run could go to any machine at all: a trusted one, or this one if it lends to itself.
+   */
+  public synchronized boolean hasMachine() {
+    return !state.trusted.isEmpty() || lending.terms().to().contains(names.self());
+  }
+
+  /** The members that say that they are lent, and about which the user has not decided. */
+  public List<PeerId> undecidedAmong(Collection<KnownPeer> heard) {
+    Set<PeerId> present = members.members();
+    return heard.stream()
+        .map(KnownPeer::announcement)
+        .filter(said -> said.workTypes().contains(Lending.TYPE))
+        .map(Announcement::peer)
+        .filter(peer -> present.contains(peer) && isUndecided(peer))
+        .toList();
   }
 
   /** Whether the user has yet to say if a machine may get runs. */

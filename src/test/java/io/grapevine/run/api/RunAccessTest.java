@@ -2,8 +2,17 @@ package io.grapevine.run.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grapevine.coordination.KnownPeer;
+import io.grapevine.job.Announcement;
+import io.grapevine.job.Attributes;
+import io.grapevine.rest.FakeMembers;
 import io.grapevine.rest.RestTest;
+import io.grapevine.run.worker.Lending;
 import java.net.http.HttpResponse;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,6 +46,22 @@ class RunAccessTest extends RestTest {
 
     assertThat(problem(answer, 403, "right-missing", "Right is missing").toString())
         .contains("the right run");
+    assertThat(service.requests()).isEmpty();
+  }
+
+  @Test
+  void firstCommandIsRefusedWithTheRemedyIfOnlyAnUntrustedMachineIsLent() throws Exception {
+    var types = new TreeSet<>(Set.of(Lending.TYPE));
+    var said =
+        new Announcement(FakeMembers.OTHER, "box", types, null, "1.0", List.of(), Attributes.NONE);
+    service.know(new KnownPeer(said, Instant.EPOCH, false));
+    service.names().heard(FakeMembers.OTHER, "box", null);
+
+    HttpResponse<String> answer =
+        submit("{\"type\":\"run\",\"payload\":{}}", "Authorization", "Bearer " + RUNNER);
+
+    assertThat(problem(answer, 403, "not-trusted", "Machine is not trusted").toString())
+        .contains("grapevine trust box");
     assertThat(service.requests()).isEmpty();
   }
 
