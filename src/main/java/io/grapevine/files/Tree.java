@@ -32,9 +32,10 @@ import org.jspecify.annotations.Nullable;
  * are not sent, parsed or compared again.
  *
  * <p>The root block has a salt, which makes the id of a tree impossible to guess, so the id is the
- * permission to read the files. The directories below have none. To guess the digest of one takes
- * the digests and times of all that is in it, and so reveals nothing new. A tree that is made from
- * others gets its salt from theirs, so the same steps give the same id.
+ * permission of a client to read the files; a peer must also work on the job. The directories below
+ * have none. To guess the digest of one takes the digests and times of all that is in it, and so
+ * reveals nothing new. A tree that is made from others gets its salt from theirs, so the same steps
+ * give the same id.
  *
  * <p>Nothing in a tree leads out of it. The parent of each entry is a folder of the tree, and a
  * link climbs only at its beginning and no higher than the top. So no chain of links can leave it.

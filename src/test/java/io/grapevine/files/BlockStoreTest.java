@@ -311,12 +311,13 @@ class BlockStoreTest {
     assertThat(given.size()).isLessThan(block.length);
   }
 
-  @Test
-  void wholeTreeIsKnownWithoutTheDiskUntilABlockIsLost() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void wholeTreeIsKnownWithoutTheDiskUntilABlockIsLost(boolean isRoot) throws IOException {
     BlockStore store = store(1000);
     BlobId tree = tree(store);
     assertThat(store.hasTree(tree)).isTrue();
-    Damage.flip(folder, store.read(tree.digest()));
+    Damage.flip(folder, isRoot ? store.read(tree.digest()) : bytes(100, 1));
 
     assertThat(store.hasTree(tree)).isTrue();
     assertThat(store.check(tree)).isFalse();
