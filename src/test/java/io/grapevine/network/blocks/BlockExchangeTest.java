@@ -376,20 +376,20 @@ class BlockExchangeTest {
 
   @Test
   void blockWithOtherBytesIsRefused() throws Exception {
+    Bytes reference =
+        Bytes.wrap(Blobs.encode(new BlobId(Digest.of(bytes(1)), BLOCK_SIZE + 10, 88)));
     Peer worker = peer();
     Host hostile =
         scripted(
             stream -> {
               var _ = request(stream);
               try (PieceOutput out = new PieceOutput(stream.output(), new LinkRate())) {
-                out.write(new byte[2 + BLOCK_SIZE]);
+                out.write(new byte[2 + 88]); // two empty frames, and zeros as the index
                 out.flush();
               }
             });
 
-    assertThatThrownBy(
-            () ->
-                worker.fetch(Bytes.wrap(bytes(64)), new Peer(hostile, worker.files, folder), true))
+    assertThatThrownBy(() -> worker.fetch(reference, new Peer(hostile, worker.files, folder), true))
         .hasMessageContaining("wrong content");
   }
 
