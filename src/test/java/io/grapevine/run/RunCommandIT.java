@@ -443,7 +443,7 @@ class RunCommandIT {
 
     assertThat(run("retry").errors()).contains("is not over");
     assertThat(run("cancel", number.strip()).errors()).doesNotContain("over already");
-    assertThat(run("fetch").errors()).contains("is over, but its files are not here");
+    assertThat(run("fetch").errors()).contains("is over, but not all its files are here");
     assertThat(run("retry").errors()).contains("Get them first");
     Files.delete(obstacle);
 

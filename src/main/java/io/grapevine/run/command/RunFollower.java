@@ -151,7 +151,7 @@ final class RunFollower {
     }
     status.say(
         run
-            + (watch.isFinal() ? " is over, but its files are not here: " : " may go on: ")
+            + (watch.isFinal() ? " is over, but not all its files are here: " : " may go on: ")
             + (watch.problem() + "\nFor the files: grapevine fetch " + run.number));
     return RunRecord.FAILED;
   }

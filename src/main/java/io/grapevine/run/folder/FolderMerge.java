@@ -233,14 +233,12 @@ public final class FolderMerge {
 
   private static Change basedOnHere(Change change, LocalFiles here, long sentNanos) {
     FileStamp stamp = here.stamp(change.path());
-    boolean isOld =
-        stamp != null
-            && !stamp.isFolder()
-            && !isFolder(change.after())
-            && stamp.changed() <= sentNanos;
-    return isOld
-        ? new Change(change.path(), here.at(change.path()).entry(), change.after())
-        : change;
+    if (stamp == null || stamp.isFolder() != isFolder(change.after())) {
+      return change;
+    }
+    Entry base = stamp.isFolder() ? change.after() : here.at(change.path()).entry();
+    boolean isOld = stamp.isFolder() || stamp.changed() <= sentNanos;
+    return isOld ? new Change(change.path(), base, change.after()) : change;
   }
 
   private Outcome apply(

@@ -393,6 +393,7 @@ final class MergePlan {
       if (wanted != null) {
         restoreParent(change.path());
       }
+      unlockParent(change.path());
       steps.put(change.path(), new Change(change.path(), mine, wanted));
     }
   }
@@ -433,6 +434,21 @@ final class MergePlan {
     if (parent != null && !steps.containsKey(parent.path()) && !local(parent.path()).isPresent()) {
       restoreParent(parent.path());
       steps.put(parent.path(), new Change(parent.path(), null, parent.after()));
+    }
+  }
+
+  /**
+   * If a directory was read-only when it was sent, the command has unlocked it for a moment. An
+   * empty step makes the writer do the same. One that the user has locked meanwhile stays locked.
+   */
+  private void unlockParent(String path) {
+    Change parent = changes.get(FileNames.parent(path));
+    Entry mine = parent == null ? null : local(parent.path()).entry();
+    if (parent != null
+        && mine != null
+        && (mine.mode() & 0200) == 0
+        && mine.equals(parent.before())) {
+      steps.putIfAbsent(mine.path(), new Change(mine.path(), mine, mine));
     }
   }
 

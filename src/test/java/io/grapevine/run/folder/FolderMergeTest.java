@@ -255,7 +255,7 @@ class FolderMergeTest {
     out = List.of("build/app");
     run("mkdir build; echo new > build/app");
 
-    assertThat(merge().conflicts()).isEmpty();
+    assertThat(merge().changes()).extracting(Change::path).containsExactly("build/app");
 
     assertThat(top.resolve("here/build/app")).hasContent("new");
   }
@@ -272,6 +272,18 @@ class FolderMergeTest {
     assertThat(outcome.failures()).containsOnlyKeys("s.db");
     assertThat(outcome.changes()).extracting(Change::path).containsExactly("a", "z");
     assertThat(sh("ls -A here | xargs")).isEqualTo("a s.db-wal z");
+  }
+
+  @Test
+  void folderThatWasSentReadOnlyGetsItsChangesAndStaysReadOnly() throws IOException {
+    send("mkdir d; echo 1 > d/old; chmod 555 d");
+    run("chmod 755 d; mv d/old d/new; chmod 555 d");
+
+    assertThat(merge().failures()).isEmpty();
+
+    assertThat(sh("ls here/d; stat -c %a here/d")).isEqualTo("new\n555");
+    assertThat(merger().undo().failures()).isEmpty();
+    assertThat(sh("ls here/d; stat -c %a here/d")).isEqualTo("old\n555");
   }
 
   @Test
