@@ -38,12 +38,12 @@ done
 # The classes of a run serve all commands. Before the first run, those of another command do.
 archive=$cache/run.jsa
 [ "$1" = run ] || [ -f "$archive" ] || archive=$cache/other.jsa
-if [ -f "$archive" ]; then
-  set -- -XX:SharedArchiveFile="$archive" -jar "$jar" "$@"
-elif (umask 077 && mkdir -p "$cache") 2>/dev/null && [ -w "$cache" ]; then
-  set -- -XX:DumpLoadedClassList="$cache/$$.list" -Dgrapevine.classes="$cache/$$.list" -jar "$jar" "$@"
-else
-  set -- -jar "$jar" "$@"
+lists=true
+if [ -f "$archive" ] && { [ "$1" != run ] || [ -f "$archive.final" ]; }; then lists=false; fi
+set -- -jar "$jar" "$@"
+[ -f "$archive" ] && set -- -XX:SharedArchiveFile="$archive" "$@"
+if $lists && { [ -d "$cache" ] || (umask 077 && mkdir -p "$cache") 2>/dev/null; } && [ -w "$cache" ]; then
+  set -- -XX:DumpLoadedClassList="$cache/$$.list" -Dgrapevine.classes="$cache/$$.list" "$@"
 fi
 # Internal commands can stay in the background for long, and need little memory.
 case " $* " in *" --collect "*) set -- -Xms8m "$@" ;; esac

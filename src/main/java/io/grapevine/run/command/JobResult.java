@@ -7,6 +7,7 @@ import io.grapevine.cli.client.StatusLine;
 import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.UsageException;
 import io.grapevine.cli.client.Words;
+import io.grapevine.cli.launcher.ClassArchive;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.FileNames;
 import io.grapevine.files.Tree;
@@ -136,7 +137,8 @@ record JobResult(Terminal terminal, PeerClient peer, RunRecord run, JsonNode job
     if (all.entry("files") == null && all.entry("deleted") == null) {
       return Outcome.NONE;
     }
-    Blocks blocks = client.blocks(all, new ProgressBar(run + " brings back", status::show));
+    ClassArchive.noteAllLoaded();
+    Blocks blocks = client.blocks(all, new ProgressBar(run + " gets", status::show));
     RunChanges changes = changes(result, all, blocks);
     RunFiles files = new RunFiles(terminal, peer, run);
     FolderMerge merge = files.folder().merge(run.name(), run.undoLog());
