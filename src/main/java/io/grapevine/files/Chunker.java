@@ -6,9 +6,9 @@ import java.util.Arrays;
  * Finds the places at which a blob is cut. They depend on the bytes around them and not on their
  * offset, so after an insertion the same chunks come out again, except the one that has changed.
  *
- * <p>A chunk ends where the gear hash of the last 64 bytes begins with 18 zero bits, as in FastCDC
+ * <p>A chunk ends where the gear hash of the last 64 bytes begins with 17 zero bits, as in FastCDC
  * (Xia et al., USENIX ATC 2016). The first 512 KiB of a chunk are not searched, so chunks have
- * about 768 KiB, and only a third of all bytes passes through the hash.
+ * about 640 KiB, and only a fifth of all bytes passes through the hash.
  *
  * <p>A run of at least 64 KiB of zeros is a hole, and ends the chunk before it. Holes are found by
  * content, so a file has the same id on a file system that stores the zeros.
@@ -21,7 +21,7 @@ final class Chunker {
   /** The bytes that {@link #chunkEnd} needs to see, unless the blob ends earlier. */
   static final int LOOKAHEAD = CHUNK_MAX + HOLE_MIN;
 
-  private static final long MASK = -1L << (Long.SIZE - 18);
+  private static final int ZERO_BITS = 17;
   private static final long[] GEAR = gear();
   private static final byte[] ZEROS = new byte[HOLE_MIN];
 
@@ -42,11 +42,17 @@ final class Chunker {
   /** The end of the chunk that begins at {@code from}; that place itself if a hole begins there. */
   static int chunkEnd(byte[] bytes, int from, int to) {
     int limit = Math.min(holeStart(bytes, from, to), from + CHUNK_MAX);
+    // C1 neither hoists the load of the table nor splits a loop, so both are done by hand.
+    long[] gear = GEAR;
     long hash = 0;
-    for (int at = from + CHUNK_MIN - Long.SIZE; at < limit; at++) {
-      hash = (hash << 1) + GEAR[bytes[at] & 0xff];
-      if ((hash & MASK) == 0 && at >= from + CHUNK_MIN) {
-        return at + 1;
+    int at = from + CHUNK_MIN - Long.SIZE;
+    for (int warm = Math.min(limit, from + CHUNK_MIN); at < warm; at++) {
+      hash = (hash << 1) + gear[bytes[at] & 0xff];
+    }
+    while (at < limit) {
+      hash = (hash << 1) + gear[bytes[at++] & 0xff];
+      if (hash >>> (Long.SIZE - ZERO_BITS) == 0) {
+        return at;
       }
     }
     return limit;

@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
 final class ProgressBar implements Progress {
   private static final long SILENCE_NANOS = 1_000_000_000;
   private static final long PAUSE_NANOS = 100_000_000;
-  private static final int WIDTH = 10;
+  private static final int WIDTH = 8;
 
   private final String subject;
   private final Consumer<String> display;

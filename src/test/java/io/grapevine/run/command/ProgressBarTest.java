@@ -22,6 +22,6 @@ class ProgressBarTest {
     bar.advance(1);
 
     assertThat(lines)
-        .containsExactly("run 7 sends [====      ] 200 MB of 500 MB, 100 MB/s, 3.0 s left");
+        .containsExactly("run 7 sends [===     ] 200 MB of 500 MB, 100 MB/s, 3.0 s left");
   }
 }
