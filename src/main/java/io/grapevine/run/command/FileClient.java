@@ -8,7 +8,7 @@ import io.grapevine.cli.client.PeerException;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.IoAction;
 import io.grapevine.files.Node;
-import io.grapevine.files.Progress;
+import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
@@ -55,8 +55,8 @@ final class FileClient {
    * @param from ids or names of the peers that may have it
    * @param progress is told every few seconds what has reached the peer
    */
-  void fetch(BlobId tree, List<String> from, Progress progress) throws IOException {
-    fetchAgain = () -> fetch(tree, from, Progress.NONE);
+  void fetch(BlobId tree, List<String> from, TransferProgress progress) throws IOException {
+    fetchAgain = () -> fetch(tree, from, TransferProgress.NONE);
     String query = String.join("&from=", from.stream().map(PeerClient::encode).toList());
     for (long total = 0, present = 0; ; ) {
       JsonNode state =
@@ -73,16 +73,16 @@ final class FileClient {
 
   /** Reads a tree that the peer has. */
   Tree tree(BlobId id) throws IOException {
-    return Tree.read(new Download(List.of(Node.tree(id)), false, Progress.NONE), id);
+    return Tree.read(new Download(List.of(Node.tree(id)), false, TransferProgress.NONE), id);
   }
 
   /** The blocks of a tree's files, which the peer has. They come fastest in the tree's order. */
   Blocks blocks(Tree tree) {
-    return blocks(tree, Progress.NONE);
+    return blocks(tree, TransferProgress.NONE);
   }
 
   /** Like {@link #blocks(Tree)}, and tells the bytes that are read. */
-  Blocks blocks(Tree tree, Progress progress) {
+  Blocks blocks(Tree tree, TransferProgress progress) {
     progress.expect(tree.size());
     return new Download(tree.blobs().stream().map(Node::blob).toList(), true, progress);
   }
@@ -118,13 +118,13 @@ final class FileClient {
     private static final int LOADED_MAX = 6;
 
     private final boolean wantsFiles;
-    private final Progress progress;
+    private final TransferProgress progress;
 
     // Both guarded by this.
     private final Map<Digest, Planned> planned = new HashMap<>();
     private final Deque<Group> loaded = new ArrayDeque<>();
 
-    Download(List<Node> roots, boolean wantsFiles, Progress progress) {
+    Download(List<Node> roots, boolean wantsFiles, TransferProgress progress) {
       this.wantsFiles = wantsFiles;
       this.progress = progress;
       plan(roots);

@@ -1,7 +1,7 @@
 package io.grapevine.run.command;
 
 import io.grapevine.cli.client.Words;
-import io.grapevine.files.Progress;
+import io.grapevine.files.TransferProgress;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
  * Describes a transfer that takes more than a second, such as "run 7 sends [===== ] 250 MB of 500
  * MB, 100 MB/s, 3 s left". The rate is that of the whole transfer so far.
  */
-final class ProgressBar implements Progress {
+final class ProgressBar implements TransferProgress {
   private static final long SILENCE_NANOS = 1_000_000_000;
   private static final long PAUSE_NANOS = 100_000_000;
   private static final int WIDTH = 8;

@@ -10,7 +10,7 @@ import io.grapevine.cli.client.Terminal;
 import io.grapevine.cli.client.Words;
 import io.grapevine.coordination.PrivateFiles;
 import io.grapevine.files.FileNames;
-import io.grapevine.files.Progress;
+import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
@@ -182,7 +182,7 @@ final class RunFiles {
     RunGit git = git(sources);
     Listing listing = git.listing();
     Upload upload = new Upload(peer);
-    Progress bar = new ProgressBar(run + " sends", status::show);
+    TransferProgress bar = new ProgressBar(run + " sends", status::show);
     Snapshot snapshot = snapshot(folder(), listing, upload, bar, status);
     Tree all = withStartDirectory(snapshot.tree());
     git.requireAllIn(all);
@@ -224,7 +224,7 @@ final class RunFiles {
     run.withSize = 0;
     for (RunSources.Source source : sources.with()) {
       Upload upload = new Upload(peer);
-      Progress bar = new ProgressBar(run + " sends", status::show);
+      TransferProgress bar = new ProgressBar(run + " sends", status::show);
       Folder folder = new Folder(source.real(), cached("with", source.real()));
       Snapshot snapshot = snapshot(folder, source.listing(), upload, bar, status);
       Tree tree = source.base().isEmpty() ? snapshot.tree() : snapshot.tree().under(source.base());
@@ -254,7 +254,7 @@ final class RunFiles {
   }
 
   private static Snapshot snapshot(
-      Folder folder, Listing listing, Upload upload, Progress bar, StatusLine status)
+      Folder folder, Listing listing, Upload upload, TransferProgress bar, StatusLine status)
       throws IOException {
     Snapshot snapshot = folder.snapshot(listing, upload, bar);
     if (!snapshot.unsteady().isEmpty()) {

@@ -10,7 +10,7 @@ import io.grapevine.cli.client.Words;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.Disk;
-import io.grapevine.files.Progress;
+import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.run.folder.FileRules;
@@ -316,7 +316,7 @@ final class SweepResults {
     Optional<BlobId> id = JobResult.outputs(result);
     FileClient client = new FileClient(peer);
     if (id.isPresent()) {
-      client.fetch(id.get(), JobResult.sources(run, state, result), Progress.NONE);
+      client.fetch(id.get(), JobResult.sources(run, state, result), TransferProgress.NONE);
     }
     Tree outputs = id.isEmpty() ? none : client.tree(id.get());
     Blocks blocks = client.blocks(outputs);

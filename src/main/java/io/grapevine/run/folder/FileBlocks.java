@@ -3,7 +3,7 @@ package io.grapevine.run.folder;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.Blobs.Extent;
 import io.grapevine.files.Blocks;
-import io.grapevine.files.Progress;
+import io.grapevine.files.TransferProgress;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
 import io.grapevine.run.folder.FolderIndex.Hashed;
@@ -26,10 +26,12 @@ final class FileBlocks {
 
   private FileBlocks() {}
 
-  /** Does {@link #hash(OpenFolder, String, long, Blocks.Sink, Progress)} without progress. */
+  /**
+   * Does {@link #hash(OpenFolder, String, long, Blocks.Sink, TransferProgress)} without progress.
+   */
   static @Nullable Hashed hash(OpenFolder folder, String name, long sizeMax, Blocks.Sink sink)
       throws IOException {
-    return hash(folder, name, sizeMax, sink, Progress.NONE);
+    return hash(folder, name, sizeMax, sink, TransferProgress.NONE);
   }
 
   /**
@@ -43,7 +45,7 @@ final class FileBlocks {
    *     during each of several reads
    */
   static @Nullable Hashed hash(
-      OpenFolder folder, String name, long sizeMax, Blocks.Sink sink, Progress progress)
+      OpenFolder folder, String name, long sizeMax, Blocks.Sink sink, TransferProgress progress)
       throws IOException {
     for (int reads = 0; reads < READS_MAX; ) {
       FileStamp stamp = folder.stamp(name);
@@ -56,10 +58,10 @@ final class FileBlocks {
         if (size > sizeMax) {
           return null;
         }
-        BlobId content = read(channel, size, sink, reads == 0 ? progress : Progress.NONE);
+        BlobId content = read(channel, size, sink, reads == 0 ? progress : TransferProgress.NONE);
         if (content.size() == size
             && (stamp.equals(folder.stamp(name))
-                || content.equals(read(channel, size, Digest::of, Progress.NONE)))) {
+                || content.equals(read(channel, size, Digest::of, TransferProgress.NONE)))) {
           return new Hashed(stamp, content);
         }
         reads += size > Blobs.UNCUT_MAX ? 2 : 1;
@@ -69,7 +71,8 @@ final class FileBlocks {
   }
 
   /** The blob is shorter if the file has shrunk. */
-  private static BlobId read(FileChannel channel, long size, Blocks.Sink sink, Progress progress)
+  private static BlobId read(
+      FileChannel channel, long size, Blocks.Sink sink, TransferProgress progress)
       throws IOException {
     Blobs.Output blob = new Blobs.Output(sink);
     ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(size, READ_SIZE));

@@ -4,7 +4,7 @@ import io.grapevine.files.BlockStore;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.Disk;
 import io.grapevine.files.DiskFullException;
-import io.grapevine.files.Progress;
+import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -60,7 +60,7 @@ public final class Folder {
    * @param sink gets the blocks of the files that have changed since the last snapshot, from
    *     several threads
    */
-  public Snapshot snapshot(Listing listing, Blocks.Sink sink, Progress progress)
+  public Snapshot snapshot(Listing listing, Blocks.Sink sink, TransferProgress progress)
       throws IOException {
     return new Snapshot(listing, index(), sink, progress);
   }

@@ -3,7 +3,7 @@ package io.grapevine.run.folder;
 import io.grapevine.files.Blobs;
 import io.grapevine.files.Blocks;
 import io.grapevine.files.FileNames;
-import io.grapevine.files.Progress;
+import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.run.folder.FolderIndex.Hashed;
@@ -42,7 +42,7 @@ public final class Snapshot {
   private final Map<String, Hashed> settled;
   private final Set<String> unsteady = new TreeSet<>();
 
-  Snapshot(Listing listing, FolderIndex index, Blocks.Sink sink, Progress progress)
+  Snapshot(Listing listing, FolderIndex index, Blocks.Sink sink, TransferProgress progress)
       throws IOException {
     files = listing.files();
     settled = HashMap.newHashMap(files.size());
@@ -89,7 +89,7 @@ public final class Snapshot {
    *
    * @throws FileChangedException if a file has another content by now
    */
-  public void readAgain(Collection<BlobId> contents, Blocks.Sink sink, Progress progress)
+  public void readAgain(Collection<BlobId> contents, Blocks.Sink sink, TransferProgress progress)
       throws IOException {
     Set<BlobId> wanted = new HashSet<>(contents);
     List<Found> chosen = new ArrayList<>();
@@ -124,7 +124,7 @@ public final class Snapshot {
   }
 
   private static void read(
-      List<Found> files, Blocks.Sink sink, Progress progress, Receiver receiver)
+      List<Found> files, Blocks.Sink sink, TransferProgress progress, Receiver receiver)
       throws IOException {
     List<List<Found>> groups = new ArrayList<>();
     long bytes = 0;
@@ -148,7 +148,7 @@ public final class Snapshot {
   }
 
   private static void readGroup(
-      List<Found> group, Blocks.Sink sink, Progress progress, Receiver receiver)
+      List<Found> group, Blocks.Sink sink, TransferProgress progress, Receiver receiver)
       throws IOException {
     Found current = group.getFirst();
     try (OpenFolder folder = OpenFolder.of(current.root(), FileNames.parent(current.place()))) {

@@ -11,7 +11,7 @@ import io.grapevine.cli.client.PeerClient;
 import io.grapevine.cli.client.PeerException;
 import io.grapevine.cli.client.Settings;
 import io.grapevine.files.Blobs;
-import io.grapevine.files.Progress;
+import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.AttemptId;
 import io.grapevine.job.BlobId;
@@ -88,11 +88,12 @@ class FileClientTest extends RestTest {
     Path file = Files.createDirectories(top.resolve("a/b")).resolve("c");
     Files.writeString(file, UUID.randomUUID().toString());
     Folder folder = new Folder(top, null);
-    Snapshot snapshot = folder.snapshot(folder.list(_ -> false), Digest::of, Progress.NONE);
+    Snapshot snapshot = folder.snapshot(folder.list(_ -> false), Digest::of, TransferProgress.NONE);
     List<Tree> trees = List.of(snapshot.tree());
     Upload again = new Upload(peer());
 
-    new Upload(peer()).finish(trees, (lost, sink) -> snapshot.readAgain(lost, sink, Progress.NONE));
+    new Upload(peer())
+        .finish(trees, (lost, sink) -> snapshot.readAgain(lost, sink, TransferProgress.NONE));
     again.finish(trees, (lost, _) -> fail("The peer has " + lost));
 
     assertThat(files.store().hasTree(snapshot.tree().id())).isTrue();
@@ -105,7 +106,7 @@ class FileClientTest extends RestTest {
     FileClient client = new FileClient(peer());
     assertThatThrownBy(() -> client.tree(id)).hasMessageContaining("does not have these files");
 
-    client.fetch(id, List.of(Peers.numbered(1).toString()), Progress.NONE);
+    client.fetch(id, List.of(Peers.numbered(1).toString()), TransferProgress.NONE);
 
     assertThat(client.tree(id).find("stdout")).isPresent();
   }
@@ -190,11 +191,11 @@ class FileClientTest extends RestTest {
   private BlobId upload(Path root) throws IOException {
     Folder folder = new Folder(root, null);
     Upload upload = new Upload(peer());
-    Snapshot snapshot = folder.snapshot(folder.list(_ -> false), upload, Progress.NONE);
+    Snapshot snapshot = folder.snapshot(folder.list(_ -> false), upload, TransferProgress.NONE);
     List<BlobId> ids =
         upload.finish(
             List.of(snapshot.tree()),
-            (lost, sink) -> snapshot.readAgain(lost, sink, Progress.NONE));
+            (lost, sink) -> snapshot.readAgain(lost, sink, TransferProgress.NONE));
     sent.set(upload.sentBytes());
     return ids.getFirst();
   }

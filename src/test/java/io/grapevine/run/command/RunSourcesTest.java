@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grapevine.cli.client.FakeTerminal;
 import io.grapevine.cli.commands.Arguments;
-import io.grapevine.files.Progress;
+import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.Digest;
 import io.grapevine.run.folder.Folder;
@@ -294,7 +294,7 @@ class RunSourcesTest {
     sh("put in/v1 in/v2 in/base in/own; ln -s v2 in/latest");
     TrackedFiles tracked = new TrackedFiles(root, home.resolve("cache"), shell.environment());
     Listing listing = new Selection(root, tracked, Map.of(), SendMemory.empty()).list();
-    Tree all = new Folder(root, null).snapshot(listing, Digest::of, Progress.NONE).tree();
+    Tree all = new Folder(root, null).snapshot(listing, Digest::of, TransferProgress.NONE).tree();
     Items items = Items.parse(List.of("./own,v2,latest,base"), InputStream.nullInputStream());
 
     ItemFiles files =

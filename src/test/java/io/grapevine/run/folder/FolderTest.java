@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grapevine.files.Progress;
+import io.grapevine.files.TransferProgress;
 import io.grapevine.job.Digest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,7 +42,8 @@ class FolderTest {
     Snapshot snapshot = snapshot();
     sh("echo bb > here/f");
 
-    assertThatThrownBy(() -> snapshot.readAgain(snapshot.tree().blobs(), Digest::of, Progress.NONE))
+    assertThatThrownBy(
+            () -> snapshot.readAgain(snapshot.tree().blobs(), Digest::of, TransferProgress.NONE))
         .isInstanceOf(FileChangedException.class)
         .hasMessageStartingWith("f changed");
   }
@@ -53,7 +54,8 @@ class FolderTest {
   }
 
   private Snapshot snapshot() throws IOException {
-    return folder("here").snapshot(folder("here").list(_ -> false), Digest::of, Progress.NONE);
+    return folder("here")
+        .snapshot(folder("here").list(_ -> false), Digest::of, TransferProgress.NONE);
   }
 
   private String sh(String script) {

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.files.Blobs;
 import io.grapevine.files.Blocks;
-import io.grapevine.files.Progress;
+import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.BlobId;
 import io.grapevine.job.Digest;
@@ -96,7 +96,8 @@ class SnapshotTest {
       Files.delete(here.resolve(path));
     }
 
-    Snapshot snapshot = new Snapshot(listing, new FolderIndex(null), this::store, Progress.NONE);
+    Snapshot snapshot =
+        new Snapshot(listing, new FolderIndex(null), this::store, TransferProgress.NONE);
 
     assertThat(snapshot.tree().entries()).extracting(Tree.Entry::path).containsOnly("d", "stays");
     assertThat(snapshot.unsteady()).isEmpty();
@@ -108,7 +109,7 @@ class SnapshotTest {
     FolderIndex index = new FolderIndex(file.resolve("index"));
 
     Snapshot snapshot =
-        new Snapshot(Listing.of(here, _ -> false), index, this::store, Progress.NONE);
+        new Snapshot(Listing.of(here, _ -> false), index, this::store, TransferProgress.NONE);
 
     assertThat(snapshot.tree().count()).isOne();
   }
@@ -166,7 +167,8 @@ class SnapshotTest {
   }
 
   private Snapshot snapshot(Blocks.Sink sink) throws IOException {
-    return new Snapshot(Listing.of(here, _ -> false), new FolderIndex(null), sink, Progress.NONE);
+    return new Snapshot(
+        Listing.of(here, _ -> false), new FolderIndex(null), sink, TransferProgress.NONE);
   }
 
   private Digest store(byte[] block) {

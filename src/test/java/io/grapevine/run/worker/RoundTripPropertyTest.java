@@ -5,7 +5,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grapevine.files.Blocks;
-import io.grapevine.files.Progress;
+import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.job.Digest;
 import io.grapevine.run.folder.ChangeWatch;
@@ -132,7 +132,8 @@ class RoundTripPropertyTest {
     private void roundTrip(String name, boolean editsMeanwhile) throws IOException {
       Map<String, State> atSending = read(here);
       Path twin = copy(here, base.resolve(name));
-      Tree sent = project().snapshot(project().list(_ -> false), this::store, Progress.NONE).tree();
+      Tree sent =
+          project().snapshot(project().list(_ -> false), this::store, TransferProgress.NONE).tree();
       RandomCommand command = command(name, 1 + random.nextInt(12));
       RunChanges changes = runThere(sent, command);
       command.runIn(twin);

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grapevine.files.Blocks;
-import io.grapevine.files.Progress;
+import io.grapevine.files.TransferProgress;
 import io.grapevine.files.Tree;
 import io.grapevine.files.Tree.Entry;
 import io.grapevine.job.Digest;
@@ -470,7 +470,7 @@ class WorkingCopyTest {
 
   private Tree snapshot(String name) throws IOException {
     Folder folder = new Folder(top.resolve(name), null);
-    return folder.snapshot(folder.list(_ -> false), this::store, Progress.NONE).tree();
+    return folder.snapshot(folder.list(_ -> false), this::store, TransferProgress.NONE).tree();
   }
 
   private Inputs inputs() {

@@ -1,10 +1,10 @@
 package io.grapevine.files;
 
 /** Follows work on files, in bytes. It may be called from any thread. */
-public interface Progress {
+public interface TransferProgress {
   /** Ignores all. */
-  Progress NONE =
-      new Progress() {
+  TransferProgress NONE =
+      new TransferProgress() {
         @Override
         public void expect(long bytes) {}
 
