@@ -44,7 +44,7 @@ class RunPageIT extends PageFixture {
         folder.resolve("go"),
         """
         #!/bin/sh
-        cat "$1"; ls -A >list; printf 'old\\rlength %s\\n' ${#TOKEN} >&2
+        cat "$1"; ls -A >list; printf 'old\\rlength %s\\n' ${#TOKEN} >&2; rm "$1"
         sleep 876.543; exit 3
         """);
     browser.open(loginLink(KEY));
@@ -76,6 +76,7 @@ class RunPageIT extends PageFixture {
         .forEach(ProcessHandle::destroy);
     browser.see("Exit code 3 after");
     browser.see("Download all as .tar list 16 B");
+    browser.see("Deleted a b.txt");
     assertThat(browser.text())
         .contains("Failed", "run: ./go 'a b.txt'", "TOKEN=***")
         .doesNotContain("hunter2", "Succeeded");
